@@ -51,4 +51,4 @@ pub(crate) use setup::message_size_text;
 pub(crate) use sweep::{CellColumns, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
-pub(crate) use why::{Incident, IncidentKind};
+pub(crate) use why::{Case, Evidence, Incident, IncidentKind};

@@ -54,6 +54,7 @@ pub use simulation::Simulation;
 pub(crate) use so_far::AnswerSoFar;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
 pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
+pub use why::FirstFailure;
 pub(crate) use workspace::{Detail, Workspace};
 
 pub(crate) use crate::answers::charts::CHART_NAMES;
@@ -72,8 +73,8 @@ impl Session {
             | Request::Tune { .. } => {
                 Job::prepare(request, self)?.execute(&mut Workspace::new(self))
             }
-            Request::Why { scenario, run, wrong_opinion, crash } => {
-                why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
+            Request::Why { scenario, run, wrong_opinion, crash, first } => {
+                why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash, *first)?, self)
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self, None)?.into_report(),

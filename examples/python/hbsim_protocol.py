@@ -18,7 +18,10 @@ import json
 import os
 import random
 import sys
+import traceback
 import zlib
+from collections.abc import Mapping, MutableMapping, MutableSequence, MutableSet
+from types import SimpleNamespace, TracebackType
 from typing import Any, Literal, NamedTuple
 
 Opinion = Literal["trusted", "suspected", "dead"]
@@ -159,11 +162,43 @@ def run(protocol: type[Node], name: str, version: str | None = None) -> None:
         answers.write(line.encode() + b"\n")
         answers.flush()
 
+    refuse_shared_state(protocol)
     cluster = Cluster(protocol)
     greeting = {"name": name, "version": version or checksum_of_program(), "elects_leader": protocol.elects_leader}
     write(to_json({**greeting, "settings": {key: as_setting(value) for key, value in cluster.defaults.items()}}))
+    sys.excepthook = print_exception
     for line in sys.stdin.buffer:
         write(cluster.answer(json.loads(line.decode())))
+
+
+def print_exception(kind: type[BaseException], error: BaseException, frames: TracebackType | None) -> None:
+    """Leaves out the way from `run` to the code of the protocol, which is the same for every exception."""
+    frames = frames.tb_next if frames else None
+    while frames and frames.tb_frame.f_code.co_filename == __file__:
+        frames = frames.tb_next
+    traceback.print_exception(kind, error, frames)
+
+
+def refuse_shared_state(protocol: type[Node]) -> None:
+    """All nodes run in one process. Through a list in their class, they could talk without any packet."""
+    for key in dir(protocol):
+        if not key.startswith("__") and (kind := mutable_type(getattr(protocol, key, None))):
+            sys.exit(
+                f"All nodes would share the {kind} in {protocol.__name__}.{key}, which real machines cannot do.\n"
+                f"If it changes, create it in start(): self.{key} = ...\n"
+                "If it is a constant, make it a tuple, a frozenset or a types.MappingProxyType({...})."
+            )
+
+
+def mutable_type(value: object) -> str | None:
+    """The type of this value, or of one within it, if that is a container which can change."""
+    if isinstance(value, MutableMapping | MutableSequence | MutableSet | SimpleNamespace):
+        return type(value).__name__
+    if isinstance(value, Mapping):
+        value = tuple(value.values())
+    if isinstance(value, tuple):
+        return next(filter(None, map(mutable_type, value)), None)
+    return None
 
 
 class Cluster:

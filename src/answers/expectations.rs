@@ -4,12 +4,13 @@
 use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
 use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
-use hbsim_sim::results::{DetectedBy, Metric, MetricFormula, Statistic};
+use hbsim_sim::results::{CrashOutcome, DetectedBy, Metric, MetricFormula, RunRecord, Statistic};
 use hbsim_sim::scenario::{Affected, Expectation, Omission, Scenario};
 
 use super::Summary;
 use super::findings::Finding;
 use super::uncertainty::with_interval;
+use super::why::format_time;
 use crate::built_in::lesson_of;
 
 /// What the runs show of a goal, from best to worst.
@@ -66,8 +67,14 @@ impl ExpectationResult {
     }
 }
 
-/// Adds to a report whether the goals of its scenario are met.
-pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summary) {
+/// Adds to a report whether the goals of its scenario are met. `why_command` asks about that scenario.
+pub(crate) fn add_goals(
+    report: &mut Report,
+    scenario: &Scenario,
+    summary: &Summary,
+    records: &[RunRecord],
+    why_command: &str,
+) {
     let results = &summary.goals;
     if results.is_empty() {
         return;
@@ -78,6 +85,18 @@ pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summ
     let sentence = grade_sentence(results, summary.replications);
     report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
 
+    let mut cases = Vec::new();
+    for (result, expectation) in results.iter().zip(&scenario.expectations) {
+        if result.grade != Grade::Met
+            && expectation.below.is_some()
+            && let Some(case) =
+                records.iter().find_map(|run| first_case(result.metric, run, why_command))
+            && !cases.contains(&case)
+        {
+            cases.push(case);
+        }
+    }
+
     if scenario.is_exercise() {
         let texts = match are_all_met {
             true => lesson_of(&scenario.name),
@@ -85,11 +104,53 @@ pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summ
         };
         report.grade.extend(texts.into_iter().map(Block::Paragraph));
     }
+    report.grade.extend(cases.iter().cloned().map(Block::Lines));
 
     for result in results {
         let is_important = result.grade != Grade::Met;
         report.remarks.push(Remark { is_important, ..Remark::for_data(result.text()) });
     }
+    report.remarks.extend(cases.into_iter().map(Remark::for_data));
+}
+
+/// When a run first had a failure that counts against this metric, and the command that shows it.
+fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<String> {
+    use CrashOutcome::{Pending, Unnoticed, Unobserved};
+    let first_crash = |outcomes: &[CrashOutcome]| {
+        let crashes = &run.outcome.crashes;
+        let position = crashes.iter().position(|crash| outcomes.contains(&crash.outcome()))?;
+        Some(("undetected crash", crashes[position].at, format!("--crash {}", position + 1)))
+    };
+
+    let (case, at, option) = match metric {
+        Metric::FalsePositives
+        | Metric::FalsePositivesPerRun
+        | Metric::FalsePositivesPerNodeDay
+        | Metric::FalseDowntime
+        | Metric::StuckDown => {
+            let (at, _) = run.outcome.first_false_positive?;
+            ("false positive", at, "--first false-positive".to_owned())
+        }
+        Metric::TwoLeaders => {
+            let (at, _) = run.outcome.leadership?.first_two_leaders?;
+            ("case of two leaders", at, "--first two-leaders".to_owned())
+        }
+        Metric::Pending => first_crash(&[Pending])?,
+        Metric::Unobserved => first_crash(&[Unobserved])?,
+        Metric::Unnoticed | Metric::UnnoticedMax => first_crash(&[Unnoticed])?,
+        Metric::Undetected | Metric::UndetectedDowntime => first_crash(&[Pending, Unobserved])?,
+        _ if matches!(metric.formula(), MetricFormula::DetectionTime(..)) => {
+            first_crash(&[Pending, Unobserved])?
+        }
+        _ => return None,
+    };
+
+    let run = run.number;
+    let options = format!("--run {run} {option}");
+    let gap =
+        if why_command.len() + options.len() < hbsim_report::WIDTH { " " } else { " \\\n    " };
+    let time = format_time(at);
+    Some(format!("The first {case} is in run {run}, at {time}:\n{why_command}{gap}{options}"))
 }
 
 fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
@@ -307,6 +368,9 @@ impl ExpectationCheck<'_> {
                 "no wrong opinion was seen, so their duration is unknown: simulate longer, or set \
                  an expectation for wrong_opinions_per_pair_day"
                     .to_owned()
+            }
+            _ if self.metric == Metric::TwoLeaders && self.estimate.value == 0.0 => {
+                "it never happened, but no simulation can prove that it never will".to_owned()
             }
             MetricFormula::Sum(_) | MetricFormula::Share(_) if self.estimate.value == 0.0 => {
                 "it never happened, so its extent is unknown: simulate longer, or set an \

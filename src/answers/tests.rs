@@ -42,7 +42,8 @@ pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
     let (scenario, records) = &simulate(&document(text, changes));
     let chart_data = &mut ChartData::of(scenario);
     records.iter().for_each(|record| chart_data.add(record).expect("it cannot fail"));
-    let timeline = crate::commands::timeline(scenario, records, &RunControl::default());
+    let timeline = crate::commands::timeline(scenario, records, &RunControl::default())
+        .expect("it is repeatable");
     let summary = &Summary::of(scenario, records);
     RunReport {
         assignments: &[],

@@ -26,6 +26,9 @@ const MAX_OBSERVERS: usize = 4;
 /// The maximum number of periods of each kind per lane.
 const MAX_PER_LANE: usize = 100;
 
+/// It takes the place of an observer where most nodes must agree.
+const MAJORITY: &str = "majority";
+
 /// What happened to some nodes in one run.
 pub(crate) struct Timeline<'a> {
     scenario: &'a Scenario,
@@ -98,10 +101,7 @@ impl<'a> Timeline<'a> {
         let margin = (verdict - first) / 10.0;
         let window =
             TimeRange { from: window.from - margin, until: (window.until + margin).min(self.end) };
-        let lane = Lane {
-            heartbeats: heartbeats.iter().map(|at| at - crash).collect(),
-            ..self.lane(*node, window)
-        };
+        let lane = Lane { heartbeats: heartbeats.clone(), ..self.lane(*node, window) };
         let title = format!(
             "One crash close up: {} is declared dead {} later, after {} of silence",
             lane.name,
@@ -109,6 +109,25 @@ impl<'a> Timeline<'a> {
             short_duration(verdict - last)
         );
         Some(self.chart("crash", title, vec![lane], window, crash))
+    }
+
+    /// A lane for each node, with only the opinions of these nodes and of the majority.
+    pub(super) fn lanes_among_nodes(&self, window: TimeRange) -> Vec<Lane> {
+        let mut lanes = self.lanes(window);
+        let names = Vec::from_iter(lanes.iter().map(|lane| lane.name.clone()));
+        for (lane, node) in lanes.iter_mut().zip(&self.nodes) {
+            lane.opinions = self.opinions(*node, window).collect();
+            lane.opinions.retain(|one| one.observer == MAJORITY || names.contains(&one.observer));
+            // The text beside it also says "declares dead" of the opinion of a single observer.
+            for opinion in &mut lane.opinions {
+                opinion.dead |= self.histories.opinions.iter().any(|one| {
+                    one.value.opinion == Opinion::Dead && one.from.seconds() == opinion.from
+                });
+            }
+            // A verdict covers the suspicion of the same observer.
+            lane.opinions.sort_by_key(|one| one.dead);
+        }
+        lanes
     }
 
     /// The charts of the leaders or the first partition, of a crash, and of the whole run if more
@@ -283,13 +302,7 @@ impl<'a> Timeline<'a> {
     ) -> Chart {
         let (from, mut until) = (window.from - origin, window.until - origin);
         for lane in &mut lanes {
-            let states =
-                lane.states.iter_mut().flat_map(|state| [&mut state.from, &mut state.until]);
-            let opinions = lane
-                .opinions
-                .iter_mut()
-                .flat_map(|opinion| [&mut opinion.from, &mut opinion.until]);
-            states.chain(opinions).for_each(|time| *time -= origin);
+            lane.count_time_from(origin);
 
             let states =
                 lane.states.drain(MAX_PER_LANE.min(lane.states.len())..).map(|state| state.from);
@@ -384,7 +397,7 @@ impl<'a> Timeline<'a> {
         if let Some(history) = &self.majority {
             for period in history.marked_down(node) {
                 let (from, until) = (period.start.seconds(), period.end.seconds().min(self.end));
-                of_majority.push(("majority".to_owned(), TimeRange { from, until }, true));
+                of_majority.push((MAJORITY.to_owned(), TimeRange { from, until }, true));
             }
         }
 

@@ -1,8 +1,12 @@
 //! Explains a single wrong opinion or a single crash: what happened, and what would have prevented
-//! the wrong opinion or shortened the detection.
+//! the wrong opinion or shortened the detection. Where hbsim cannot know the cause, [`Evidence`]
+//! only lists the events.
 
 mod crash;
+mod diagram;
 mod event_lines;
+mod evidence;
+mod packets;
 mod parameters;
 mod remedies;
 mod repetitions;
@@ -11,7 +15,8 @@ mod wrong_opinion;
 use std::sync::Arc;
 
 use hbsim_base::units::{Span, Time, TimeRange};
-use hbsim_report::{Block, Report, ReportTable};
+use hbsim_report::chart::Chart;
+use hbsim_report::{Block, Report, ReportTable, Section};
 use hbsim_sim::events::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence,
     TimedEvent,
@@ -22,6 +27,10 @@ use hbsim_sim::results::{
 };
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
+
+use diagram::Diagram;
+pub(crate) use evidence::{Case, Evidence};
+use packets::packets_in;
 
 /// The wrong opinion or the crash to explain.
 #[derive(Clone, Copy, Debug)]
@@ -58,6 +67,9 @@ type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome, &Outcome) -> bool) -> 
 pub(crate) struct IncidentReport {
     /// What happened and why, in one or two sentences.
     pub answer: String,
+    /// Why a protocol has failed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    error: String,
     /// Paragraphs with the details, and with what would have helped.
     pub explanation: Vec<String>,
     /// Settings that would have helped, in the syntax of `--set`.
@@ -69,6 +81,11 @@ pub(crate) struct IncidentReport {
     pub title: String,
     /// The events.
     pub events: Vec<IncidentEvent>,
+    /// The command that writes all events of that time.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    trace_command: String,
+    #[serde(skip)]
+    diagram: Option<Chart>,
     /// What relative times refer to, and its time.
     #[serde(skip)]
     reference: Option<(&'static str, Time)>,
@@ -93,13 +110,42 @@ const HEARTBEATS_BEFORE_CRASH: u64 = 10;
 const HEARTBEATS_BEFORE_RELAYED: u64 = 40;
 /// How many intervals after an undetected crash the events end.
 const HEARTBEATS_AFTER_CRASH: u64 = 10;
+/// The diagram goes on for this share of its time, so that the verdict is not at its very edge.
+const DIAGRAM_MARGIN: f64 = 0.15;
 /// The maximum number of lines of events.
 const MAX_EVENT_LINES: usize = 60;
 
 impl<'a> Incident<'a> {
-    /// Selects the events that the explanation needs: all faults, the opinions about the subject,
-    /// and the messages between it and its observer.
+    /// Selects the events of the text, and those that only the diagram shows: the other messages of
+    /// the subject, reports between monitors, and a little time after the verdict.
     pub(crate) fn event_filter(&self) -> EventFilter {
+        let of_text = self.filter_of_text();
+        let cluster = self.scenario.cluster();
+        let subject = match self.kind {
+            IncidentKind::WrongOpinion(opinion) => opinion.pair.subject,
+            IncidentKind::Crash(crash) => crash.node,
+        };
+        let selects = move |event: &Event| {
+            if let Event::Message { message, .. } = event {
+                let ends = [message.from, message.to];
+                if ends.contains(&subject) || !ends.iter().any(|node| cluster.is_member(*node)) {
+                    return true;
+                }
+            }
+            (of_text.selects)(event)
+        };
+        let until = of_text.until.max(self.window_of_diagram().until);
+        EventFilter {
+            from: of_text.from,
+            until,
+            max_events: usize::MAX,
+            selects: Arc::new(selects),
+        }
+    }
+
+    /// Selects the events that the text needs: all faults, the opinions about the subject,
+    /// and the messages between it and its observer.
+    fn filter_of_text(&self) -> EventFilter {
         let relays_heartbeats = self.scenario.topology_properties().heartbeats.are_relayed;
         let (observer, subject, any_loss_matters) = match self.kind {
             IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => (
@@ -110,7 +156,7 @@ impl<'a> Incident<'a> {
             IncidentKind::Crash(crash) => (None, crash.node, false),
         };
         let selects = move |event: &Event| match event {
-            Event::Message { message, step } => {
+            Event::Message { message, step, .. } => {
                 let involves = |node| message.from == node || message.to == node;
                 // The subject may send its heartbeats to another monitor after such a message.
                 let is_role = message.kind == ROLE_MESSAGE
@@ -131,9 +177,7 @@ impl<'a> Incident<'a> {
 
     fn time_window(&self) -> TimeRange<Time> {
         let interval = self.scenario.heartbeat_timing().interval;
-        let earlier = |time: Time, heartbeats| {
-            Time::from_nanos(time.nanos().saturating_sub(interval.times(heartbeats).nanos()))
-        };
+        let earlier = |time, heartbeats| earlier(time, interval.times(heartbeats));
         match self.kind {
             IncidentKind::WrongOpinion(wrong_opinion) => {
                 let origin = self.original_opinion().map_or(wrong_opinion, |(_, origin)| origin);
@@ -210,13 +254,18 @@ impl<'a> Incident<'a> {
     /// confirms it.
     pub(crate) fn explain(
         &self,
-        event_log: &RecordedEvents,
+        all_events: &RecordedEvents,
         helps: SettingTest<'_>,
     ) -> IncidentReport {
-        match self.kind {
+        let EventFilter { until, selects, .. } = self.filter_of_text();
+        let event_log = &mut all_events.clone();
+        event_log.events.retain(|logged| logged.at <= until && selects(&logged.event));
+
+        let context;
+        let report = match self.kind {
             IncidentKind::WrongOpinion(wrong_opinion) => {
                 let Pair { observer, subject } = wrong_opinion.pair;
-                let context = IncidentContext::new(
+                context = IncidentContext::new(
                     self,
                     (Some(observer), subject),
                     event_log,
@@ -228,11 +277,85 @@ impl<'a> Incident<'a> {
                 let observer = crash::first_observer(crash, event_log)
                     .or_else(|| crash::crashed_observer(self.scenario, event_log));
                 let detected = crash.first_detected.unwrap_or(Time::NEVER);
-                let context =
-                    IncidentContext::new(self, (observer, crash.node), event_log, detected);
+                context = IncidentContext::new(self, (observer, crash.node), event_log, detected);
                 crash::explain_crash(self, crash, &context)
             }
+        };
+        IncidentReport {
+            diagram: Some(self.diagram(&context, all_events, &report.answer)),
+            ..report
         }
+    }
+
+    /// From a few heartbeats before the silence until shortly after the verdict.
+    fn window_of_diagram(&self) -> TimeRange<Time> {
+        let TimeRange { mut from, mut until } = self.time_window();
+        match self.kind {
+            // A wrong opinion can last for hours, in which the silence would not be visible.
+            IncidentKind::WrongOpinion(opinion) => {
+                until = opinion.end.min(opinion.start + (opinion.start - from));
+            }
+            IncidentKind::Crash(crash) => {
+                let interval = self.scenario.heartbeat_timing().interval;
+                from = earlier(crash.at, interval.times(HEARTBEATS_BEFORE + 1));
+            }
+        }
+        let until = until + (until - from).scaled(DIAGRAM_MARGIN);
+        TimeRange { from, until: until.min(self.outcome.end) }
+    }
+
+    fn diagram(
+        &self,
+        context: &IncidentContext<'_>,
+        event_log: &RecordedEvents,
+        title: &str,
+    ) -> Chart {
+        let window = self.window_of_diagram();
+        let is_drawn = |logged: &&TimedEvent| (window.from..=window.until).contains(&logged.at);
+        let events = event_log.events.iter().filter(is_drawn);
+
+        // The way of the verdict, from the node that decides down to the subject.
+        let decider = events.clone().find_map(|logged| match logged.event {
+            Event::DeclaredDead(pair) => Some(pair.observer),
+            _ => None,
+        });
+        let first_observer = self.original_opinion().map(|(_, opinion)| opinion.pair.observer);
+        let mut nodes = vec![context.subject];
+        for node in [first_observer, context.observer, decider].into_iter().flatten() {
+            if !nodes.contains(&node) {
+                nodes.insert(0, node);
+            }
+        }
+
+        let are_relayed = self.scenario.topology_properties().heartbeats.are_relayed;
+        let mut packets = packets_in(events);
+        packets.retain(|packet| {
+            let ends = [packet.message.from, packet.message.to];
+            let is_among_nodes = ends.iter().all(|node| nodes.contains(node));
+            is_among_nodes || are_relayed && packet.message.from == context.subject
+        });
+
+        let diagram = Diagram {
+            scenario: self.scenario,
+            run: self.run,
+            nodes: &nodes,
+            packets: &packets,
+            event_log,
+            history: self.history,
+            window,
+            origin: match self.kind {
+                IncidentKind::WrongOpinion(opinion) => opinion.start,
+                IncidentKind::Crash(crash) => crash.at,
+            },
+        };
+        let mut chart = diagram.chart(title);
+        if are_relayed {
+            chart.subtitle = format!(
+                "News about {} also travels between other nodes. Those messages are not drawn.",
+                context.subject()
+            );
+        }
+        chart
     }
 
     /// Names the scenario and the run.
@@ -400,6 +523,9 @@ impl IncidentReport {
     pub(crate) fn to_report(&self) -> Report {
         let mut blocks: Vec<Block> =
             self.explanation.iter().cloned().map(Block::Paragraph).collect();
+        if !self.error.is_empty() {
+            blocks.push(Block::Lines(self.error.clone()));
+        }
         if !self.settings.is_empty() {
             let options = Vec::from_iter(
                 self.settings.iter().map(|one| one.replace(" --set '", " \\\n     --set '")),
@@ -411,8 +537,14 @@ impl IncidentReport {
         }
         blocks.push(Block::Paragraph(self.title.clone()));
         blocks.extend((!self.events.is_empty()).then(|| Block::Table(self.events_table())));
+        if !self.trace_command.is_empty() {
+            blocks.push(Block::Lines(format!("All events of that time:\n{}", self.trace_command)));
+        }
+
+        let details =
+            vec![Section::new("Sequence diagram", self.diagram.clone().map(Block::Chart))];
         let question = "What happened, and why?".to_owned();
-        Report { question, answer: self.answer.clone(), ..Report::of_blocks(blocks) }
+        Report { question, answer: self.answer.clone(), details, ..Report::of_blocks(blocks) }
             .with_object(self)
     }
 
@@ -442,8 +574,13 @@ impl IncidentReport {
     }
 }
 
+/// So long before a time, but not before the run began.
+fn earlier(time: Time, span: Span) -> Time {
+    Time::from_nanos(time.nanos().saturating_sub(span.nanos()))
+}
+
 /// `12.345 s`.
-fn format_time(time: Time) -> String {
+pub(super) fn format_time(time: Time) -> String {
     format!("{:.3} s", time.seconds())
 }
 

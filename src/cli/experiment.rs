@@ -61,6 +61,16 @@ impl ReportFormat {
     }
 }
 
+/// Prepares a file of `--report`.
+pub(super) fn create_report(path: &Path) -> Result<(OutputFile, ReportFormat), Error> {
+    if path == Path::new("-") {
+        return Err(Error::invalid("--report -: standard output already contains the result")
+            .with_help("name a file, or use hbsim report RESULTS -o -"));
+    }
+    let format = ReportFormat::of(path)?;
+    Ok((OutputFile::create(path, Replaces::Signed(format.signature()), REPORT_HELP)?, format))
+}
+
 /// What a picture shows.
 #[derive(Clone, Debug, Args)]
 pub(super) struct ChartChoice {
@@ -326,12 +336,7 @@ impl OutputOptions {
             );
             return Err(Error::invalid(reason).with_help("put the report beside the folder"));
         }
-        if path == Path::new("-") {
-            return Err(Error::invalid("--report -: standard output already contains the result")
-                .with_help("name a file, or use hbsim report RESULTS -o -"));
-        }
-        let format = ReportFormat::of(path)?;
-        Ok((OutputFile::create(path, Replaces::Signed(format.signature()), REPORT_HELP)?, format))
+        create_report(path)
     }
 
     /// Prepares the file of `--out`, if that names no folder.

@@ -76,14 +76,14 @@ pub(super) fn trace(
 
     let quiet = options.output.quiet;
     let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
-    let (text, note) = with_progress(options.resources.apply_to(session), quiet, |session, _| {
+    let trace = with_progress(options.resources.apply_to(session), quiet, |session, _| {
         commands::trace(&request, session)
     })?;
-    write(&text)?;
-    if let Some(note) = note.filter(|_| !quiet) {
+    write(&trace.text)?;
+    if let Some(note) = trace.note.filter(|_| !quiet) {
         print_to_stderr(note);
     }
-    Ok(Status::Success)
+    trace.failure.map_or(Ok(Status::Success), Err)
 }
 
 fn parse_time(text: &str) -> Result<Span, String> {

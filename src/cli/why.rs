@@ -1,12 +1,15 @@
 //! `hbsim why`: explains one wrong opinion, or how one crash was detected.
 
+use std::path::PathBuf;
+
 use clap::Args;
 use hbsim_base::error::Error;
 
+use super::experiment::{ReportFormat, create_report};
 use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
 use super::session::with_progress;
-use crate::commands::{Request, Session};
+use crate::commands::{FirstFailure, Request, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct WhyArguments {
@@ -24,6 +27,12 @@ pub(super) struct WhyArguments {
     /// opinions]
     #[arg(long, value_name = "K", value_parser = clap::value_parser!(u32).range(1..))]
     crash: Option<u32>,
+    /// The first failure of this kind in that run
+    #[arg(long, value_enum, value_name = "KIND", conflicts_with_all = ["wrong_opinion", "crash"])]
+    first: Option<FirstFailure>,
+    /// Also draw a sequence diagram to a file that ends in .svg, or write a page with it to any other
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
     /// The output format
     #[arg(long, value_enum, default_value_t = ExplanationFormat::Text)]
     format: ExplanationFormat,
@@ -33,10 +42,20 @@ pub(super) struct WhyArguments {
 }
 
 pub(super) fn why(arguments: &WhyArguments, session: &Session) -> Result<Status, Error> {
-    let WhyArguments { run, wrong_opinion, crash, format, quiet, .. } = *arguments;
-    let request = Request::Why { scenario: arguments.scenario.read()?, run, wrong_opinion, crash };
-    format.print(
-        &with_progress(session.clone(), quiet, |session, _| session.answer(&request))?,
-        quiet,
-    )
+    let WhyArguments { run, wrong_opinion, crash, first, format, quiet, .. } = *arguments;
+    let request =
+        Request::Why { scenario: arguments.scenario.read()?, run, wrong_opinion, crash, first };
+    let (file, report) = with_progress(session.clone(), quiet, |session, _| {
+        // The file is opened first, so that a wrong path is found before the wait.
+        let file = arguments.report.as_deref().map(create_report).transpose()?;
+        Ok::<_, Error>((file, session.answer(&request)?))
+    })?;
+
+    let status = format.print(&report, quiet)?;
+    match file {
+        Some((file, ReportFormat::Chart)) => file.write(&report.to_svg())?,
+        Some((file, ReportFormat::Page)) => file.write(&report.to_html())?,
+        None => (),
+    }
+    Ok(status)
 }

@@ -71,22 +71,35 @@ pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
 /// The command line of an experiment. There is none if its scenarios have different changes.
 pub(super) fn command_line(request: &Request) -> Option<String> {
     let (command, options) = command_and_options(request)?;
-    let scenarios = request.scenarios();
+    let sources = if let Request::Compare { sources, .. } = request { &sources[..] } else { &[] };
+    line_of(command, request.scenarios(), sources, &options)
+}
+
+/// The line of any command about one scenario, without options of its own.
+pub(super) fn command_about(command: &str, scenario: &ScenarioInput) -> String {
+    line_of(command, std::slice::from_ref(scenario), &[], &[]).expect("there is one scenario")
+}
+
+/// If there are `sources`, they take the place of the names of the scenarios.
+fn line_of(
+    command: &str,
+    scenarios: &[ScenarioInput],
+    sources: &[String],
+    options: &[CommandOption],
+) -> Option<String> {
     let changes = scenario_options(scenarios.first()?);
     if scenarios.iter().any(|scenario| scenario_options(scenario) != changes) {
         return None;
     }
     let mut words = vec!["hbsim", command];
-    match request {
-        Request::Compare { sources, .. } if !sources.is_empty() => {
-            words.extend(sources.iter().map(String::as_str))
+    words.extend(sources.iter().map(String::as_str));
+    if sources.is_empty() {
+        for scenario in scenarios {
+            words.push(if scenario.name == STANDARD_INPUT { "-" } else { &scenario.name });
         }
-        _ => words.extend(
-            scenarios.iter().map(|one| if one.name == STANDARD_INPUT { "-" } else { &one.name }),
-        ),
     }
     let programs = [option("--protocol", scenarios[0].protocols.commands())];
-    for (name, values) in programs.iter().chain(&changes).chain(&options) {
+    for (name, values) in programs.iter().chain(&changes).chain(options) {
         words
             .extend(values.iter().flat_map(|value| [*name, value]).filter(|word| !word.is_empty()));
     }

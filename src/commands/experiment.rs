@@ -21,6 +21,9 @@ pub struct Experiment {
     /// The versions of the user's own protocols in it, by their names.
     #[serde(default)]
     pub(crate) protocols: BTreeMap<String, String>,
+    /// The values of `--protocol` that provide them. An argument can change a program, too.
+    #[serde(default)]
+    programs: Vec<String>,
     /// The request, with the content of all files that it names.
     pub(crate) request: Request,
 }
@@ -41,6 +44,7 @@ impl Experiment {
         let added = request.scenarios().iter().flat_map(|scenario| &scenario.protocols.0);
         let named = added.filter(|kind| has_word(&text, kind.name));
         Experiment {
+            programs: named.clone().filter_map(|kind| kind.command.clone()).collect(),
             protocols: named.map(|kind| (kind.name.into(), kind.version.into())).collect(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             engine_revision: ENGINE_REVISION,
@@ -80,6 +84,7 @@ impl Experiment {
             ("version", vec![self.version.clone()]),
             ("engine revision", vec![self.engine_revision.to_string()]),
             ("protocol", protocols.collect()),
+            ("--protocol", self.programs.clone()),
             ("command", vec![command.to_owned()]),
             ("number of scenarios", vec![scenarios.len().to_string()]),
         ];

@@ -9,6 +9,7 @@ use hbsim_base::error::Error;
 use hbsim_report::{DataFormat, Report};
 
 use super::check::{CostEstimate, cost_of_cells};
+use super::command_line::command_about;
 use super::compare::CompareCommand;
 use super::run::RunCommand;
 use super::stopwatch::Clock;
@@ -94,7 +95,25 @@ impl Job {
             Command::Topologies(topologies) => topologies.execute(workspace),
             Command::Tune(tune) => tune.execute(workspace),
         };
-        Ok(Report { command: command_line, warnings: self.warnings(), ..report? })
+        let report = report.map_err(|error| match self.why_command(workspace) {
+            Some(command) => error.with_context(format!("To see what led there:\n{command}")),
+            None => error,
+        })?;
+        Ok(Report { command: command_line, warnings: self.warnings(), ..report })
+    }
+
+    /// The command that shows the run in which a protocol has failed.
+    fn why_command(&self, workspace: &Workspace) -> Option<String> {
+        let failed = workspace.control.failed_run()?;
+        let scenario = match &self.command {
+            Command::Run(_) | Command::Compare(_) => {
+                self.experiment.request.scenarios()[failed.cell as usize].clone()
+            }
+            Command::Sweep(sweep) => sweep.input_of(failed.cell),
+            // They make up scenarios that no command line names.
+            Command::Topologies(_) | Command::Tune(_) => return None,
+        };
+        Some(format!("{} --run {}", command_about("why", &scenario), failed.run))
     }
 
     /// Writes the numbers of its report, even if they would not fit into memory.

@@ -3,7 +3,9 @@
 use hbsim_base::config::{Assignment, InputFile};
 use serde::{Deserialize, Serialize};
 
-use super::{ConditionsInput, DetectionGoal, MessagesGoal, ScenarioInput, SurvivalGoal};
+use super::{
+    ConditionsInput, DetectionGoal, FirstFailure, MessagesGoal, ScenarioInput, SurvivalGoal,
+};
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.
 ///
@@ -140,7 +142,7 @@ pub enum Request {
     /// ```
     /// # use hbsim::*;
     /// let scenario = ScenarioInput::built_in("gc-pauses")?;
-    /// let request = Request::Why { scenario, run: 0, wrong_opinion: Some(1), crash: None };
+    /// let request = Request::Why { scenario, run: 0, wrong_opinion: Some(1), crash: None, first: None };
     /// let report = Session::new().answer(&request)?;
     /// assert!(report.answer.contains("paused"));
     /// # Ok::<(), Error>(())
@@ -155,6 +157,8 @@ pub enum Request {
         wrong_opinion: Option<u32>,
         /// Instead, the number of a crash, from 1.
         crash: Option<u32>,
+        /// Instead, the first failure of this kind.
+        first: Option<FirstFailure>,
     },
     /// What does theory predict, and by which formulas?
     ///

@@ -5,13 +5,15 @@ use hbsim_base::error::Error;
 use hbsim_report::{Remark, Report};
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::cost::RunCost;
+use hbsim_sim::events::EventFilter;
+use hbsim_sim::repeatability::not_deterministic;
 use hbsim_sim::results::RunRecord;
 use hbsim_sim::run_files::RunFiles;
 use hbsim_sim::runner::{Plan, RunControl, RunDetails, Runner};
 use hbsim_sim::scenario::{NODES_KEY, Scenario};
 use hbsim_sim::single_run::run_in_detail;
 
-use super::command_line::command_line;
+use super::command_line::{command_about, command_line};
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
@@ -26,6 +28,7 @@ pub(super) struct RunCommand {
     is_changed: bool,
     counts_by_second: bool,
     sweep_command: String,
+    why_command: String,
 }
 
 impl RunCommand {
@@ -45,6 +48,7 @@ impl RunCommand {
             is_changed: input.is_changed(),
             counts_by_second,
             sweep_command: command_line(&sweep).unwrap_or_default(),
+            why_command: command_about("why", input),
         })
     }
 
@@ -71,7 +75,7 @@ impl RunCommand {
         remarks.extend(summary.remarks());
         let mut report =
             Report { data: summary.table(run.shown), remarks, ..describe(&run, workspace)? };
-        add_goals(&mut report, scenario, summary);
+        add_goals(&mut report, scenario, summary, records, &self.why_command);
         Ok(report)
     }
 
@@ -139,30 +143,54 @@ fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error>
     let with_details = workspace.detail >= Detail::Sections;
     // After Ctrl-C, nobody wants to wait for further runs.
     let has_timeline = with_details && workspace.unfinished.is_none();
-    let timeline =
-        has_timeline.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
+    let timeline = if has_timeline {
+        timeline(run.scenario, run.records, &workspace.control)
+    } else {
+        Ok(None)
+    };
     workspace.check_interrupted()?;
-    Ok(run.report(timeline.as_ref(), with_details))
+
+    match timeline {
+        Ok(timeline) => Ok(run.report(timeline.as_ref(), with_details)),
+        // The finished runs are still worth showing.
+        Err(error) => {
+            let mut report = run.report(None, with_details);
+            let reason = &error.diagnostics()[0].reason;
+            report.answer += &format!(" These results cannot be repeated, because {reason}.");
+            Ok(report)
+        }
+    }
 }
 
 /// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose
-/// nodes, and to record their events. Returns `None` if that would take too long, or if it was
-/// stopped.
+/// nodes, and to record their events. Returns `None` if that would take too long, and an error if the
+/// run goes differently this time.
 pub(crate) fn timeline<'a>(
     scenario: &'a Scenario,
     records: &[RunRecord],
     control: &RunControl,
-) -> Option<Timeline<'a>> {
+) -> Result<Option<Timeline<'a>>, Error> {
     let RunCost { messages, memory_bytes, .. } = RunCost::of(scenario);
     if messages > MAX_MESSAGES_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
-        return None;
+        return Ok(None);
     }
     let dullness = |run: &&RunRecord| {
         (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty())
     };
-    let run = records.iter().min_by_key(dullness).map_or(0, |run| run.number);
-    let outcome = run_in_detail(scenario, run, None, control)?.outcome;
+    let record = records.iter().min_by_key(dullness);
+    let run = record.map_or(0, |record| record.number);
+    let repeat = |filter| {
+        let output = run_in_detail(scenario, run, filter, control)
+            .ok_or_else(|| control.reason_to_stop())?;
+        if record.is_some_and(|record| record.digest != output.digest) {
+            return Err(not_deterministic(scenario, None));
+        }
+        Ok(output)
+    };
+
+    // A protocol of the user's own must not print its lines a second time.
+    let outcome = repeat(scenario.topology.own().map(|_| EventFilter::nothing()))?.outcome;
     let (nodes, filter) = Timeline::choose_nodes(scenario, &outcome);
-    let output = run_in_detail(scenario, run, Some(filter), control)?;
-    Some(Timeline::new(scenario, run, nodes, &output.event_log, output.history))
+    let output = repeat(Some(filter))?;
+    Ok(Some(Timeline::new(scenario, run, nodes, &output.event_log, output.history)))
 }

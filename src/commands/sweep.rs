@@ -25,8 +25,8 @@ const MAX_SHOWN_CELLS: usize = 10_000;
 
 pub(crate) struct SweepCommand {
     pub(super) plan: Plan,
-    /// The text of the file, and whether the request changes it.
-    text: String,
+    /// The scenario without the swept values, and whether the request changes its file.
+    base: ScenarioInput,
     is_changed: bool,
     /// See [`own_setting`].
     own_setting: Vec<String>,
@@ -69,11 +69,21 @@ impl SweepCommand {
         let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
         Ok(SweepCommand {
             plan,
-            text: input.text.clone(),
+            base,
             is_changed,
             own_setting: own_setting(input),
             command_to_change,
         })
+    }
+
+    /// One cell as a scenario of its own.
+    pub(super) fn input_of(&self, cell: u32) -> ScenarioInput {
+        let mut input = self.base.clone();
+        if input.base_document().is_ok_and(|document| document.at("sweep").is_some()) {
+            input.set.push(Assignment::new("sweep", "{}"));
+        }
+        input.set.extend(self.plan.assignments(cell));
+        input
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -127,7 +137,7 @@ impl SweepCommand {
         let (report, totals) = self.report(workspace)?;
         let Some(folder) = &workspace.folder else { return Ok(report) };
         // The stored file is unchanged, so the command line with all changes is added as a comment.
-        let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.text);
+        let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.base.text);
         write_scenario(folder, "scenario.toml", &text, self.plan.files())?;
         let writer = report.data.writer(workspace.csv, folder.file("summary.csv")?)?;
         let details =

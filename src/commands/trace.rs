@@ -9,7 +9,7 @@ use hbsim_base::units::{Span, Time, TimeRange, exact_seconds};
 use hbsim_sim::events::{EventFilter, EventSelector, RecordedEvents};
 use hbsim_sim::model::NodeId;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_in_detail;
+use hbsim_sim::single_run::{TracedRun, protocol_error, run_traced};
 use hbsim_sim::trace::Trace;
 
 use super::why::check_run;
@@ -38,22 +38,37 @@ pub(crate) enum TracedNodes {
     Among(String),
 }
 
-/// The text of the trace, and a note if events are missing in it.
-pub(crate) fn trace(
-    request: &TraceRequest,
-    session: &Session,
-) -> Result<(String, Option<String>), Error> {
+pub(crate) struct WrittenTrace {
+    pub text: String,
+    /// Says which events are missing in it.
+    pub note: Option<String>,
+    /// The failure of a protocol, with which it ends.
+    pub failure: Option<Error>,
+}
+
+pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<WrittenTrace, Error> {
     let TraceRequest { run, max_events, .. } = *request;
     let scenario = &session.with_protocols(request.scenario.clone()).read()?;
     check_run(run, scenario)?;
-    let window = time_window(request, scenario.duration)?;
+    let mut window = time_window(request, scenario.duration)?;
     let (selects, nodes) = selector(request.nodes.as_ref(), scenario)?;
     let control = session.control_single_runs(scenario, 1)?;
     let filter = EventFilter { from: window.from, until: window.until, max_events, selects };
-    let output = run_in_detail(scenario, run, Some(filter), &control);
-    let event_log = &output.ok_or_else(|| control.reason_to_stop())?.event_log;
+
+    let mut error = None;
+    let event_log = &match run_traced(scenario, run, filter, &control)? {
+        TracedRun::Complete(output) => output.event_log,
+        TracedRun::Failed(failure) => {
+            error = Some(protocol_error(&failure, scenario, Some(run)));
+            window.until = window.until.min(failure.time);
+            window.from = window.from.min(failure.time);
+            failure.event_log
+        }
+    };
+
     let trace = Trace { scenario, run, window, nodes: nodes.as_deref(), event_log };
-    Ok((trace.to_json_lines().map_err(io::Error::other)?, omitted_events_note(&trace)))
+    let text = trace.to_json_lines().map_err(io::Error::other)?;
+    Ok(WrittenTrace { text, note: omitted_events_note(&trace), failure: error })
 }
 
 /// The note about events that are missing in the trace, if any. A later start helps against missing

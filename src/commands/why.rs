@@ -1,27 +1,43 @@
-//! `why`: explains one wrong opinion, or how one crash was detected.
-
-use std::sync::Arc;
+//! `why`: explains one wrong opinion or crash, or shows the events that led to a failure.
+//!
+//! The run is simulated twice: to find the incident, and to record the events around it.
 
 use hbsim_base::error::Error;
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Span;
 use hbsim_report::Report;
 use hbsim_sim::events::EventFilter;
 use hbsim_sim::model::Authority;
-use hbsim_sim::results::{Cause, History, Outcome};
+use hbsim_sim::repeatability::not_deterministic;
+use hbsim_sim::results::{Cause, History, Outcome, WrongOpinion};
+use hbsim_sim::runner::RunControl;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_in_detail;
+use hbsim_sim::single_run::{TracedRun, run_in_detail, run_traced};
+use serde::{Deserialize, Serialize};
 
+use super::command_line::command_about;
 use super::{ScenarioInput, Session};
 use crate::analysis::settings::{Setting, Settings};
-use crate::answers::{Incident, IncidentKind};
+use crate::answers::{Case, Evidence, Incident, IncidentKind};
+
+/// A failure of the cluster whose first case [`Request::Why`](super::Request::Why) can show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "cli", derive(clap::ValueEnum))]
+#[serde(rename_all = "kebab-case")]
+pub enum FirstFailure {
+    /// The cluster declares a living node dead
+    FalsePositive,
+    /// Two nodes are the leader at once
+    TwoLeaders,
+}
 
 /// What to explain. Numbers start at 1.
 #[derive(Clone, Copy)]
 pub(super) enum Subject {
     WrongOpinion(usize),
     Crash(usize),
-    /// The first wrong opinion, or else the first crash.
-    First,
+    First(FirstFailure),
+    /// The user has left the choice to hbsim.
+    Any,
 }
 
 pub(super) fn why(
@@ -32,23 +48,86 @@ pub(super) fn why(
 ) -> Result<Report, Error> {
     let scenario = &input.read()?;
     check_run(run, scenario)?;
-    // The first simulation finds the incident, the second records the events around it.
-    let control = session.control_single_runs(scenario, 2)?;
+    let control = &session.control_single_runs(scenario, 2)?;
+
+    let is_diagnosed =
+        scenario.knows_causes() && !matches!(subject, Subject::First(FirstFailure::TwoLeaders));
+    let diagnosis =
+        if is_diagnosed { diagnose(input, scenario, run, subject, control)? } else { None };
+    let report = match diagnosis {
+        Some(report) => report,
+        None => show_evidence(input, scenario, run, subject, control)?,
+    };
+    Ok(Report { title: scenario.name.clone(), warnings: scenario.replaced.clone(), ..report })
+}
+
+/// Only lists the events.
+fn show_evidence(
+    input: &ScenarioInput,
+    scenario: &Scenario,
+    run: u32,
+    subject: Subject,
+    control: &RunControl,
+) -> Result<Report, Error> {
+    use TracedRun::{Complete, Failed};
+
+    let first = run_traced(scenario, run, EventFilter::nothing(), control)?;
+    let case = match &first {
+        Complete(output) => subject.find_case(&output.outcome, run)?,
+        Failed(failure) => Case::Exception(failure),
+    };
+    let evidence = Evidence::new(scenario, run, case);
+
+    let second = run_traced(scenario, run, evidence.event_filter(), control)?;
+    let (event_log, history) = match (&first, &second) {
+        (Complete(first), Complete(second))
+            if first.digest == second.digest
+                && first.event_log.packet_checksum == second.event_log.packet_checksum =>
+        {
+            (&second.event_log, second.history.as_ref())
+        }
+        (Failed(first), Failed(second))
+            if first.time == second.time
+                && first.event_log.packet_checksum == second.event_log.packet_checksum =>
+        {
+            (&second.event_log, None)
+        }
+        _ => return Err(not_deterministic(scenario, None)),
+    };
+
+    let trace_command = format!("{} --trace - --run {run}", command_about("run", input));
+    let mut report = evidence.report(event_log, history, &trace_command);
+    if matches!(first, Failed(_)) && !matches!(subject, Subject::Any) {
+        report.title +=
+            " To see another incident, end the run before the failure with --set duration.";
+    }
+    Ok(report.to_report())
+}
+
+/// Names the cause, and tries what would have helped. `None` for a false positive behind which no
+/// wrong opinion is listed, such as one from the warm-up.
+fn diagnose(
+    input: &ScenarioInput,
+    scenario: &Scenario,
+    run: u32,
+    subject: Subject,
+    control: &RunControl,
+) -> Result<Option<Report>, Error> {
     let simulate = |filter| {
-        run_in_detail(scenario, run, filter, &control).ok_or_else(|| control.reason_to_stop())
+        run_in_detail(scenario, run, filter, control).ok_or_else(|| control.reason_to_stop())
     };
     // Only the history has the verdicts of a majority. A run keeps it if it has an event log.
-    let no_events = EventFilter {
-        from: Time::ZERO,
-        until: Time::ZERO,
-        max_events: 0,
-        selects: Arc::new(|_| false),
-    };
     let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
-    let output = simulate(is_by_majority.then_some(no_events))?;
-    let (outcome, history) =
-        (&output.outcome, if is_by_majority { output.history.as_ref() } else { None });
-    let (number, kind) = subject.preferring_verdicts(outcome, history).find(outcome, run)?;
+    let output = simulate(is_by_majority.then(EventFilter::nothing))?;
+    let outcome = &output.outcome;
+    let history = if is_by_majority { output.history.as_ref() } else { None };
+
+    let subject = match (subject, opinion_behind_false_positive(outcome)) {
+        (Subject::First(_), Some((number, _))) => Subject::WrongOpinion(number),
+        (Subject::First(_), None) => return Ok(None),
+        _ => subject.preferring_verdicts(outcome, history),
+    };
+    let (number, kind) = subject.find(outcome, run)?;
     let incident = Incident { scenario, run, number, kind, outcome, history };
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
@@ -66,7 +145,7 @@ pub(super) fn why(
         // A change could just delay the harm.
         let wait = Span::from_seconds(changed.time_scale().longest_timeout);
         changed.duration = changed.duration.min(until + wait);
-        Some(run_in_detail(&changed, run, None, &control)?.outcome)
+        Some(run_in_detail(&changed, run, None, control)?.outcome)
     };
 
     // Users of a real system can only change its parameters.
@@ -99,8 +178,17 @@ pub(super) fn why(
     if control.must_stop() {
         Err(control.reason_to_stop())
     } else {
-        Ok(Report { warnings: scenario.replaced.clone(), ..explanation.to_report() })
+        Ok(Some(explanation.to_report()))
     }
+}
+
+/// The oldest of the wrong opinions that made up the first false positive, and its number.
+fn opinion_behind_false_positive(outcome: &Outcome) -> Option<(usize, &WrongOpinion)> {
+    let (at, node) = outcome.first_false_positive?;
+    let opinions = (1..).zip(&outcome.wrong_opinions);
+    opinions
+        .filter(|(_, one)| one.pair.subject == node && (one.start..=one.end).contains(&at))
+        .min_by_key(|(_, one)| one.start)
 }
 
 /// Returns an error if there is no run with this number.
@@ -115,20 +203,45 @@ pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), Error
 }
 
 impl Subject {
-    pub(super) fn new(wrong_opinion: Option<u32>, crash: Option<u32>) -> Result<Subject, Error> {
-        match (wrong_opinion, crash) {
-            (Some(number), None) => Ok(Subject::WrongOpinion(number as usize)),
-            (None, Some(number)) => Ok(Subject::Crash(number as usize)),
-            (None, None) => Ok(Subject::First),
-            (Some(_), Some(_)) => Err(Error::invalid("only one event can be explained at a time")
-                .with_help("give either `wrong_opinion` or `crash`")),
+    pub(super) fn new(
+        wrong_opinion: Option<u32>,
+        crash: Option<u32>,
+        first: Option<FirstFailure>,
+    ) -> Result<Subject, Error> {
+        match (wrong_opinion, crash, first) {
+            (Some(number), None, None) => Ok(Subject::WrongOpinion(number as usize)),
+            (None, Some(number), None) => Ok(Subject::Crash(number as usize)),
+            (None, None, Some(failure)) => Ok(Subject::First(failure)),
+            (None, None, None) => Ok(Subject::Any),
+            _ => Err(Error::invalid("only one event can be explained at a time")
+                .with_help("give either `wrong_opinion`, `crash` or `first`")),
+        }
+    }
+
+    /// The case whose events to list. Without a choice, that is the first one of the gravest kind.
+    fn find_case(self, outcome: &Outcome, run: u32) -> Result<Case<'_>, Error> {
+        if let Subject::Any | Subject::First(FirstFailure::TwoLeaders) = self
+            && let Some((at, leaders)) = outcome.leadership.and_then(|all| all.first_two_leaders)
+        {
+            return Ok(Case::TwoLeaders { at, leaders });
+        }
+        if let Subject::Any | Subject::First(FirstFailure::FalsePositive) = self
+            && let Some((at, node)) = outcome.first_false_positive
+        {
+            let observer = opinion_behind_false_positive(outcome).map(|(_, one)| one.pair.observer);
+            return Ok(Case::FalsePositive { at, node, observer });
+        }
+
+        match self.find(outcome, run)? {
+            (_, IncidentKind::WrongOpinion(opinion)) => Ok(Case::WrongOpinion(opinion)),
+            (_, IncidentKind::Crash(crash)) => Ok(Case::Crash(crash)),
         }
     }
 
     /// Most wrong opinions of single nodes do no harm, so one that the majority shared comes first.
     /// The longest is taken, because a short one may only have coincided with the verdict.
     fn preferring_verdicts(self, outcome: &Outcome, history: Option<&History>) -> Subject {
-        let (Subject::First, Some(history)) = (self, history) else { return self };
+        let (Subject::Any, Some(history)) = (self, history) else { return self };
         let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
             opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
         });
@@ -151,7 +264,16 @@ impl Subject {
             }
             Subject::Crash(number) => crash(number)
                 .ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run)),
-            Subject::First => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
+            Subject::First(failure) => {
+                let reason = match failure {
+                    FirstFailure::FalsePositive => format!("run {run} has no false positives"),
+                    FirstFailure::TwoLeaders => format!("run {run} never has two leaders"),
+                };
+                Err(Error::invalid(reason).with_help(
+                    "choose another run with --run; a missed goal in [[expect]] names one",
+                ))
+            }
+            Subject::Any => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
                 let help = "try a longer run with --set duration=1d; with --out, hbsim run lists \
                     the runs that have any in runs.csv";
                 Error::invalid(format!("run {run} has no wrong opinions and no crashes"))

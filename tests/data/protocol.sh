@@ -34,6 +34,9 @@ make_mistake() {
     unknown-action) echo '[{"sned":1}]' ;;
     answers-twice) printf '[]\n[]\n' ;;
     unknown-receiver) echo '[{"send":{"to":2,"packet":0}}]' ;;
+    negative-delay) echo '[{"set_timer":{"delay":-1,"timer":0}}]' ;;
+    trickles) while printf .; do for _ in $(seq 50); do :; done; done ;;
+    shows-hash-seed) echo "hash seed $PYTHONHASHSEED" >&2 && echo '[]' ;;
     claims-a-role) echo '[{"set_role":"leader"}]' ;;
     # The process id differs from run to run.
     uses-its-id) echo "[{\"set_timer\":{\"delay\":0.0$$,\"timer\":0}}]" && mistake= ;;

@@ -200,3 +200,44 @@ fn an_extreme_value_spoils_each_solution() {
     }
     assert!(not_failed.is_empty(), "{}", not_failed.join("\n"));
 }
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn nodes_in_python_cannot_pass_by_sharing_their_memory() {
+    const PROGRAM: &str = "
+from hbsim_protocol import *
+last_seen = {}
+class Probes(Node):
+    interval = Seconds(1)
+    ATTRIBUTE
+    def detection(self, nodes):
+        return ByProtocol(2)
+    def start(self, host):
+        host.set_timer(host.phase)
+    def on_timer(self, host, timer):
+        last_seen[host.me] = host.now
+        for node, seen in last_seen.items():
+            if host.now - seen > 2:
+                host.report(node, 'dead')
+        host.set_timer(1)
+run(Probes, 'probes')";
+
+    let examples = project().join("examples/python");
+    let folder = scratch("python-sharing");
+    fs::copy(examples.join("hbsim_protocol.py"), folder.join("hbsim_protocol.py")).expect("a copy");
+    let program = folder.join("answer.py");
+    let protocol = format!("--protocol=python3 '{}'", utf8(&program));
+
+    for (attribute, text) in [
+        ("seen = {}", "create it in start(): self.seen ="),
+        ("KINDS = ['ping']", "If it is a constant, make it a tuple"),
+        ("_pair = (1, set())", "share the set in Probes._pair"),
+        ("KINDS = ('ping',)", "✗  messages_per_s"),
+    ] {
+        fs::write(&program, PROGRAM.replace("ATTRIBUTE", attribute)).expect("it can be written");
+        let output = hbsim(&["run", utf8(&examples.join("11-broken-link.toml")), &protocol]);
+
+        let output = output.stdout + &output.stderr;
+        assert!(output.contains(text), "{attribute}: {output}");
+    }
+}

@@ -233,9 +233,9 @@ fn all_commands_take_a_protocol() {
     for (command, fields, changes, text) in [
         ("run", json!({}), &[][..], "8 nodes run the protocol central, with one monitor."),
         ("run", json!({}), everybody, "declared dead by the protocol if most nodes agree"),
-        ("why", json!({}), &[], "because messages were lost"),
-        ("why", json!({ "wrong_opinion": 1 }), everybody, "because messages were lost"),
-        ("why", json!({ "wrong_opinion": 1 }), everybody, "No other setting was tried"),
+        ("why", json!({}), &[], "was declared dead although it was alive"),
+        ("why", json!({ "wrong_opinion": 1 }), everybody, "wrongly considered"),
+        ("why", json!({ "wrong_opinion": 1 }), everybody, "is lost"),
         ("check", json!({}), everybody, "the same events twice"),
         ("explain", json!({}), everybody, "none is known for this topology"),
         ("compare_topologies", json!({ "topologies": ["central", "pull"] }), everybody, "central"),
@@ -270,6 +270,36 @@ fn all_commands_take_a_protocol() {
 }
 
 #[test]
+fn why_shows_the_one_unusual_packet_among_hundreds_escaped_and_shortened() {
+    let changes = ["topology=faulty", "mistake=fails-later", "nodes=40", "loss=0"];
+
+    let text = answer("why", json!({}), &changes).expect("a failure is shown").to_string();
+
+    for part in ["At 25.000 s", "Only 50 of", r"n3 prints: red: \x1b[31m", r"\xff\xff…"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+}
+
+#[test]
+fn why_begins_with_two_leaders_and_lists_the_faults_and_roles_before() {
+    let outage = "faults=[{kind='partition',isolate='leader',at='20.5s',for='10s'}]";
+    let changes = ["topology=successor", "network={latency='1ms'}", "nodes=3", outage];
+
+    let text = answer("why", json!({}), &changes).expect("it is valid").to_string();
+
+    for part in [
+        "At 26.000 s in run 0, both n0 and n1 were the leader.",
+        " 3.000 s  n0 becomes leader",
+        "20.500 s  a partition between n0 and the others starts",
+        r"21.000 s  n0 → n1 \x01\x00\x00\x00 is blocked by a partition",
+        "26.000 s  n1 becomes leader",
+    ] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    assert!(!text.contains("because") && !text.contains("would have"), "{text}");
+}
+
+#[test]
 fn a_sweep_varies_its_settings_and_its_kind() {
     let axes = [("topology", "everybody,centralized"), ("patience", "4s,8s")];
     let axes = Vec::from(axes.map(|(key, values)| Assignment::new(key, values)));
@@ -295,8 +325,8 @@ fn mistakes_in_its_code_are_named_with_the_seed_the_node_and_the_time() {
     for (mistake, text) in [
         ("panic", "index out of bounds"),
         ("unknown-receiver", "it sends a packet to node 8, but the numbers go from 0 to 7"),
-        ("endless-timers", "it sets timers without a delay again and again"),
-        ("endless-packets", "it gets packets without latency again and again"),
+        ("endless-timers", "it causes a storm"),
+        ("endless-packets", "it causes a storm"),
         ("watches-too-many", "it watches node 5, which ByPeers(1) does not allow"),
         ("reports-opinion", "it reports an opinion, but with ByPeers(1) the detector does"),
     ] {
@@ -322,6 +352,7 @@ fn what_cannot_work_is_refused_with_its_reason() {
         ("run", json!({}), &["topology.jitter=[0,0.1]"], "`jitter` is not a key"),
         ("run", json!({}), &["topology=faulty", "mistake=in-detection"], "faulty cannot run with"),
         ("run", json!({}), &["topology=faulty", "mistake=too-large"], "UDP carries at most"),
+        ("run", json!({}), &["topology=faulty", "mistake=tiny-delays"], "it causes a storm"),
         ("check", json!({}), &["topology=faulty", "mistake=global-state"], "is not deterministic"),
         ("tune", json!({ "detect": "9s" }), &[own], "name it with --over"),
         ("compare_topologies", json!({ "topologies": ["everybody"] }), &[], "hbsim cannot vary"),

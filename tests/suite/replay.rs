@@ -98,6 +98,7 @@ fn why_explains_the_wrong_opinion_with_the_same_number() {
     for wrong in list(&recording, "wrong_opinions") {
         let wrong_opinion = Some(seconds(wrong, "number") as u32);
         let why = answer(&Request::Why {
+            first: None,
             scenario: built_in("game"),
             run: 0,
             wrong_opinion,

@@ -32,6 +32,9 @@ use process::Process;
 /// hbsim itself reads these keys of `[topology]`.
 const RESERVED_KEYS: [&str; 3] = ["kind", "on_resume", "verdict_by"];
 
+/// Times have whole nanoseconds. So `deadline - now` can be this many seconds below 0 at the deadline.
+const ROUNDING_ERROR: f64 = 1e-9;
+
 /// Names must work in options such as `--sweep observers=1,2`.
 fn check_names(greeting: &Greeting) -> Result<(), String> {
     for name in greeting.settings.keys().chain([&greeting.name]) {
@@ -171,6 +174,9 @@ impl Node for RemoteNode {
         let process = settings.process.get_or_init(|| {
             let mut process = settings.program.start().unwrap_or_else(|reason| fail(reason));
             settings.configure(&mut process, host.nodes()).unwrap_or_else(|reason| fail(reason));
+            if host.is_traced() {
+                process.begin_trace();
+            }
             Arc::new(Mutex::new(process))
         });
 
@@ -202,8 +208,12 @@ impl RemoteNode {
     /// Passes an event to the program, and carries out its answer.
     fn handle(&self, host: &mut Host<'_, Self>, event: Event<'_>) {
         let event = EventOfNode { event, node: host.me(), now: host.now().seconds() };
-        let actions: Result<Vec<Action>, _> =
-            self.0.lock().expect("nothing panics with the lock").ask(&event);
+        let mut process = self.0.lock().expect("nothing panics with the lock");
+        let actions: Result<Vec<Action>, _> = process.ask(&event);
+        for line in process.take_printed() {
+            host.print(&line);
+        }
+        drop(process);
 
         for action in actions.unwrap_or_else(|reason| fail(reason)) {
             match action {
@@ -211,6 +221,10 @@ impl RemoteNode {
                     let written = packet.get().trim_matches('"').len() as u32;
                     host.send_with_size(to, packet.get().as_bytes(), bytes.unwrap_or(written));
                 }
+                Action::SetTimer { delay, .. } if delay < -ROUNDING_ERROR => fail(format!(
+                    "it sets a timer with a negative delay of {delay} s; for a time that has \
+                     passed, use a delay of 0"
+                )),
                 Action::SetTimer { delay, timer } => {
                     host.set_timer(Span::from_seconds(delay), timer)
                 }

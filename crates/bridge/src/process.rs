@@ -1,21 +1,23 @@
 //! A child process that answers each line with one line. Whatever it does, it cannot make hbsim
 //! wait for ever, except on Windows by not reading its input.
 
+#![allow(clippy::disallowed_types, reason = "a program that hangs takes real time")]
+
 use std::collections::VecDeque;
-use std::io::{self, BufReader, Write};
-use std::process::{Child, ChildStderr, Stdio};
+use std::io::{self, Write};
+use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::mpsc::RecvTimeoutError;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hbsim_base::error::truncated;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::system::{Input, Line, Lines, kill_with_children, next_line, shell};
+use super::system::{Input, Line, Lines, kill_with_children, shell};
 
 /// A command such as `go run` compiles first.
 const TIME_TO_START: Duration = Duration::from_secs(60);
@@ -25,6 +27,14 @@ const TIME_TO_ANSWER: Duration = Duration::from_secs(10);
 const TIME_TO_EXIT: Duration = Duration::from_secs(1);
 /// How often a wait looks for Ctrl-C and for the end of the process. Each run waits for that end.
 const TICK: Duration = Duration::from_millis(2);
+/// If a tick takes longer, hbsim was suspended, or a pager has held up its output.
+const LONGEST_TICK: Duration = Duration::from_millis(200);
+/// To look for printed lines after every answer would slow each event down.
+const ANSWERS_BETWEEN_PRINTS: u64 = 256;
+/// A full pipe holds less. Only a process that prints for ever has more.
+const PRINTED_BYTES_AT_ONCE: usize = 1 << 17;
+/// A trace gets the last lines of each event, up to this many.
+const TRACED_LINES: usize = 1000;
 /// So many lines show the place and the message of an exception in Python.
 const LAST_LINES: usize = 5;
 /// A line that an error quotes can have the long path of a file.
@@ -35,8 +45,12 @@ pub(crate) struct Process {
     /// It is closed to tell the process that it can exit.
     input: Option<Input>,
     answers: Lines,
-    /// The last lines of its standard error, which come when that ends.
-    last_words: Receiver<VecDeque<String>>,
+    answer_count: u64,
+    /// Its standard error, and the last lines of that.
+    printed: Lines,
+    last_words: VecDeque<String>,
+    /// What it has printed and no trace has taken yet. `None` if lines are passed on instead.
+    for_trace: Option<VecDeque<String>>,
     is_interrupted: Arc<AtomicBool>,
     /// Its exit status, once it was ended.
     status: Option<String>,
@@ -48,14 +62,20 @@ impl Process {
         command: &str,
         is_interrupted: &Arc<AtomicBool>,
     ) -> Result<(Process, T), String> {
-        let piped = Stdio::piped;
-        let child = shell(command).stdin(piped()).stdout(piped()).stderr(piped()).spawn();
+        let mut shell = shell(command);
+        // Otherwise each process of Python has another order in its sets of strings.
+        shell.env("PYTHONHASHSEED", "0");
+        let child =
+            shell.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
         let mut child = child.map_err(|error| format!("it does not start: {error}"))?;
 
         let mut process = Process {
             input: child.stdin.take().map(Input::of),
             answers: Lines::of(child.stdout.take().expect("it is piped")),
-            last_words: pass_on(child.stderr.take().expect("it is piped")),
+            answer_count: 0,
+            printed: Lines::of(child.stderr.take().expect("it is piped")),
+            last_words: VecDeque::new(),
+            for_trace: None,
             is_interrupted: Arc::clone(is_interrupted),
             status: None,
             child,
@@ -69,16 +89,50 @@ impl Process {
         let mut line = serde_json::to_vec(line).expect("its keys are texts");
         line.push(b'\n');
         let answer = self.write(&line).and_then(|()| self.read(TIME_TO_ANSWER));
+
+        // The process has printed before it has answered, so those lines are in the pipe by now.
+        if self.for_trace.is_some() || self.answer_count.is_multiple_of(ANSWERS_BETWEEN_PRINTS) {
+            self.read_printed(Duration::ZERO);
+        }
+        self.answer_count += 1;
         answer.map_err(|reason| self.give_up(reason))
+    }
+
+    /// From now on, what the process prints is kept for [`take_printed`](Self::take_printed).
+    pub(crate) fn begin_trace(&mut self) {
+        self.for_trace = Some(VecDeque::new());
+    }
+
+    pub(crate) fn take_printed(&mut self) -> VecDeque<String> {
+        self.for_trace.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Keeps what the process has printed for the trace, or copies it to the standard error.
+    fn read_printed(&mut self, patience: Duration) {
+        let mut length = 0;
+        while length < PRINTED_BYTES_AT_ONCE
+            && let Ok(Line { bytes, .. }) = self.printed.next_within(patience)
+        {
+            length += bytes.len();
+            keep_last(&mut self.last_words, LAST_LINES, quoted(&bytes));
+            match &mut self.for_trace {
+                Some(lines) => {
+                    let line = String::from_utf8_lossy(&bytes).trim_end().to_owned();
+                    keep_last(lines, TRACED_LINES, line);
+                }
+                None => _ = io::stderr().write_all(&bytes),
+            }
+        }
     }
 
     /// A line that is longer than the pipe can only be written while the process reads.
     fn write(&mut self, mut rest: &[u8]) -> Result<(), String> {
-        let Some(input) = &mut self.input else { return Ok(()) };
         for _ in ticks_in(TIME_TO_ANSWER) {
+            let Some(input) = &mut self.input else { return Ok(()) };
             match input.write_within(rest, TICK) {
                 Ok(length) if length < rest.len() && !self.is_interrupted.load(Relaxed) => {
-                    rest = &rest[length..]
+                    rest = &rest[length..];
+                    self.read_printed(Duration::ZERO);
                 }
                 // After Ctrl-C or the end of the process, the wait for the answer reports that.
                 _ => return Ok(()),
@@ -106,8 +160,10 @@ impl Process {
             }
             match self.answers.next_within(TICK) {
                 Ok(answer) => return Ok(answer),
-                // While a pager holds up what the process prints, this waits, too.
-                Err(RecvTimeoutError::Timeout) if self.is_running() => drop(io::stderr().lock()),
+                // It may be waiting for room to print.
+                Err(RecvTimeoutError::Timeout) if self.is_running() => {
+                    self.read_printed(Duration::ZERO)
+                }
                 Err(_) => {
                     // Its last line can still be on the way.
                     let status = self.end();
@@ -118,17 +174,17 @@ impl Process {
         }
         let seconds = patience.as_secs();
         Err(format!(
-            "it has written no line for {seconds} s, so it hangs or does not flush its output"
+            "it has written no line for {seconds} s, so it hangs, does not end its line, or \
+             does not flush its output"
         ))
     }
 
     /// Ends the process, and adds its last words to the reason.
     fn give_up(&mut self, mut reason: String) -> String {
         self.end();
-        let last_words = self.last_words.recv_timeout(TIME_TO_EXIT).unwrap_or_default();
-        if !last_words.is_empty() {
+        if !self.last_words.is_empty() {
             reason += "; its last words were:";
-            reason.extend(last_words.iter().map(|line| format!("\n    {line}")));
+            reason.extend(self.last_words.iter().map(|line| format!("\n    {line}")));
         }
         reason
     }
@@ -137,10 +193,15 @@ impl Process {
     fn end(&mut self) -> String {
         if self.status.is_none() {
             drop(self.input.take());
-            for _ in ticks_in(TIME_TO_EXIT).take_while(|_| self.is_running()) {
+            for _ in ticks_in(TIME_TO_EXIT) {
+                if !self.is_running() {
+                    break;
+                }
+                self.read_printed(Duration::ZERO);
                 thread::sleep(TICK);
             }
             kill_with_children(&self.child);
+            self.read_printed(TIME_TO_EXIT);
             self.status = self.child.wait().ok().map(|status| status.to_string());
         }
         self.status.clone().unwrap_or_default()
@@ -153,34 +214,32 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
+        // What it prints at its end belongs to no event.
+        self.for_trace = None;
         self.end();
-        // What it has printed must appear before hbsim exits.
-        let _ = self.last_words.recv_timeout(TIME_TO_EXIT);
     }
 }
 
-/// Unlike a clock, ticks do not go on while hbsim is suspended.
-fn ticks_in(time: Duration) -> impl Iterator {
-    0..time.as_millis() / TICK.as_millis()
+/// Goes on until this time has passed. The time in which hbsim itself was held up does not count.
+fn ticks_in(mut time_left: Duration) -> impl Iterator {
+    let mut last_tick: Option<Instant> = None;
+    let later_ticks = std::iter::from_fn(move || {
+        let now = Instant::now();
+        let length = now - last_tick.replace(now).unwrap_or(now);
+        time_left = time_left.checked_sub(length.min(LONGEST_TICK))?;
+        Some(())
+    });
+    // Most waits end in the first tick, which needs no clock.
+    std::iter::once(()).chain(later_ticks)
 }
 
 fn quoted(line: &[u8]) -> String {
     truncated(String::from_utf8_lossy(line).trim_end(), QUOTED_CHARS)
 }
 
-/// Copies what a process prints to the standard error of hbsim, and keeps the last lines.
-fn pass_on(printed: ChildStderr) -> Receiver<VecDeque<String>> {
-    let (sender, last_words) = channel();
-    thread::spawn(move || {
-        let (mut printed, mut last_lines) = (BufReader::new(printed), VecDeque::new());
-        while let Some(Line { bytes: line, .. }) = next_line(&mut printed) {
-            let _ = io::stderr().write_all(&line);
-            if last_lines.len() == LAST_LINES {
-                last_lines.pop_front();
-            }
-            last_lines.push_back(quoted(&line));
-        }
-        let _ = sender.send(last_lines);
-    });
-    last_words
+fn keep_last(lines: &mut VecDeque<String>, count: usize, line: String) {
+    if lines.len() == count {
+        lines.pop_front();
+    }
+    lines.push_back(line);
 }

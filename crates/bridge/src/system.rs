@@ -1,7 +1,5 @@
 //! How each operating system starts a command, exchanges lines with it, and ends it.
 
-use std::io::{BufRead, BufReader, Read};
-
 #[cfg(unix)]
 pub(crate) use unix::{Input, Lines, kill_with_children, shell};
 #[cfg(windows)]
@@ -16,18 +14,13 @@ pub(crate) struct Line {
     pub is_followed: bool,
 }
 
-/// Waits for a line, however long that takes. `None` at the end of the output.
-pub(crate) fn next_line(output: &mut BufReader<impl Read>) -> Option<Line> {
-    let mut bytes = Vec::new();
-    let length = output.take(LONGEST_LINE as u64).read_until(b'\n', &mut bytes).ok()?;
-    (length > 0).then(|| Line { bytes, is_followed: !output.buffer().is_empty() })
-}
-
 #[cfg(unix)]
 mod unix {
+    use std::fs::File;
     use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+    use std::os::fd::OwnedFd;
     use std::os::unix::process::CommandExt;
-    use std::process::{Child, ChildStdin, ChildStdout, Command};
+    use std::process::{Child, ChildStdin, Command};
     use std::sync::mpsc::RecvTimeoutError;
     use std::time::Duration;
 
@@ -76,17 +69,17 @@ mod unix {
 
     /// Reads without a thread, which would make each event half again as slow.
     pub(crate) struct Lines {
-        output: BufReader<ChildStdout>,
+        output: BufReader<File>,
         /// What has come of the next line.
         begun: Vec<u8>,
     }
 
     impl Lines {
-        pub(crate) fn of(output: ChildStdout) -> Lines {
-            Lines { output: BufReader::new(output), begun: Vec::new() }
+        pub(crate) fn of(pipe: impl Into<OwnedFd>) -> Lines {
+            Lines { output: BufReader::new(File::from(pipe.into())), begun: Vec::new() }
         }
 
-        pub(crate) fn next_within(&mut self, time: Duration) -> Result<Line, RecvTimeoutError> {
+        pub(crate) fn next_within(&mut self, mut time: Duration) -> Result<Line, RecvTimeoutError> {
             while !self.begun.ends_with(b"\n") && self.begun.len() < LONGEST_LINE {
                 let pipe = &mut [PollFd::new(self.output.get_ref(), PollFlags::IN)];
                 if self.output.buffer().is_empty()
@@ -95,10 +88,14 @@ mod unix {
                     return Err(RecvTimeoutError::Timeout);
                 }
 
+                // A line that trickles must not extend the wait.
+                time = Duration::ZERO;
+
                 let mut arrived = self.output.fill_buf().unwrap_or_default();
                 match arrived.read_until(b'\n', &mut self.begun) {
                     Ok(length @ 1..) => self.output.consume(length),
-                    _ => return Err(RecvTimeoutError::Disconnected),
+                    _ if self.begun.is_empty() => return Err(RecvTimeoutError::Disconnected),
+                    _ => break,
                 }
             }
             let is_followed = !self.output.buffer().is_empty();
@@ -109,13 +106,13 @@ mod unix {
 
 #[cfg(windows)]
 mod windows {
-    use std::io::{self, BufReader, Write};
+    use std::io::{self, BufRead, BufReader, Read, Write};
     use std::os::windows::process::CommandExt;
-    use std::process::{Child, ChildStdin, ChildStdout, Command};
+    use std::process::{Child, ChildStdin, Command};
     use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
     use std::time::Duration;
 
-    use super::{Line, next_line};
+    use super::{LONGEST_LINE, Line};
 
     pub(crate) fn shell(command: &str) -> Command {
         let mut shell = Command::new("cmd");
@@ -141,12 +138,22 @@ mod windows {
         }
     }
 
+    /// About as many lines as a pipe holds.
+    const LINES_AHEAD: usize = 1000;
+
+    /// Waits for a line, however long that takes. `None` at the end of the output.
+    fn next_line(output: &mut BufReader<impl Read>) -> Option<Line> {
+        let mut bytes = Vec::new();
+        let length = output.take(LONGEST_LINE as u64).read_until(b'\n', &mut bytes).ok()?;
+        (length > 0).then(|| Line { bytes, is_followed: !output.buffer().is_empty() })
+    }
+
     /// A read from a pipe cannot be given up here, so a thread does it.
     pub(crate) struct Lines(Receiver<Line>);
 
     impl Lines {
-        pub(crate) fn of(output: ChildStdout) -> Lines {
-            let (sender, lines) = sync_channel(1);
+        pub(crate) fn of(output: impl Read + Send + 'static) -> Lines {
+            let (sender, lines) = sync_channel(LINES_AHEAD);
             let mut output = BufReader::new(output);
             std::thread::spawn(move || {
                 std::iter::from_fn(|| next_line(&mut output)).try_for_each(|line| sender.send(line))

@@ -29,11 +29,27 @@ pub struct RunControl {
     counters: Arc<Counters>,
     is_stopped: Arc<AtomicBool>,
     /// Why they were stopped, unless the user has asked for it.
-    failure: Arc<OnceLock<Error>>,
+    failure: Arc<OnceLock<Failure>>,
+    /// The run that this clone controls, if it belongs to a plan.
+    run: Option<RunOfCell>,
     callback: Option<ProgressCallback>,
     /// The work of one run, in any unit.
     work: u64,
     pub(crate) no_fast_path: bool,
+}
+
+/// A run of one of the settings that are compared.
+#[derive(Clone, Copy)]
+pub struct RunOfCell {
+    /// The number of the setting, from 0.
+    pub cell: u32,
+    /// The number of the run, from 0.
+    pub run: u32,
+}
+
+struct Failure {
+    error: Error,
+    run: Option<RunOfCell>,
 }
 
 #[derive(Default)]
@@ -61,6 +77,16 @@ impl RunControl {
         RunControl { work, ..self.clone() }
     }
 
+    /// The same control for one run, which is remembered if it fails.
+    pub fn for_run(self, run: RunOfCell) -> RunControl {
+        RunControl { run: Some(run), ..self }
+    }
+
+    /// The run that has failed first.
+    pub fn failed_run(&self) -> Option<RunOfCell> {
+        self.failure.get()?.run
+    }
+
     /// Adds work that will be done.
     pub fn plan(&self, work: u64) {
         self.counters.planned_work.fetch_add(work, Relaxed);
@@ -80,13 +106,13 @@ impl RunControl {
 
     /// Stops all runs because one has failed. Only the first error is kept.
     pub fn fail(&self, error: Error) {
-        self.failure.get_or_init(|| error);
+        self.failure.get_or_init(|| Failure { error, run: self.run });
         self.stop();
     }
 
     /// Why the runs were stopped.
     pub fn reason_to_stop(&self) -> Error {
-        self.failure.get().cloned().unwrap_or_else(Error::interrupted)
+        self.failure.get().map_or_else(Error::interrupted, |failure| failure.error.clone())
     }
 
     /// Reports the progress, and returns whether the runs must stop.

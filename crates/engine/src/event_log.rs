@@ -8,12 +8,14 @@
 
 mod lasting_events;
 
+use std::any::Any;
 use std::sync::Arc;
 
+use hbsim_base::error::truncated;
 use hbsim_base::units::Time;
 use serde::Serialize;
 
-use super::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair};
+use super::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, mix};
 use lasting_events::LastingEvents;
 pub use lasting_events::Period;
 
@@ -30,6 +32,17 @@ pub enum Event {
         message: MessageInfo,
         /// What happens to it.
         step: MessageStep,
+        /// What it says, in a protocol of the user's own.
+        #[serde(skip)]
+        packet: Option<Box<str>>,
+    },
+    /// A node of the user's own protocol prints a line.
+    Printed {
+        /// The node.
+        #[serde(skip)]
+        node: NodeId,
+        /// The line.
+        text: Box<str>,
     },
     /// A paused node delays or skips something that it should do now.
     ActionDelayed(#[serde(skip)] NodeId),
@@ -100,6 +113,23 @@ pub struct MessageInfo {
     /// The channel on which it was sent.
     #[serde(skip)]
     pub channel: u8,
+    /// Tells apart the packets that a node of the user's own protocol sends at the same time.
+    #[serde(skip)]
+    pub number: u32,
+}
+
+/// Packets can have 64 kB, and a trace keeps 100,000 events in memory.
+const MAX_RECORDED_CHARS: usize = 1000;
+
+/// The beginning of a packet or a printed line, as text that is safe for a terminal.
+pub(crate) fn readable(bytes: &[u8]) -> Box<str> {
+    if let Ok(text) = str::from_utf8(bytes)
+        && !text.contains(|c: char| c.is_control() && c != '\t')
+    {
+        return truncated(&text.replace('\t', r"\t"), MAX_RECORDED_CHARS).into();
+    }
+    let escaped = bytes.escape_ascii().take(MAX_RECORDED_CHARS + 1).map(char::from);
+    truncated(&String::from_iter(escaped), MAX_RECORDED_CHARS).into()
 }
 
 /// The kind of message that says which monitor is active.
@@ -145,6 +175,20 @@ impl MessageStep {
     /// Whether the message is delayed or lost.
     pub fn is_failure(self) -> bool {
         !matches!(self, MessageStep::Sent | MessageStep::SentAgain | MessageStep::Received)
+    }
+
+    /// Whether the receiver will never read the message.
+    pub fn is_loss(self) -> bool {
+        use MessageStep::*;
+        matches!(
+            self,
+            Lost | Blocked
+                | ConnectionClosed
+                | QueueFull
+                | ReceiverDown
+                | DiscardedUnread
+                | ConnectionRefused
+        )
     }
 }
 
@@ -224,6 +268,7 @@ impl Event {
             }
             Event::ActionDelayed(node)
             | Event::ActionQueued(node)
+            | Event::Printed { node, .. }
             | Event::ElectionRoleChanged { node, .. } => [Some(("node", *node)), None],
             Event::WatchingStarted(pair)
             | Event::WatchingEnded(pair)
@@ -266,6 +311,14 @@ pub struct EventFilter {
     pub selects: EventSelector,
 }
 
+impl EventFilter {
+    /// Selects no event. The run still keeps its history, and the nodes print nothing.
+    pub fn nothing() -> EventFilter {
+        let selects = Arc::new(|_: &Event| false);
+        EventFilter { from: Time::ZERO, until: Time::ZERO, max_events: 0, selects }
+    }
+}
+
 /// An event and its time.
 #[derive(Clone, Debug)]
 pub struct TimedEvent {
@@ -286,6 +339,9 @@ pub struct RecordedEvents {
     pub omitted: u64,
     /// How many events were omitted from `active_before`.
     pub omitted_before: u64,
+    /// A checksum of what all packets said, also those that were not selected. Results can be the
+    /// same although a protocol has behaved differently.
+    pub packet_checksum: u64,
 }
 
 impl RecordedEvents {
@@ -293,6 +349,19 @@ impl RecordedEvents {
     pub fn all(&self) -> impl Iterator<Item = &TimedEvent> {
         self.active_before.iter().chain(&self.events)
     }
+}
+
+/// A panic or a mistake in the user's code. It unwinds to the start of the run, so that the event
+/// loop needs no check for it.
+pub struct ProtocolFailure {
+    /// The node whose code has failed.
+    pub node: NodeId,
+    /// The simulated time of the failure.
+    pub time: Time,
+    /// The message of the panic, or of the program.
+    pub reason: String,
+    /// What the run had recorded until then.
+    pub event_log: RecordedEvents,
 }
 
 /// Receives all events of a run and keeps those that match the filter.
@@ -312,6 +381,13 @@ impl EventLog {
 
     /// An event happens now. Opinions that do not differ from the present one are ignored.
     pub(crate) fn log(&mut self, now: Time, event: Event) {
+        if let Event::Message { step: MessageStep::Sent, packet: Some(text), .. } = &event {
+            for byte in text.bytes() {
+                self.recorded.packet_checksum =
+                    mix(self.recorded.packet_checksum ^ u64::from(byte));
+            }
+        }
+
         if (self.filter.selects)(&event) {
             if !matches!(event, Event::OpinionChanged(change) if self.lasting.has_opinion(change)) {
                 self.record(now, event);
@@ -349,10 +425,17 @@ impl EventLog {
         }
     }
 
+    /// The run ends with a panic. If a protocol has failed, it gets the events that led there.
+    pub(crate) fn add_to_failure(&mut self, panic: &mut dyn Any) {
+        if let Some(failure) = panic.downcast_mut::<ProtocolFailure>() {
+            failure.event_log = self.finish();
+        }
+    }
+
     /// The run ends.
-    pub(crate) fn finish(mut self) -> RecordedEvents {
+    pub(crate) fn finish(&mut self) -> RecordedEvents {
         self.begin_if_due(Time::NEVER);
-        self.recorded
+        std::mem::take(&mut self.recorded)
     }
 }
 

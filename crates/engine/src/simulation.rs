@@ -42,6 +42,8 @@ mod state;
 mod tcp;
 mod timers;
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
 use super::control::{Reported, RunControl};
 use super::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
 use super::node_order::NodeIndex;
@@ -78,6 +80,7 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
         "an event log cannot tell several detectors apart"
     );
     let facts = run_facts(setup, &properties);
+    let event_log = facts.event_log.clone();
 
     let mut detectors = Vec::new();
     for (id, policy) in (0..).map(DetectorId).zip(policies) {
@@ -89,9 +92,17 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
 
     let state =
         SimulationState::new(topology, properties, setup, facts, detectors, !control.no_fast_path);
-    let mut event_loop = EventLoop::start(state);
-    event_loop.run(control)?;
-    Some(event_loop.finish())
+    let simulate = || {
+        let mut event_loop = EventLoop::start(state);
+        event_loop.run(control)?;
+        Some(event_loop.finish())
+    };
+    catch_unwind(AssertUnwindSafe(simulate)).unwrap_or_else(|mut panic| {
+        if let Some(event_log) = event_log {
+            event_log.borrow_mut().add_to_failure(&mut *panic);
+        }
+        resume_unwind(panic)
+    })
 }
 
 /// The nodes and the world in which they live.

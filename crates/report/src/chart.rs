@@ -223,6 +223,54 @@ pub struct Lane {
     pub states: Vec<ConditionPeriod>,
     /// The periods in which an observer suspected the node or considered it dead.
     pub opinions: Vec<OpinionPeriod>,
+    /// The messages that it sent. With any, the lanes are a sequence diagram.
+    #[serde(default)]
+    pub messages: Vec<Arrow>,
+    /// The start and the end of a timeout of this node that expired.
+    pub timeout: Option<[f64; 2]>,
+}
+
+impl Lane {
+    /// Makes all its times relative to this one.
+    pub fn count_time_from(&mut self, origin: f64) {
+        let mut times = Vec::from_iter(&mut self.heartbeats);
+        times.extend(self.states.iter_mut().flat_map(|one| [&mut one.from, &mut one.until]));
+        times.extend(self.opinions.iter_mut().flat_map(|one| [&mut one.from, &mut one.until]));
+        times.extend(self.messages.iter_mut().flat_map(|one| [&mut one.sent, &mut one.until]));
+        times.extend(self.timeout.iter_mut().flatten());
+        for time in times {
+            *time -= origin;
+        }
+    }
+}
+
+/// A message from one lane to another.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Arrow {
+    /// The position of the receiver's lane.
+    pub to: usize,
+    /// When it was sent.
+    pub sent: f64,
+    /// When it was read or lost.
+    pub until: f64,
+    /// What became of it.
+    pub fate: Fate,
+    /// A word or two, which stand beside the arrow if there is room.
+    pub label: String,
+    /// All about it, for a tooltip.
+    pub note: String,
+}
+
+/// What became of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fate {
+    /// The receiver has read it.
+    Received,
+    /// The receiver will never read it.
+    Lost,
+    /// It is still on its way when the chart ends.
+    Pending,
 }
 
 /// A period in which a node had a fault or was the leader.

@@ -7,6 +7,7 @@
 //! minutes of compile time. And little of this code is generic: most of it places labels and
 //! lanes.
 
+mod arrows;
 mod canvas;
 mod curves;
 mod error_bars;

@@ -2,4 +2,4 @@
 
 pub use hbsim_engine::detectors::{AnyDetector, DynDetector};
 pub use hbsim_engine::protocol::{Detector, HeartbeatArrival, MissedReply};
-pub use hbsim_engine::topologies::own::{Detection, Host, Node};
+pub use hbsim_engine::topologies::own::{Detection, Host, Node, ProtocolFailure};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hbsim_base::error::Error;
 use hbsim_base::units::{Span, Time};
 use hbsim_engine::control::RunControl;
-use hbsim_engine::event_log::{EventFilter, TimedEvent};
+use hbsim_engine::event_log::{Event, EventFilter, TimedEvent};
 
 use super::single_run::run_in_detail;
 use crate::scenario::Scenario;
@@ -22,9 +22,13 @@ pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(),
     let after_crashes = Span::from_seconds(TIMEOUTS * scenario.time_scale().longest_timeout);
     (short.duration, short.warmup) = (short.warmup + after_crashes, Span::ZERO);
 
-    let (from, until) = (Time::ZERO, Time::NEVER);
-    let filter =
-        EventFilter { from, until, max_events: COMPARED_EVENTS, selects: Arc::new(|_| true) };
+    let filter = EventFilter {
+        from: Time::ZERO,
+        until: Time::NEVER,
+        max_events: COMPARED_EVENTS,
+        // A log often has the time of day, which changes nothing.
+        selects: Arc::new(|event| !matches!(event, Event::Printed { .. })),
+    };
     let run = || {
         run_in_detail(&short, 0, Some(filter.clone()), control)
             .ok_or_else(|| control.reason_to_stop())
@@ -34,17 +38,25 @@ pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(),
     let mut events = first.event_log.events.iter().zip(&second.event_log.events);
     let differ =
         |(one, other): &(&TimedEvent, &TimedEvent)| format!("{one:?}") != format!("{other:?}");
-    let difference = match events.find(differ) {
-        Some((one, other)) => format!("differ from {} on", one.at.min(other.at)),
-        None if first.digest != second.digest => "have different results".to_owned(),
-        None => return Ok(()),
+    match events.find(differ) {
+        Some((one, other)) => Err(not_deterministic(scenario, Some(one.at.min(other.at)))),
+        None if first.digest != second.digest => Err(not_deterministic(scenario, None)),
+        None => Ok(()),
+    }
+}
+
+/// The error for two simulations of the same run that differ, with the time if that is known.
+pub fn not_deterministic(scenario: &Scenario, since: Option<Time>) -> Error {
+    let difference = match since {
+        Some(time) => format!("differ from {time} on"),
+        None => "have different results".to_owned(),
     };
     let kind = scenario.topology.kind();
     let reason = format!(
         "the protocol {kind} is not deterministic: two runs with the same seed {difference}"
     );
-    Err(Error::invalid(reason).with_help(
+    Error::invalid(reason).with_help(
         "take time and random numbers only from the host, do not rely on the order of a hash map \
          or a set, and keep no state outside the node",
-    ))
+    )
 }

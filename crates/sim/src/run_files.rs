@@ -105,16 +105,18 @@ fn wrong_opinion_cells(
     scenario: &Scenario,
     run: &str,
     wrong_opinion: &WrongOpinion,
-) -> [String; 13] {
+) -> impl Iterator<Item = String> {
     let WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late } =
         *wrong_opinion;
-    [
+    let facts = [
         run.to_owned(),
         scenario.node_name(pair.observer),
         scenario.node_name(pair.subject),
         time_cell(Some(start)),
         time_cell(Some(end)),
         ending.name().to_owned(),
+    ];
+    let mut diagnosis = [
         cause.name().to_owned(),
         time_cell(last_heartbeat),
         missing.lost.to_string(),
@@ -122,7 +124,11 @@ fn wrong_opinion_cells(
         missing.waiting().to_string(),
         missing.not_sent.to_string(),
         late.map_or(String::new(), exact_seconds),
-    ]
+    ];
+    if !scenario.knows_causes() {
+        diagnosis = Default::default();
+    }
+    facts.into_iter().chain(diagnosis)
 }
 
 fn message_cells(record: &RunRecord, kind: usize) -> [String; 8] {

@@ -188,6 +188,12 @@ impl Scenario {
         Scenario::read(&Document::parse("scenario", text)?, Path::new(""))
     }
 
+    /// Whether wrong opinions have causes. In a protocol of the user's own, any cause would be a
+    /// guess, because hbsim does not know what its packets mean.
+    pub fn knows_causes(&self) -> bool {
+        self.topology.own().is_none()
+    }
+
     /// Whether `try` is a task, which the goals grade. Beside a `notice`, that text quotes results
     /// instead, which a change would make false.
     pub fn is_exercise(&self) -> bool {
@@ -457,6 +463,13 @@ impl Scenario {
     /// The number of nodes whose crashes are measured.
     pub fn watched_nodes(&self) -> u32 {
         self.topology_properties().subjects(self.cluster())
+    }
+
+    /// The name of consecutive nodes: `n3`, or `n0..n9`.
+    pub fn range_name(&self, range: &std::ops::Range<u32>) -> String {
+        let first = self.node_name(NodeId(range.start));
+        let last = self.node_name(NodeId(range.end.saturating_sub(1)));
+        if first == last { first } else { format!("{first}..{last}") }
     }
 
     /// The name of a node: `n12`, `m0`, `c-eu-0`, `g0`.

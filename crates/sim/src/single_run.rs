@@ -38,6 +38,48 @@ pub fn run_in_detail(
     unless_too_large(output, scenario).map_err(|error| control.fail(error)).ok()
 }
 
+/// How a run with an event log has ended.
+pub enum TracedRun {
+    /// It has reached its end.
+    Complete(Box<EngineOutput>),
+    /// A protocol of the user's own has failed.
+    Failed(Box<ProtocolFailure>),
+}
+
+/// Like [`run_in_detail`], but the failure of a protocol is a result, with the events before it.
+pub fn run_traced(
+    scenario: &Scenario,
+    run: u32,
+    event_filter: EventFilter,
+    control: &RunControl,
+) -> Result<TracedRun, Error> {
+    let details = RunDetails::WRONG_OPINIONS;
+    match simulate_until_failure(&[scenario], None, details, Some(event_filter), run, control) {
+        Ok(mut outputs) => {
+            let output = unless_too_large(outputs.remove(0), scenario)?;
+            Ok(TracedRun::Complete(Box::new(output)))
+        }
+        Err(EarlyEnd::Failed(failure)) => Ok(TracedRun::Failed(failure)),
+        Err(EarlyEnd::Stopped) => Err(control.reason_to_stop()),
+    }
+}
+
+/// Why a run has no results.
+enum EarlyEnd {
+    Stopped,
+    Failed(Box<ProtocolFailure>),
+}
+
+impl EarlyEnd {
+    /// A failure stops all other runs, too. A trial has no number.
+    fn stop_all(self, scenario: &Scenario, run: Option<u32>, control: &RunControl) -> Error {
+        if let EarlyEnd::Failed(failure) = self {
+            control.fail(protocol_error(&failure, scenario, run));
+        }
+        control.reason_to_stop()
+    }
+}
+
 fn unless_too_large(output: EngineOutput, scenario: &Scenario) -> Result<EngineOutput, Error> {
     match output.traffic.too_large {
         Some(bytes) => Err(scenario.too_large_error(bytes)),
@@ -103,8 +145,9 @@ pub fn run_planned(
 
     // Nobody knows how many will follow, so each adds its own work to the progress.
     control.plan(1);
-    let outputs = start_engine(&[scenario], None, setup, None, &control.with_work(1));
-    unless_too_large(outputs.ok_or_else(|| control.reason_to_stop())?.remove(0), scenario)
+    let mut outputs = start_engine(&[scenario], None, setup, &control.with_work(1))
+        .map_err(|end| end.stop_all(scenario, None, control))?;
+    unless_too_large(outputs.remove(0), scenario)
 }
 
 /// Plans the faults of a run and simulates it. The first scenario determines the traffic.
@@ -117,6 +160,20 @@ pub fn simulate_scenarios(
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
     let scenario = scenarios.first()?;
+    simulate_until_failure(scenarios, detector, details, event_filter, run, control)
+        .map_err(|end| end.stop_all(scenario, Some(run), control))
+        .ok()
+}
+
+fn simulate_until_failure(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    details: RunDetails,
+    event_filter: Option<EventFilter>,
+    run: u32,
+    control: &RunControl,
+) -> Result<Vec<EngineOutput>, EarlyEnd> {
+    let scenario = scenarios[0];
     let cluster = scenario.cluster();
     let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
     let end = Time::ZERO + scenario.duration;
@@ -137,19 +194,21 @@ pub fn simulate_scenarios(
         startup: scenario.members.startup,
         load: scenario.load(),
     };
-    start_engine(scenarios, detector, &setup, Some(run), control)
+    start_engine(scenarios, detector, &setup, control)
 }
 
-/// Simulates a run with the detector of each scenario, or with `detector` in their place. A trial
-/// has no number.
+/// Simulates a run with the detector of each scenario, or with `detector` in their place.
 fn start_engine(
     scenarios: &[&Scenario],
     detector: Option<AnyDetector<'_>>,
     setup: &RunSetup<'_>,
-    run: Option<u32>,
     control: &RunControl,
-) -> Option<Vec<EngineOutput>> {
-    let first = scenarios.first().filter(|_| !control.must_stop())?;
+) -> Result<Vec<EngineOutput>, EarlyEnd> {
+    if control.must_stop() {
+        return Err(EarlyEnd::Stopped);
+    }
+
+    let first = scenarios[0];
     let detectors: Vec<_> = scenarios
         .iter()
         .map(|scenario| {
@@ -165,18 +224,20 @@ fn start_engine(
     let properties = first.topology_properties();
     let simulate =
         || hbsim_engine::simulate(&first.topology, properties, setup, &detectors, control);
-    catch_unwind(AssertUnwindSafe(simulate)).unwrap_or_else(|panic| {
-        let failure = panic.downcast().unwrap_or_else(|other| resume_unwind(other));
-        // Ctrl-C also ends the program of a protocol, which is no failure of that program.
-        if !control.must_stop() {
-            control.fail(protocol_error(&failure, first, run));
-        }
-        None
-    })
+    match catch_unwind(AssertUnwindSafe(simulate)) {
+        Ok(outputs) => outputs.ok_or(EarlyEnd::Stopped),
+        Err(panic) => match panic.downcast() {
+            // Ctrl-C also ends the program of a protocol, which is no failure of that program.
+            Ok(_) if control.must_stop() => Err(EarlyEnd::Stopped),
+            Ok(failure) => Err(EarlyEnd::Failed(failure)),
+            Err(other) => resume_unwind(other),
+        },
+    }
 }
 
-fn protocol_error(failure: &ProtocolFailure, scenario: &Scenario, run: Option<u32>) -> Error {
-    let ProtocolFailure { node, time, reason } = failure;
+/// Says where a protocol has failed, and why.
+pub fn protocol_error(failure: &ProtocolFailure, scenario: &Scenario, run: Option<u32>) -> Error {
+    let ProtocolFailure { node, time, reason, .. } = failure;
     let topology = toml::Value::try_from(&scenario.topology);
     Error::invalid(format!(
         "the protocol {} has failed on {} at {time}, in {} with seed {}: {}",
@@ -221,6 +282,7 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
         opinions_without_causes: scenario.topology_properties().has_tables(),
+        unknown_causes: !scenario.knows_causes(),
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),
         several_regions: scenario.network.regions.len() > 1,

@@ -104,9 +104,13 @@ impl Sweep {
         cells
     }
 
-    /// The document of a combination.
-    fn document(&self, base: &Document, combination: Combination) -> Result<Document, Error> {
-        let mut document = base.clone();
+    /// What a combination changes, as `--set` would.
+    pub(crate) fn assignments(&self, combination: Combination) -> Vec<Assignment> {
+        let settings = self.settings(combination).into_iter();
+        settings.map(|one| Assignment::new(&one.steps.join("."), &one.value.kind)).collect()
+    }
+
+    fn settings(&self, combination: Combination) -> Vec<CellSetting<'_>> {
         let mut settings: Vec<CellSetting<'_>> = Vec::new();
         let indices = self.value_indices(combination.position.into());
         for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
@@ -116,7 +120,13 @@ impl Sweep {
         }
         // Whole tables are set before their keys.
         settings.sort_by_key(|setting| setting.steps.len());
-        for CellSetting { steps, key, value } in settings {
+        settings
+    }
+
+    /// The document of a combination.
+    fn document(&self, base: &Document, combination: Combination) -> Result<Document, Error> {
+        let mut document = base.clone();
+        for CellSetting { steps, key, value } in self.settings(combination) {
             set_key(&mut document, steps, value.clone(), key).map_err(|reason| {
                 let diagnostics = Diagnostics::default();
                 diagnostics.add(key, reason, None);

@@ -9,6 +9,7 @@ use hbsim_engine::event_log::{Event, RecordedEvents, TimedEvent};
 use hbsim_engine::protocol::{DegradedLinks, FaultEffect, NodeId};
 use serde::Serialize;
 use serde_json::Value;
+use serde_json::value::{RawValue, to_raw_value};
 
 use crate::scenario::Scenario;
 
@@ -59,9 +60,17 @@ struct JsonLine<'a> {
     names: BTreeMap<&'static str, Value>,
     #[serde(flatten)]
     event: &'a Event,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    packet: Option<Box<RawValue>>,
     /// Whether it is an earlier event that still lasts when the trace begins.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     before: bool,
+}
+
+/// A packet that is JSON stays JSON, so that tools can select its fields. Any other becomes a string.
+fn packet_in(event: &Event) -> Option<Box<RawValue>> {
+    let Event::Message { packet: Some(text), .. } = event else { return None };
+    serde_json::from_str(text).or_else(|_| to_raw_value(text)).ok()
 }
 
 impl Trace<'_> {
@@ -72,7 +81,13 @@ impl Trace<'_> {
             [(&self.event_log.active_before, true), (&self.event_log.events, false)]
         {
             for TimedEvent { at, event } in logged_events {
-                let line = JsonLine { t_s: *at, names: self.names_in(event), event, before };
+                let line = JsonLine {
+                    t_s: *at,
+                    names: self.names_in(event),
+                    event,
+                    packet: packet_in(event),
+                    before,
+                };
                 lines.push('\n');
                 lines.push_str(&serde_json::to_string(&line)?);
             }
@@ -85,7 +100,7 @@ impl Trace<'_> {
         let mut names: BTreeMap<&'static str, Value> =
             event.nodes().map(|(role, node)| (role, self.name(node).into())).collect();
         let list = |ranges: &Vec<Range<u32>>| -> Value {
-            ranges.iter().map(|range| self.names(range)).collect()
+            ranges.iter().map(|range| self.scenario.range_name(range)).collect()
         };
         match event {
             Event::Message { message, .. } => {
@@ -141,13 +156,6 @@ impl Trace<'_> {
 
     fn name(&self, node: NodeId) -> String {
         self.scenario.node_name(node)
-    }
-
-    /// Consecutive nodes: `n3`, or `n0..n9`.
-    fn names(&self, range: &Range<u32>) -> String {
-        let [first, last] =
-            [range.start, range.end.saturating_sub(1)].map(|node| self.name(NodeId(node)));
-        if first == last { first } else { format!("{first}..{last}") }
     }
 
     /// The name of a channel, if there are several.

@@ -128,11 +128,19 @@ impl RunReport<'_> {
 
         let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
         let causes: Vec<usize> = (0..CAUSES.len()).filter(occurs).collect();
-        let bar = |(bin, TimeRange { from, until }): (usize, TimeRange)| StackedBar {
-            from,
-            until,
-            heights: causes.iter().map(|cause| data.wrong_opinions[bin][*cause] as f64).collect(),
-        };
+        let mut categories = Vec::from_iter(causes.iter().map(|cause| CAUSES[*cause].0.to_owned()));
+        let mut bars = Vec::new();
+        for (bin, TimeRange { from, until }) in data.bins() {
+            let heights = causes.iter().map(|cause| data.wrong_opinions[bin][*cause] as f64);
+            bars.push(StackedBar { from, until, heights: heights.collect() });
+        }
+        if !self.scenario.knows_causes() {
+            categories = vec!["any cause".to_owned()];
+            for bar in &mut bars {
+                bar.heights = vec![bar.heights.iter().sum()];
+            }
+        }
+
         let noun = if self.has_other_wrong_opinions() { "wrong opinion" } else { "false positive" };
         let bin_width = short_duration(data.bin_width.seconds());
         Some(Chart::new(
@@ -142,8 +150,8 @@ impl RunReport<'_> {
             Drawing::StackedBars {
                 x: time_axis("time in the run"),
                 y: number_axis(format!("{noun}s per {bin_width}, all runs")),
-                categories: causes.iter().map(|cause| CAUSES[*cause].0.to_owned()).collect(),
-                bars: data.bins().map(bar).collect(),
+                categories,
+                bars,
                 vertical_lines: self.planned_faults(),
             },
         ))

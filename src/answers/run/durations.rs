@@ -19,11 +19,12 @@ const SLIGHTLY: f64 = 0.1;
 
 impl RunReport<'_> {
     /// The false positives of all runs, the shortest first.
-    fn false_positives_by_duration(&self) -> Vec<((DurationClass, Cause), u64)> {
+    fn false_positives_by_duration(&self) -> Vec<((DurationClass, Option<Cause>), u64)> {
         let mut counts = BTreeMap::new();
         for run in self.records {
-            for (class, count) in &run.outcome.false_positives_by_duration {
-                *counts.entry(*class).or_default() += count;
+            for (&(duration, cause), count) in &run.outcome.false_positives_by_duration {
+                let cause = self.scenario.knows_causes().then_some(cause);
+                *counts.entry((duration, cause)).or_default() += count;
             }
         }
         Vec::from_iter(counts)
@@ -48,17 +49,21 @@ impl RunReport<'_> {
         };
         let mut bars = Vec::new();
         for ((duration, cause), count) in counts {
-            let (cause, ..) = CAUSES[cause as usize];
-            bars.push(bar(format!("{} ({cause})", duration_text(duration)), cause, count));
+            let duration = duration_text(duration);
+            bars.push(match cause.map(|cause| CAUSES[cause as usize]) {
+                Some((cause, ..)) => bar(format!("{duration} ({cause})"), cause, count),
+                None => bar(duration, "", count),
+            });
         }
         if others > 0 {
             bars.push(bar("all others".to_owned(), "others", others));
         }
 
         let largest = bars.iter().max_by(|one, other| one.value.total_cmp(&other.value))?;
+        let and_why = if self.scenario.knows_causes() { ", and why" } else { "" };
         Some(Chart::new(
             "durations",
-            "How long were living nodes marked down, and why?",
+            format!("How long were living nodes marked down{and_why}?"),
             format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
             Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
         ))
@@ -71,14 +76,14 @@ impl RunReport<'_> {
         let mut near_misses = 0.0;
         for ((duration, cause), count) in self.false_positives_by_duration() {
             // After its own pause, an observer corrects itself at once, however late it is.
-            if duration <= brief && cause != Cause::ObserverPause {
+            if duration <= brief && cause != Some(Cause::ObserverPause) {
                 near_misses += count as f64;
             }
         }
-        // A student is to find that without help, and an own protocol has its own keys.
+        // A student is to find that without help.
         if 2.0 * near_misses <= self.total(Metric::FalsePositives)
             || scenario.is_exercise()
-            || scenario.topology.own_timeout().is_some()
+            || !scenario.knows_causes()
         {
             return None;
         }

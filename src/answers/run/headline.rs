@@ -213,7 +213,7 @@ impl RunReport<'_> {
     /// The end of the sentence on false positives, which names their main causes.
     fn cause_clause(&self) -> String {
         // A global monitor does not know why a region is silent.
-        if self.reaction_to_silence() == Some(SilentRegion::Dead) {
+        if self.reaction_to_silence() == Some(SilentRegion::Dead) || !self.scenario.knows_causes() {
             return String::new();
         }
 

@@ -299,7 +299,7 @@ impl Recording {
     fn add(&mut self, TimedEvent { at, event }: &TimedEvent, scenario: &Scenario) {
         let (at, name) = (*at, |node| scenario.node_name(node));
         match *event {
-            Event::Message { message, step } => {
+            Event::Message { message, step, .. } => {
                 self.messages.extend(fate(step).map(|fate| Message {
                     from: name(message.from),
                     to: name(message.to),

@@ -17,8 +17,9 @@ fn scenario(text: &str) -> Scenario {
 /// The lanes of the first run of a scenario.
 fn lanes_of(text: &str) -> Vec<Lane> {
     let scenario = scenario(text);
-    let timeline =
-        crate::commands::timeline(&scenario, &[], &RunControl::default()).expect("a timeline");
+    let timeline = crate::commands::timeline(&scenario, &[], &RunControl::default())
+        .expect("it is repeatable")
+        .expect("a timeline");
     timeline.lanes(TimeRange { from: 0.0, until: timeline.end })
 }
 

@@ -28,7 +28,7 @@ pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) ->
     first.or_else(|| {
         let mut received: BTreeMap<NodeId, usize> = BTreeMap::new();
         for logged in &event_log.events {
-            if let Event::Message { message, step: MessageStep::Received } = logged.event
+            if let Event::Message { message, step: MessageStep::Received, .. } = logged.event
                 && message.from == crash.node
             {
                 *received.entry(message.to).or_default() += 1;
@@ -63,6 +63,19 @@ pub(super) fn explain_crash(
 ) -> IncidentReport {
     let total = incident.outcome.crashes.len();
     let hangs = context.subject_hangs(crash.at);
+    IncidentReport {
+        answer: crash_text(crash, &context.subject(), hangs, incident.outcome.end),
+        title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
+        explanation: CrashExplanation { crash, context }.conclusion(),
+
+        reference: Some(("crash", crash.at)),
+        ..IncidentReport::default()
+    }
+}
+
+/// Says when a node failed, and whether that was detected before the `end` of the run.
+pub(super) fn crash_text(crash: &CrashRecord, node: &str, hangs: bool, end: Time) -> String {
     let (failed, recovered) =
         if hangs { ("began to hang", "worked again") } else { ("crashed", "restarted") };
     let result = match (crash.declared, crash.restarted) {
@@ -78,18 +91,10 @@ pub(super) fn explain_crash(
         }
         (None, None) => format!(
             "It was still undetected when the run ended {} later.",
-            format_duration(incident.outcome.end - crash.at)
+            format_duration(end - crash.at)
         ),
     };
-    IncidentReport {
-        answer: format!("{} {failed} at {}. {result}", context.subject(), format_time(crash.at)),
-        title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
-        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
-        explanation: CrashExplanation { crash, context }.conclusion(),
-        settings: Vec::new(),
-        lines_to_paste: Vec::new(),
-        reference: Some(("crash", crash.at)),
-    }
+    format!("{node} {failed} at {}. {result}", format_time(crash.at))
 }
 
 /// Explains how long the detection of a crash took.
@@ -396,7 +401,7 @@ impl CrashExplanation<'_, '_> {
             .filter(|logged| {
                 logged.at <= self.crash.at
                     && matches!(logged.event,
-                        Event::Message { message, step: MessageStep::Received }
+                        Event::Message { message, step: MessageStep::Received, .. }
                         if message.from == context.subject && context.is_observer(message.to))
             })
             .map(|logged| logged.at)

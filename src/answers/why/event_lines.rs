@@ -7,6 +7,7 @@ use hbsim_sim::events::{
     ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
 };
 use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
+use hbsim_sim::scenario::Scenario;
 
 use super::repetitions::EventLine;
 use super::{IncidentContext, format_duration, format_time};
@@ -41,8 +42,8 @@ impl EventDescriber<'_, '_> {
             (group, format!("{} {text}", name(observer)))
         };
         let (group, text) = match event {
-            Event::Message { message, step } => return self.message(position, message, *step),
-            Event::DeadlineSet { .. } => return None,
+            Event::Message { message, step, .. } => return self.message(position, message, *step),
+            Event::DeadlineSet { .. } | Event::Printed { .. } => return None,
             Event::ActionDelayed(node) => {
                 ("delayed action", format!("{} cannot act, because it is paused", name(*node)))
             }
@@ -71,7 +72,7 @@ impl EventDescriber<'_, '_> {
                 let mut now =
                     context.events[..position].iter().rev().take_while(|logged| logged.at == at);
                 let is_direct = now.any(|logged| {
-                    matches!(logged.event, Event::Message { message, step: MessageStep::Received }
+                    matches!(logged.event, Event::Message { message, step: MessageStep::Received, .. }
                         if message.from == pair.subject && message.to == pair.observer)
                 });
                 if is_direct || !context.is_observer(pair.observer) {
@@ -88,12 +89,7 @@ impl EventDescriber<'_, '_> {
                 format!("declares {subject} alive again for the cluster"),
             ),
             Event::ElectionRoleChanged { node, role } => {
-                let action = match role {
-                    ElectionRole::Leader => "becomes leader",
-                    ElectionRole::Candidate => "starts an election",
-                    ElectionRole::Follower => "becomes follower",
-                };
-                ("change of role", format!("{} {action}", name(*node)))
+                ("change of role", format!("{} {}", name(*node), role_text(*role)))
             }
         };
         Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
@@ -157,7 +153,7 @@ impl EventDescriber<'_, '_> {
     ) -> Option<(Time, MessageStep)> {
         for (next, logged) in self.context.events.iter().enumerate().skip(position + 1) {
             match &logged.event {
-                Event::Message { message, step }
+                Event::Message { message, step, .. }
                     if message == sent && !self.described.contains(&next) =>
                 {
                     self.described.insert(next);
@@ -241,72 +237,88 @@ impl EventDescriber<'_, '_> {
 
     fn fault(&self, fault: &ActiveFault, starts: bool) -> String {
         let context = self.context;
-        let node = fault.node.map(|node| context.name(node)).unwrap_or_default();
-        let channel = fault.effect.channel().map_or(String::new(), |number| {
-            format!(" on {}", context.scenario.network.channels[usize::from(number)].name)
-        });
-        let link = format!(
-            "between {} and {}{channel}",
-            context.observer.map_or("other nodes".to_owned(), |observer| context.name(observer)),
-            context.subject()
-        );
-        match (&fault.effect, starts) {
-            (FaultEffect::Crash { .. }, true) if fault.by_action => {
-                format!("an action kills {node}")
-            }
-            (FaultEffect::Crash { .. }, true) if fault.as_planned => format!("{node} stops"),
-            (FaultEffect::Crash { .. }, false) if fault.as_planned => format!("{node} starts"),
-            (FaultEffect::Hang, true) if fault.as_planned => {
-                format!("the application of {node} is starting")
-            }
-            (FaultEffect::Hang, false) if fault.as_planned => {
-                format!("the application of {node} has started")
-            }
-            (FaultEffect::Leave { .. }, true) => format!("{node} begins to leave"),
-            (FaultEffect::NotJoined, true) => format!("{node} is no member yet"),
-            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, false) => format!("{node} joins"),
-            (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
-            (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
-            (FaultEffect::Hang, true) => format!("{node} hangs"),
-            (FaultEffect::Hang, false) => format!("{node} works again"),
-            (FaultEffect::Pause(pause), _) if pause.scope == PauseScope::Io => {
-                format!(
-                    "{node} {}",
-                    if starts {
-                        "is blocked in input and output"
-                    } else {
-                        "can send and receive again"
-                    }
-                )
-            }
-            (FaultEffect::Pause(pause), _) => {
-                let is_application = pause.scope == PauseScope::Application;
-                let who = if is_application { format!("the application of {node}") } else { node };
-                format!("{who} {}", if starts { "is paused" } else { "resumes" })
-            }
-            (FaultEffect::SlowProcessing(_), true) => format!("{node} becomes slow"),
-            (FaultEffect::SlowProcessing(_), false) => format!("{node} is no longer slow"),
-            (FaultEffect::Surge { factor }, true) => {
-                format!("clients start to send {} times as many requests", format_number(*factor))
-            }
-            (FaultEffect::Surge { .. }, false) => "the surge of requests ends".to_owned(),
-            (FaultEffect::ClockDrift { ppm }, true) => {
-                let direction = if *ppm < 0.0 { "slow" } else { "fast" };
-                format!(
-                    "the clock of {node} starts to run {} ppm {direction}",
-                    format_number(ppm.abs())
-                )
-            }
-            (FaultEffect::ClockDrift { .. }, false) => {
-                format!("the clock of {node} is correct again")
-            }
-            (FaultEffect::Partition(_), true) => format!("a partition {link} starts"),
-            (FaultEffect::Partition(_), false) => format!("the partition {link} ends"),
-            (FaultEffect::Degradation(degradation), true) => {
-                format!("the links {link} {}", degradation_text(degradation))
-            }
-            (FaultEffect::Degradation(_), false) => format!("the links {link} are normal again"),
+        let observer = context.observer.map_or("other nodes".to_owned(), |node| context.name(node));
+        let link = format!("between {observer} and {}", context.subject());
+        fault_text(context.scenario, fault, starts, link)
+    }
+}
+
+/// Says that a fault starts or ends. `link` names the place of a fault of the network.
+pub(super) fn fault_text(
+    scenario: &Scenario,
+    fault: &ActiveFault,
+    starts: bool,
+    mut link: String,
+) -> String {
+    let node = fault.node.map(|node| scenario.node_name(node)).unwrap_or_default();
+    if let Some(channel) = fault.effect.channel() {
+        link += &format!(" on {}", scenario.network.channels[usize::from(channel)].name);
+    }
+
+    match (&fault.effect, starts) {
+        (FaultEffect::Crash { .. }, true) if fault.by_action => {
+            format!("an action kills {node}")
         }
+        (FaultEffect::Crash { .. }, true) if fault.as_planned => format!("{node} stops"),
+        (FaultEffect::Crash { .. }, false) if fault.as_planned => format!("{node} starts"),
+        (FaultEffect::Hang, true) if fault.as_planned => {
+            format!("the application of {node} is starting")
+        }
+        (FaultEffect::Hang, false) if fault.as_planned => {
+            format!("the application of {node} has started")
+        }
+        (FaultEffect::Leave { .. }, true) => format!("{node} begins to leave"),
+        (FaultEffect::NotJoined, true) => format!("{node} is no member yet"),
+        (FaultEffect::Leave { .. } | FaultEffect::NotJoined, false) => format!("{node} joins"),
+        (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
+        (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
+        (FaultEffect::Hang, true) => format!("{node} hangs"),
+        (FaultEffect::Hang, false) => format!("{node} works again"),
+        (FaultEffect::Pause(pause), _) if pause.scope == PauseScope::Io => {
+            format!(
+                "{node} {}",
+                if starts {
+                    "is blocked in input and output"
+                } else {
+                    "can send and receive again"
+                }
+            )
+        }
+        (FaultEffect::Pause(pause), _) => {
+            let is_application = pause.scope == PauseScope::Application;
+            let who = if is_application { format!("the application of {node}") } else { node };
+            format!("{who} {}", if starts { "is paused" } else { "resumes" })
+        }
+        (FaultEffect::SlowProcessing(_), true) => format!("{node} becomes slow"),
+        (FaultEffect::SlowProcessing(_), false) => format!("{node} is no longer slow"),
+        (FaultEffect::Surge { factor }, true) => {
+            format!("clients start to send {} times as many requests", format_number(*factor))
+        }
+        (FaultEffect::Surge { .. }, false) => "the surge of requests ends".to_owned(),
+        (FaultEffect::ClockDrift { ppm }, true) => {
+            let direction = if *ppm < 0.0 { "slow" } else { "fast" };
+            format!(
+                "the clock of {node} starts to run {} ppm {direction}",
+                format_number(ppm.abs())
+            )
+        }
+        (FaultEffect::ClockDrift { .. }, false) => {
+            format!("the clock of {node} is correct again")
+        }
+        (FaultEffect::Partition(_), true) => format!("a partition {link} starts"),
+        (FaultEffect::Partition(_), false) => format!("the partition {link} ends"),
+        (FaultEffect::Degradation(degradation), true) => {
+            format!("the links {link} {}", degradation_text(degradation))
+        }
+        (FaultEffect::Degradation(_), false) => format!("the links {link} are normal again"),
+    }
+}
+
+pub(super) fn role_text(role: ElectionRole) -> &'static str {
+    match role {
+        ElectionRole::Leader => "becomes leader",
+        ElectionRole::Candidate => "starts an election",
+        ElectionRole::Follower => "becomes follower",
     }
 }
 
@@ -323,7 +335,7 @@ pub(super) fn is_role_of_other(
 }
 
 /// What happens to a message, as the rest of a sentence about it.
-fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
+pub(super) fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
     match step {
         MessageStep::Sent => "is sent".to_owned(),
         MessageStep::SentAgain => "is sent again".to_owned(),

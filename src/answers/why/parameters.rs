@@ -10,11 +10,11 @@ impl IncidentReport {
     /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.
     pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
         let Some(Setting { scenario: changed, assignments, .. }) = remedy else {
-            let none = match scenario.topology.own_timeout() {
-                Some(_) => "No other setting was tried, because the protocol has its own timeout.",
-                None => "No single longer timeout that was tried would have prevented it.",
-            };
-            return self.explanation.extend(self.settings.is_empty().then(|| none.to_owned()));
+            if self.settings.is_empty() {
+                let none = "No single longer timeout that was tried would have prevented it.";
+                self.explanation.push(none.to_owned());
+            }
+            return;
         };
 
         let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);

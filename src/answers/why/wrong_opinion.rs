@@ -79,8 +79,9 @@ pub(super) fn explain_wrong_opinion(
         settings,
         title,
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
-        lines_to_paste: Vec::new(),
+
         reference: reasons.silent_since().map(|since| ("silence", since)),
+        ..IncidentReport::default()
     }
 }
 
@@ -340,7 +341,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let events =
             self.context.events.iter().filter(|logged| logged.at <= self.wrong_opinion.start);
         let messages = events.filter_map(|logged| match logged.event {
-            Event::Message { message, step } if is_wanted(&message, step) => Some(message),
+            Event::Message { message, step, .. } if is_wanted(&message, step) => Some(message),
             _ => None,
         });
         messages.collect()
@@ -366,7 +367,7 @@ impl WrongOpinionExplanation<'_, '_> {
         }
 
         let from_subject = context.events.iter().filter_map(|logged| match logged.event {
-            Event::Message { message, step } if message.from == context.subject => {
+            Event::Message { message, step, .. } if message.from == context.subject => {
                 Some((logged.at, message, step))
             }
             _ => None,
@@ -401,7 +402,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let during_silence = self.last_heartbeat()..=self.wrong_opinion.start;
         let (node, at) =
             self.context.events.iter().rev().find_map(|logged| match &logged.event {
-                Event::Message { message, step }
+                Event::Message { message, step, .. }
                     if is_role_of_other(self.context, message, *step)
                         && during_silence.contains(&logged.at) =>
                 {

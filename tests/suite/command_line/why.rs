@@ -248,3 +248,64 @@ fn a_real_system_gets_advice_in_its_own_names() {
         );
     }
 }
+
+#[test]
+fn a_missed_goal_prints_the_command_that_shows_its_first_case() {
+    for (scenario, goal) in [
+        ("lossy-network", "metric='false_positives_per_run',below=0.1"),
+        ("split-brain", "metric='false_downtime_s',below='1ms'"),
+        ("isolated-leader", "metric='two_leaders_s',below='1ms'"),
+        ("4-monitor-dies", "metric='undetected',below=1"),
+    ] {
+        let goal = format!("--set=expect=[{{{goal}}}]");
+        let output = hbsim(&["run", scenario, "--replications=3", &goal]).stdout;
+
+        let (_, case) = output.split_once(" is in run ").expect(&output);
+        let (_, case) = case.split_once(", at ").expect("a time");
+        let (time, rest) = case.split_once(":\n").expect("a command");
+        let command = rest.split("\n\n").next().expect("a paragraph").split_whitespace();
+        let mut arguments = vec!["why", scenario];
+        arguments.extend(command.skip_while(|word| *word != "--run"));
+        let why = hbsim_ok(&arguments).stdout;
+        assert!(why.contains(time), "{scenario} at {time}: {why}");
+    }
+}
+
+#[test]
+fn the_diagram_shows_the_messages_the_timeout_and_the_verdict_in_each_topology() {
+    let file = scratch("why-diagram").join("why.svg");
+    let faults = "--set=faults=[{kind='pause',nodes='n1',at='1m',for='20s'},\
+                  {kind='crash',nodes='n2',at='2m'}]";
+    for topology in ["centralized", "pull", "gossip", "hierarchical"] {
+        for (incident, marks) in [
+            ("--first=false-positive", ["n1 → ", "n1 paused", "n1 declared dead while alive"]),
+            ("--crash=1", ["n2 → ", "n2 crashed", "n2 declared dead\n"]),
+        ] {
+            let topology = format!("--set=topology={topology}");
+            let world = ["--nodes=20", "--set=loss=0", "--set=duration=3m", "--set=timeout=8s"];
+            let command =
+                ["why", "lossy-network", &topology, faults, incident, "--report", utf8(&file)];
+            hbsim_ok(&[&command[..], &world].concat());
+
+            let picture = std::fs::read_to_string(&file).expect("it was written");
+            for mark in marks.into_iter().chain(["timeout of 8 s"]) {
+                assert!(picture.contains(mark), "{topology} {incident}: {mark}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_tutorial_shows_the_diagram_of_its_scenario() {
+    let tutorial = std::fs::read_to_string(project().join("docs/tutorial.md")).expect("it exists");
+    let (before, _) = tutorial.split_once("$ hbsim why").expect("it asks why");
+    let blocks = before.split("```").filter_map(|block| block.strip_prefix("toml\n"));
+    let folder = scratch("why-tutorial");
+    let [scenario, picture] = ["web.toml", "why.svg"].map(|name| folder.join(name));
+    std::fs::write(&scenario, String::from_iter(blocks)).expect("it can be written");
+
+    hbsim_ok(&["why", utf8(&scenario), "--report", utf8(&picture)]);
+
+    let drawn = std::fs::read_to_string(picture).expect("it was written");
+    must_all_agree(difference(&project().join("docs/pictures/why.svg"), &drawn).as_slice());
+}

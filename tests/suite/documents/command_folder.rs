@@ -25,7 +25,9 @@ enum Source {
 const COPY_PYTHON: &str = concat!("cp '", env!("CARGO_MANIFEST_DIR"), "'/examples/python/*.py .");
 
 /// Files that the commands in the documentation name and readers have.
-const FILES: [(&str, Source); 20] = [
+const FILES: [(&str, Source); 22] = [
+    ("election.toml", Source::Project("examples/python/election.toml")),
+    ("election.py", Source::Command(COPY_PYTHON)),
     ("9-heartbeats.toml", Source::Project("examples/python/9-heartbeats.toml")),
     ("9-heartbeats.py", Source::Command(COPY_PYTHON)),
     ("ring.toml", Source::Project("examples/ring.toml")),

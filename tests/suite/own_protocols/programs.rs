@@ -126,6 +126,7 @@ fn a_program_that_fails_gets_an_error_with_the_seed_the_node_the_time_and_its_la
         ("unknown-action", &["unknown variant `sned`, expected one of `send`", LAST_WORDS]),
         ("answers-twice", &["it wrote `[]`, and then a further line", LAST_WORDS]),
         ("unknown-receiver", &["it sends a packet to node 2, but the numbers go from 0 to 1"]),
+        ("negative-delay", &["negative delay of -1 s; for a time that has passed, use"]),
         ("claims-a-role", &["does not state `elects_leader`"]),
     ] {
         let output = without_leftovers("run pair.toml --threads 1", mistake, |_| ());
@@ -141,9 +142,11 @@ fn a_program_that_fails_gets_an_error_with_the_seed_the_node_the_time_and_its_la
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn a_program_that_hangs_is_ended() {
-    for (mistake, reason) in
-        [("hangs", "it has written no line"), ("stops-reading", "it has not read its input")]
-    {
+    for (mistake, reason) in [
+        ("hangs", "it has written no line"),
+        ("trickles", "it has written no line"),
+        ("stops-reading", "it has not read its input"),
+    ] {
         let error = without_leftovers("run pair.toml --threads 1", mistake, |_| ()).stderr;
 
         assert!(error.contains(&format!("at 1s, in run 0 with seed 7: {reason}")), "{error}");
@@ -163,7 +166,7 @@ fn ctrl_c_ends_a_program_that_hangs() {
 }
 
 #[test]
-fn finished_runs_stay_and_only_the_same_version_continues_them() {
+fn finished_runs_stay_and_only_the_same_version_and_command_continue_them() {
     let (folder, line) = (folder("resume"), "run pair.toml --threads 1 --out results --resume");
     let failed = hbsim_in(&folder, line, "second-run count").stderr;
     assert!(failed.contains("in run 1 ") && failed.contains("1 finished run"), "{failed}");
@@ -171,17 +174,81 @@ fn finished_runs_stay_and_only_the_same_version_continues_them() {
     let other = hbsim_in(&folder, line, "other-version").stderr;
     assert!(other.contains("pair version 1 there, pair version 2 here"), "{other}");
 
-    let resumed = hbsim_in(&folder, line, "");
+    let other = hbsim_in(&folder, line, "").stderr;
+    assert!(other.contains("sh pair.sh second-run count there, sh pair.sh here"), "{other}");
+
+    let resumed = hbsim_in(&folder, line, "second-run count");
     let digest =
         |text: &str| text.lines().find(|line| line.starts_with("digest")).map(str::to_owned);
     assert_eq!(digest(&resumed.stdout), digest(&hbsim_in(&folder, "run pair.toml", "").stdout));
 }
 
 #[test]
-fn check_finds_a_program_that_is_not_deterministic() {
-    let output = hbsim_in(&folder("check"), "check pair.toml", "uses-its-id");
+fn each_command_that_repeats_a_run_notices_a_program_that_is_not_deterministic() {
+    let folder = folder("check");
+    for command in ["check", "why", "run --all"] {
+        let line = format!("{command} pair.toml --set faults.0.nodes=n1");
+        let ProgramOutput { stdout, stderr, .. } = hbsim_in(&folder, &line, "uses-its-id");
 
-    assert!(output.stderr.contains("the protocol pair is not deterministic"), "{}", output.stderr);
+        let output = (stdout + &stderr).replace('\n', " ");
+        assert!(output.contains("the protocol pair is not deterministic"), "{line}: {output}");
+    }
+}
+
+#[test]
+fn a_trace_has_the_packets_and_the_printed_lines_up_to_a_failure() {
+    let output = hbsim_in(&folder("trace"), "run pair.toml --trace -", "exits");
+
+    assert_eq!(output.code, Some(2));
+    assert!(output.stdout.contains(r#""step":"sent","packet":"alive"}"#), "{}", output.stdout);
+    let printed = r#"{"t_s":1.0,"node":"n1","event":"printed","text":"about to go wrong"}"#;
+    assert_eq!(output.stdout.lines().last(), Some(printed));
+}
+
+#[test]
+fn a_line_is_printed_once_although_its_run_is_repeated() {
+    let folder = folder("prints");
+
+    let run = hbsim_in(&folder, "run pair.toml --replications 1 --all", "shows-hash-seed");
+    assert_eq!(run.stderr.matches("hash seed 0").count(), 1, "{}", run.stderr);
+
+    let why = hbsim_in(&folder, "why pair.toml", "shows-hash-seed");
+    assert!(why.stdout.contains("1.000 s  n1 prints: hash seed 0"), "{}", why.stdout);
+    assert_eq!(why.stderr, "");
+}
+
+#[test]
+fn a_failure_prints_the_command_that_shows_it() {
+    let folder = folder("failure");
+    let with_sweep = format!("{SCENARIO}sweep.topology.interval = ['2s']");
+    fs::write(folder.join("sweep.toml"), with_sweep).expect("it can be written");
+    for (line, time) in [
+        ("run pair.toml", "1.000 s"),
+        ("sweep pair.toml --sweep interval=500ms", "0.500 s"),
+        ("sweep sweep.toml", "2.000 s"),
+    ] {
+        let error = hbsim_in(&folder, &format!("{line} --threads 1"), "exits").stderr;
+
+        let why = error.lines().find_map(|line| line.strip_prefix("hbsim why")).expect(&error);
+        let arguments = ["-c", &format!("\"$0\" why {why}"), env!("CARGO_BIN_EXE_hbsim")];
+        let output = crate::program::run(Command::new("sh").args(arguments).current_dir(&folder));
+        let answer = format!("At {time} in run 0, the protocol failed on n1");
+        assert!(output.stdout.starts_with(&answer), "{why}: {}{}", output.stdout, output.stderr);
+    }
+}
+
+#[test]
+fn no_result_names_a_cause() {
+    let folder = folder("causes");
+    let line = "run pair.toml --set loss=0.6 --all --all-columns --out results";
+    let output = hbsim_in(&folder, line, "").stdout;
+    let read = |name| fs::read_to_string(folder.join("results").join(name)).expect("it exists");
+
+    assert!(!output.contains("because of") && !output.contains("(packet loss)"), "{output}");
+    assert!(!read("summary.csv").contains("_loss"));
+    let opinions = CsvTable::parse(&read("wrong_opinions.csv"));
+    let causes = opinions.column("cause");
+    assert!(!causes.is_empty() && causes.concat().is_empty(), "{causes:?}");
 }
 
 #[test]

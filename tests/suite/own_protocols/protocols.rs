@@ -197,6 +197,9 @@ enum Mistake {
     UnknownReceiver,
     EndlessTimers,
     EndlessPackets,
+    TinyDelays,
+    /// It sends one long packet, and fails five seconds later.
+    FailsLater,
     WatchesTooMany,
     ReportsOpinion,
     TooLarge,
@@ -242,6 +245,13 @@ impl Node for Faulty {
             Mistake::UnknownReceiver => host.send(host.nodes(), b""),
             Mistake::EndlessTimers => host.set_timer(Span::ZERO, Timer::Mistake),
             Mistake::EndlessPackets => host.send(host.me(), b""),
+            Mistake::TinyDelays => host.set_timer(Span::from_nanos(1), Timer::Mistake),
+            Mistake::FailsLater => {
+                assert_eq!(host.now().seconds(), 20.0);
+                host.print("red: \x1b[31m");
+                host.send(0, &[0xff; 1000]);
+                host.set_timer(Span::from_secs(5), Timer::Mistake);
+            }
             Mistake::WatchesTooMany => host.watch(5),
             Mistake::ReportsOpinion => host.report(4, Opinion::Dead),
             Mistake::TooLarge => host.send(0, &vec![0; 65_508]),

@@ -55,6 +55,7 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
             ((Some(*node), State::ElectionRole), *role != ElectionRole::Follower)
         }
         Event::Message { .. }
+        | Event::Printed { .. }
         | Event::ActionDelayed(_)
         | Event::ActionQueued(_)
         | Event::ConnectionClosed(_)

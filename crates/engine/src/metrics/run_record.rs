@@ -42,6 +42,8 @@ pub struct PossibleEvents {
     pub relayed_opinions: bool,
     /// Wrong opinions are too many to find their causes. Only false positives have one.
     pub opinions_without_causes: bool,
+    /// No mistake has a cause, because only the user knows what the packets of the protocol mean.
+    pub unknown_causes: bool,
     /// Nodes can be separated by a partition.
     pub partitions: bool,
     /// Nodes can be paused.
@@ -146,6 +148,9 @@ impl RunRecord {
 
     /// Whether mistakes of observers or of the cluster with this cause are possible, or occurred.
     pub(crate) fn has_cause(&self, cause: Cause) -> bool {
+        if self.possible.unknown_causes {
+            return false;
+        }
         let counts =
             [&self.outcome.false_positives_by_cause, &self.outcome.wrong_opinions_by_cause];
         counts.iter().any(|by_cause| by_cause[cause as usize] > 0)

@@ -71,6 +71,7 @@ fn metrics_without_a_meaning_in_a_scenario_are_empty() {
 fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
     let mut run = quiet_run();
     run.possible = PossibleEvents {
+        unknown_causes: false,
         relayed_opinions: true,
         opinions_without_causes: false,
         partitions: true,
@@ -127,6 +128,7 @@ fn events_that_occurred_are_reported_even_if_they_seemed_impossible() {
 fn counts_by_cause_add_up_to_the_total() {
     let mut run = quiet_run();
     run.possible = PossibleEvents {
+        unknown_causes: false,
         relayed_opinions: true,
         opinions_without_causes: false,
         partitions: true,
@@ -245,6 +247,7 @@ fn the_time_without_a_leader_is_reported_once() {
     assert_eq!(of(&[run.clone()], "unmonitored_s").map(|estimate| estimate.value), Some(5.0));
     let (leaderless_nanos, two_leaders_nanos) = (3 * SECOND, SECOND);
     let found = Leadership {
+        first_two_leaders: None,
         leaderless_nanos,
         two_leaders_nanos,
         elections: 2,

@@ -210,6 +210,10 @@ impl Scorer {
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
         let opinions = self.subjects.get_or_default(subject);
         opinions.false_positives += 1;
+        let case = (opinions.falsely_down_since.unwrap_or(now), subject);
+        let first = self.outcome.first_false_positive.get_or_insert(case);
+        *first = case.min(*first);
+
         // A node that has stayed marked down after its restart has no reason yet.
         let Reason { cause, is_at_start } = opinions
             .last_false_positive

@@ -14,6 +14,8 @@ pub(crate) struct Leaders {
     leaders: BTreeMap<NodeId, Time>,
     /// Those that led when they began to hang.
     frozen: BTreeMap<NodeId, Time>,
+    /// When a node last began or resumed to lead.
+    last_joined: Time,
     had_leader: bool,
     counted_until: Time,
     outcome: Leadership,
@@ -26,6 +28,7 @@ impl Leaders {
             count_from,
             leaders,
             frozen: BTreeMap::new(),
+            last_joined: Time::ZERO,
             had_leader: false,
             counted_until: Time::ZERO,
             outcome,
@@ -50,6 +53,7 @@ impl Leaders {
                     self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
                 }
                 self.leaders.insert(node, now);
+                self.last_joined = now;
             }
             (true, false) => self.node_crashed(node, now),
             _ => (),
@@ -68,8 +72,9 @@ impl Leaders {
         self.count_time(now);
         if is_frozen {
             self.frozen.extend(self.leaders.remove_entry(&node));
-        } else {
-            self.leaders.extend(self.frozen.remove_entry(&node));
+        } else if let Some(since) = self.frozen.remove(&node) {
+            self.leaders.insert(node, since);
+            self.last_joined = now;
         }
     }
 
@@ -89,6 +94,12 @@ impl Leaders {
             0 => self.outcome.leaderless_nanos += nanos,
             1 => (),
             _ => self.outcome.two_leaders_nanos += nanos,
+        }
+
+        if self.leaders.len() > 1 && self.outcome.first_two_leaders.is_none() {
+            let mut leaders = Vec::from_iter(self.leaders.keys().copied());
+            leaders.sort_by_key(|node| self.leaders[node]);
+            self.outcome.first_two_leaders = Some((self.last_joined, [leaders[0], leaders[1]]));
         }
     }
 }
@@ -122,6 +133,7 @@ mod tests {
             leaderless_nanos: nanos(4),
             first_election_nanos: 0,
             two_leaders_nanos: nanos(2),
+            first_two_leaders: Some((at(13), [NodeId(0), NodeId(1)])),
             elections: 2,
             unnecessary_elections: 1,
         };

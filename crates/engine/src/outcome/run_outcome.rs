@@ -309,7 +309,9 @@ pub struct Outcome {
     pub wrong_opinions_without_cause: u64,
     /// How often the cluster marked a living node down.
     pub false_positives: u64,
-    /// The same by cause, in the order of [`Cause::ALL`].
+    /// When the first of them began, and its node.
+    pub first_false_positive: Option<(Time, NodeId)>,
+    /// The false positives by cause, in the order of [`Cause::ALL`].
     pub false_positives_by_cause: [u64; Cause::ALL.len()],
     /// The same by duration and cause.
     pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
@@ -392,6 +394,8 @@ pub struct Leadership {
     pub first_election_nanos: u128,
     /// The time with several leaders, in nanoseconds.
     pub two_leaders_nanos: u128,
+    /// When that first happened, with the older and the newer leader.
+    pub first_two_leaders: Option<(Time, [NodeId; 2])>,
     /// How many elections were started.
     pub elections: u64,
     /// How many of them were started although a leader was up.

@@ -39,6 +39,14 @@ pub(crate) trait Context<T: Topology + ?Sized>: Surroundings + Watching + Decidi
 
     /// The bytes that survive a crash of this node. They are empty at the start of a run.
     fn disk(&mut self) -> &mut Vec<u8>;
+
+    /// Whether this run records events.
+    fn records_events(&self) -> bool {
+        false
+    }
+
+    /// Adds a line of this node to the recorded events.
+    fn print(&mut self, _line: &str) {}
 }
 
 /// What a node knows about itself and the cluster.

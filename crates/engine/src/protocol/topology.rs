@@ -142,6 +142,16 @@ pub(crate) trait Traffic: Topology {
         None
     }
 
+    /// What a trace shows of a payload.
+    fn text_of(_payload: &[Self::PayloadItem]) -> Option<Box<str>> {
+        None
+    }
+
+    /// Tells apart the messages of one kind that a node sends to another at the same time.
+    fn number_of(_message: &Self::Message) -> u32 {
+        0
+    }
+
     /// Whether the node sends something when this timer expires. If it is paused then, the pause is
     /// the reason for the missing message.
     fn sends_on_timer(&self, _timer: &Self::Timer) -> bool {

@@ -79,8 +79,15 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             .get(T::message_kind(&in_flight.message))
             .copied()
             .unwrap_or_default();
-        let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel };
-        self.log(Event::Message { message, step });
+        let number = T::number_of(&in_flight.message);
+        let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel, number };
+
+        // When a refusal has come back, another message may have taken the place of the payload.
+        let packet = match T::payload_of(&in_flight.message) {
+            Some(id) if step != MessageStep::ConnectionRefused => T::text_of(self.payloads.get(id)),
+            _ => None,
+        };
+        self.log(Event::Message { message, step, packet });
     }
 
     pub(super) fn drop_at_partition(&mut self, in_flight: &InFlight<T::Message>) {

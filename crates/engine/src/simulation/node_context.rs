@@ -8,7 +8,7 @@ use super::periodic_timers::PeriodicTimer;
 use super::sending;
 use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
-use crate::event_log::Event;
+use crate::event_log::{Event, readable};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{
     Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
@@ -168,6 +168,14 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
 
     fn disk(&mut self) -> &mut Vec<u8> {
         self.state.disks.entry(self.me).or_default()
+    }
+
+    fn records_events(&self) -> bool {
+        self.state.facts.records_events()
+    }
+
+    fn print(&mut self, line: &str) {
+        self.state.log(Event::Printed { node: self.me, text: readable(line.as_bytes()) });
     }
 
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {

@@ -1,7 +1,6 @@
 //! Collects the results when a run has ended.
 
 use std::collections::BTreeMap;
-use std::rc::Rc;
 
 use super::EventLoop;
 use super::state::SimulationState;
@@ -62,12 +61,11 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
         let observers_by_node = Vec::from_iter(observers.into_values());
 
-        // The detectors share the event log, so they must be gone before it can be finished.
         let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
         let scorers =
             Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
         let mut event_log = match facts.event_log {
-            Some(log) => Rc::into_inner(log).expect("no detector is left").into_inner().finish(),
+            Some(log) => log.borrow_mut().finish(),
             None => RecordedEvents::default(),
         };
         let leadership = leaders.map(|leaders| leaders.finish(setup.end));

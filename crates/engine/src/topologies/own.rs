@@ -17,6 +17,8 @@ use hbsim_base::units::{Span, Time};
 
 use super::shared::verdict_by::VerdictBy;
 use super::{Cost, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext};
+pub use crate::event_log::ProtocolFailure;
+use crate::event_log::{RecordedEvents, readable};
 use crate::network::packets::HEADER_BYTES;
 use crate::protocol::{
     Authority, Cluster, Context, MessageRole, NodeId, NodeRole, Opinion, PayloadId, Properties,
@@ -56,17 +58,8 @@ pub struct Own {
 pub(crate) struct Packet {
     payload_id: PayloadId,
     bytes: u32,
-}
-
-/// A panic or a mistake in the user's code. It unwinds to the start of the run, so that the event
-/// loop needs no check for it.
-pub struct ProtocolFailure {
-    /// The node whose code has failed.
-    pub node: NodeId,
-    /// The simulated time of the failure.
-    pub time: Time,
-    /// The message of the panic, or of the program.
-    pub reason: String,
+    /// Counts the packets of one process.
+    number: u32,
 }
 
 impl Own {
@@ -155,9 +148,13 @@ impl Own {
 
 /// Calls the user's code, and adds the node and the time to its failure.
 fn guarded<R>(context: &mut dyn Context<Own>, call: impl FnOnce(&mut dyn Context<Own>) -> R) -> R {
-    let (node, time) = (context.me(), context.now());
     catch_unwind(AssertUnwindSafe(|| call(context))).unwrap_or_else(|panic| {
-        resume_unwind(Box::new(ProtocolFailure { node, time, reason: panic_message(&*panic) }))
+        resume_unwind(Box::new(ProtocolFailure {
+            node: context.me(),
+            time: context.now(),
+            reason: panic_message(&*panic),
+            event_log: RecordedEvents::default(),
+        }))
     })
 }
 
@@ -193,7 +190,7 @@ impl Topology for Own {
             None => Authority::FirstObserver,
         };
         properties.reacts_to_opinions = true;
-        // The protocol is not known, so any of these can be the cause of a silence.
+        // The protocol is not known, so it may do any of these.
         properties.heartbeats.are_replies = true;
         properties.heartbeats.are_relayed = watches == Watches::Nobody;
         properties.relays_opinions = watches == Watches::Nobody;
@@ -250,6 +247,14 @@ impl Traffic for Own {
 
     fn payload_of(packet: &Packet) -> Option<PayloadId> {
         Some(packet.payload_id)
+    }
+
+    fn text_of(payload: &[u8]) -> Option<Box<str>> {
+        Some(readable(payload))
+    }
+
+    fn number_of(packet: &Packet) -> u32 {
+        packet.number
     }
 }
 

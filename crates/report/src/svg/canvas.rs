@@ -142,6 +142,14 @@ impl<'a> Canvas<'a> {
         self.elements += &format!("{tag}>{}</text>", escaped(text));
     }
 
+    /// Writes a text that is turned clockwise around its point.
+    pub(super) fn turned_text(&mut self, at: Point, degrees: f64, text: &str, style: Text) {
+        let [x, y] = at.map(pixels);
+        self.elements += &format!(r#"<g transform="rotate({degrees:.0} {x} {y})">"#);
+        self.text(at, text, style);
+        self.elements += "</g>";
+    }
+
     pub(super) fn line(&mut self, points: &[Point], stroke: Stroke) {
         self.lines([points], stroke);
     }

@@ -5,12 +5,12 @@ use std::ops::Range;
 use super::canvas::{Anchor, Canvas, Rect, Text};
 use super::frame::{GAP, Panel, horizontal_axis, name_below};
 use super::labels::{shorten, widest, width_of};
-use super::legend;
 use super::legend::Sample;
 use super::scale::{Domain, Scale, format_duration};
 use super::style::{
     Colour, DIAMOND, DOTS, FALLING, Fill, HORIZONTAL, MUTED, RISING, VERTICAL, distinct,
 };
+use super::{arrows, legend};
 use crate::chart::{Lane, NodeCondition, NumberAxis, OpinionPeriod};
 
 /// The heights of the rows for a node and for one of its observers.
@@ -35,6 +35,7 @@ struct Look {
 const UP: Look = Look { name: "up", fill: Fill::solid(Colour("line")), height: 3.0 };
 const HEARTBEAT: Look =
     Look { name: "heartbeat", fill: Fill::solid(Colour("accent")), height: 16.0 };
+const TIMEOUT: Look = Look { name: "timeout", fill: Fill::solid(MUTED), height: 7.0 };
 const SUSPECTED: Look =
     Look { name: "suspected", fill: Fill::solid(Colour("suspected")), height: 3.0 };
 const DEAD: Look = Look { name: "declared dead", fill: Fill::solid(Colour("dead")), height: 9.0 };
@@ -105,9 +106,15 @@ pub(super) fn draw(
 
     // The grid lies below the lanes, so their height must be known first.
     let has_groups = lanes.iter().any(|lane| lane.group != lanes[0].group);
+    let is_sequence = lanes.iter().any(|lane| !lane.messages.is_empty());
     let mut tops = Vec::new();
     let top = canvas.top;
     for (number, lane) in lanes.iter().enumerate() {
+        if is_sequence && number > 0 {
+            canvas.advance(arrows::LANE_DISTANCE);
+        } else if lane.timeout.is_some() {
+            canvas.advance(NODE_ROW);
+        }
         let has_heading = has_groups && (number == 0 || lanes[number - 1].group != lane.group);
         let heading = has_heading.then(|| canvas.advance(NODE_ROW));
         tops.push((
@@ -117,6 +124,9 @@ pub(super) fn draw(
         ));
     }
     horizontal_axis(canvas, scale, Panel { title: "", left: 0.0, right: canvas.width }, top);
+
+    let heights = Vec::from_iter(tops.iter().map(|(_, top)| top + NODE_ROW / 2.0));
+    arrows::draw(canvas, scale, &lanes, &heights);
 
     for (lane, (heading, top)) in lanes.iter().zip(tops) {
         if let Some(top) = heading {
@@ -158,7 +168,7 @@ fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
     let opinions =
         [SUSPECTED, DEAD, FALSE_POSITIVE].into_iter().filter(|look| opinions.contains(look));
 
-    let mut entries = Vec::new();
+    let mut entries = arrows::legend_entries(lanes);
     for look @ Look { name, fill, height } in
         [UP].into_iter().chain(heartbeats).chain(states).chain(opinions)
     {
@@ -183,6 +193,12 @@ fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
         let rect = look.draw(canvas, scale, period, y);
         let text = format!("{} {}\n{}\n{}", lane.name, look.name, period_text(period), state.note);
         canvas.tooltip(within_reach(rect), text.trim_end());
+    }
+
+    if let Some([from, until]) = lane.timeout {
+        let [middle, _] = TIMEOUT.draw(canvas, scale, [from, until], y).centre();
+        let text = format!("{} of {}", TIMEOUT.name, format_duration(until - from));
+        canvas.text([middle, y - OBSERVER_ROW], &text, Text::LABEL.at(Anchor::Middle));
     }
 }
 

@@ -117,6 +117,7 @@ pub(super) enum Symbol {
 }
 
 pub(super) const DIAMOND: Symbol = Symbol::Polygon { corners: 4, turn: 0.0 };
+pub(super) const CROSS: Symbol = Symbol::Star { rays: 4, turn: 0.5 };
 
 /// There are fewer symbols than colours, so that groups with the same colour differ in their symbols.
 const SYMBOLS: [Symbol; 8] = [
@@ -127,7 +128,7 @@ const SYMBOLS: [Symbol; 8] = [
     Symbol::Polygon { corners: 3, turn: 0.5 },
     Symbol::Star { rays: 5, turn: 0.0 },
     Symbol::Star { rays: 4, turn: 0.0 },
-    Symbol::Star { rays: 4, turn: 0.5 },
+    CROSS,
 ];
 
 /// Thin lines on an area, as a path in a tile of 8 by 8 pixels.

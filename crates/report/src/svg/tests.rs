@@ -64,6 +64,8 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
             name: name.clone(),
             group: name.clone(),
             heartbeats: vec![from],
+            messages: Vec::new(),
+            timeout: None,
             states: vec![ConditionPeriod {
                 from,
                 until,

@@ -6,7 +6,7 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use hbsim_base::error::Error;
-use hbsim_engine::control::RunControl;
+use hbsim_engine::control::{RunControl, RunOfCell};
 use hbsim_engine::detectors::AnyDetector;
 use hbsim_engine::metrics::{RunRecord, RunSink};
 
@@ -150,7 +150,8 @@ impl Runner<'_> {
         }
         let scenarios = Vec::from_iter(shared.wait());
 
-        let control = control.with_work(self.work(unit.group));
+        let run = RunOfCell { cell: self.plan.cells_in_group(unit.group)[0], run: unit.run };
+        let control = control.with_work(self.work(unit.group)).for_run(run);
         let records =
             run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);
         let records = records.ok_or_else(|| control.reason_to_stop())?;

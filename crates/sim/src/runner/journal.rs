@@ -21,7 +21,7 @@ use super::{Shard, is_plausible, lock};
 use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
-const FORMAT: u32 = 20;
+const FORMAT: u32 = 21;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 

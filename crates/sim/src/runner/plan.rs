@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use hbsim_base::config::{Document, InputFile, InputFiles};
+use hbsim_base::config::{Assignment, Document, InputFile, InputFiles};
 use hbsim_base::error::Error;
 use hbsim_base::units::sort_by_number;
 use hbsim_engine::outcome::Digest;
@@ -232,6 +232,16 @@ impl Plan {
     /// The values of a cell in these columns.
     pub fn labels(&self, cell: u32) -> Vec<String> {
         self.labels_of(self.cells[cell as usize].combination)
+    }
+
+    /// What a cell of a sweep changes, as `--set` would.
+    pub fn assignments(&self, cell: u32) -> Vec<Assignment> {
+        match &self.source {
+            CellSource::Scenarios(_) => Vec::new(),
+            CellSource::Sweep { sweep, .. } => {
+                sweep.assignments(self.cells[cell as usize].combination)
+            }
+        }
     }
 
     fn labels_of(&self, combination: Combination) -> Vec<String> {

@@ -90,7 +90,7 @@ impl Selection {
     fn contains(&self, event: &Event) -> bool {
         let is_detailed = |node: NodeId| self.detailed.contains(&node);
         match event {
-            Event::Message { message, step } => {
+            Event::Message { message, step, .. } => {
                 fate(*step).is_some() && self.contains_message(message)
             }
             Event::DeadlineSet { pair, .. } => {

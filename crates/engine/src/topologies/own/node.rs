@@ -7,7 +7,7 @@ use hbsim_base::units::{Span, Time};
 
 use super::{Own, Packet};
 use crate::protocol::{
-    Context, ElectionRole, NodeId, NodeMap, Opinion, Random, RandomPurpose, SuspicionReason,
+    Context, ElectionRole, NodeId, Opinion, Random, RandomPurpose, SuspicionReason,
 };
 
 /// One process of a protocol of your own. `hbsim::Session::protocol` adds it
@@ -81,22 +81,36 @@ pub(super) struct HostState<T> {
     timers: Vec<Option<T>>,
     free_timers: Vec<u32>,
     watched: BTreeSet<u32>,
-    /// When the last packet of each node was sent. The cause of a wrong opinion is sought after it.
-    pub(super) last_heard: NodeMap<Time>,
     role: ElectionRole,
     /// The former leaders that it has declared dead.
     verdicts: BTreeSet<NodeId>,
     /// The true time of the last event, and what the clock showed then.
     last_event: Time,
     clock: Time,
-    /// The timers and packets at this time that had no delay.
-    steps_without_delay: u32,
-    /// The packets that it has sent at this time.
+    /// The packets that it has sent at this time, and since it started.
+    sent_now: u32,
     sent_packets: u32,
+    activity: Activity,
 }
 
-/// More steps of one node at the same time, besides one for each other node, are an endless loop.
-const MAX_STEPS_WITHOUT_DELAY: u32 = 10_000;
+/// What a node has done lately. Far too much is a mistake, which would fill the memory or keep the
+/// run from ending.
+#[derive(Default)]
+struct Activity {
+    /// The count begins anew at this time.
+    until: Time,
+    /// The age of the oldest packet that it has answered.
+    backlog: Span,
+    packets: u64,
+    timers: u64,
+}
+
+/// A storm is counted over this time, or over one interval if that is shorter.
+const STORM_PERIOD: Span = Span::from_secs(1);
+/// So many packets and timers of one node are a storm. Python reaches that within seconds.
+const STORM_SIZE: u64 = 20_000;
+/// In a large cluster, a node may also send this many packets to each other node.
+const STORM_SIZE_PER_NODE: u64 = 100;
 
 /// Ends the run because the protocol has made a mistake. Its caller adds the node and the time.
 pub fn fail(reason: String) -> ! {
@@ -110,25 +124,23 @@ impl<T> HostState<T> {
             timers: Vec::new(),
             free_timers: Vec::new(),
             watched: BTreeSet::new(),
-            last_heard: NodeMap::default(),
+
             role: ElectionRole::Follower,
             verdicts: BTreeSet::new(),
             last_event: context.now(),
             clock: context.now(),
-            steps_without_delay: 0,
+            sent_now: 0,
             sent_packets: 0,
+            activity: Activity::default(),
         }
     }
 
     pub(super) fn advance(&mut self, context: &dyn Context<Own>) {
         if context.now() > self.last_event {
             self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
-            (self.last_event, self.steps_without_delay, self.sent_packets) = (context.now(), 0, 0);
+            self.last_event = context.now();
+            self.sent_now = 0;
         }
-    }
-
-    fn last_heard(&self, node: NodeId) -> Time {
-        self.last_heard.get(node).copied().unwrap_or(Time::ZERO)
     }
 
     pub(super) fn take_timer(&mut self, position: u32) -> T {
@@ -167,17 +179,21 @@ impl<N: Node> Host<'_, N> {
     /// The same for a packet that stands for so many bytes.
     pub fn send_with_size(&mut self, to: u32, packet: &[u8], bytes: u32) {
         let to = self.existing(to, "sends a packet to");
+        self.check_for_storm();
+        self.state.activity.packets += 1;
+
         let payload_id = self.context.store_payload(packet);
-        let packet = Packet { payload_id, bytes };
-        self.context.send_as(self.state.sent_packets, to, packet);
-        self.state.sent_packets += 1;
+        let number = self.state.sent_packets;
+        self.context.send_as(self.state.sent_now, to, Packet { payload_id, bytes, number });
+        self.state.sent_now += 1;
+        self.state.sent_packets = number.wrapping_add(1);
     }
 
     /// Sets a timer that expires once. It waits while the process is paused, and ends with a crash.
     pub fn set_timer(&mut self, delay: Span, timer: N::Timer) {
-        if delay == Span::ZERO {
-            self.count_step_without_delay("sets timers without a delay");
-        }
+        self.check_for_storm();
+        self.state.activity.timers += 1;
+
         let HostState { timers, free_timers, .. } = &mut *self.state;
         let position = free_timers.pop().unwrap_or_else(|| {
             timers.push(None);
@@ -232,10 +248,7 @@ impl<N: Node> Host<'_, N> {
                 self.own.detection
             ));
         }
-        let reason = match self.packet_sent {
-            Some(_) => SuspicionReason::ReportedByOther,
-            None => SuspicionReason::Silence(self.state.last_heard(subject)),
-        };
+        let reason = self.unknown_reason();
         match opinion {
             _ if subject == self.context.me() => (),
             Opinion::Trusted => self.context.trust(subject),
@@ -277,12 +290,30 @@ impl<N: Node> Host<'_, N> {
         self.context.disk()
     }
 
+    /// Adds a line to the events that `hbsim why` and a trace show.
+    pub fn print(&mut self, line: &str) {
+        if self.is_traced() {
+            self.context.print(line);
+        }
+    }
+
+    /// Whether this run records events. If not, [`print`](Host::print) does nothing, and its line
+    /// need not be formatted. A node must behave the same in both cases.
+    pub fn is_traced(&self) -> bool {
+        self.context.records_events()
+    }
+
+    /// Only the protocol knows why it has an opinion. A silence without a length blames nothing.
+    fn unknown_reason(&self) -> SuspicionReason {
+        SuspicionReason::Silence(self.context.now())
+    }
+
     /// Begins a term as leader: declares the last leader dead, and continues its verdicts.
     fn take_over(&mut self) {
         let me = self.context.me();
         let missed = self.context.succession().take_over(me);
         if let (Some(node), Detection::ByProtocol { .. }) = (missed, self.own.detection) {
-            self.context.consider_dead(node, SuspicionReason::Silence(self.state.last_heard(node)));
+            self.context.consider_dead(node, self.unknown_reason());
         }
 
         for node in self.context.succession().dead.clone() {
@@ -321,10 +352,26 @@ impl<N: Node> Host<'_, N> {
         NodeId(node)
     }
 
-    pub(super) fn count_step_without_delay(&mut self, action: &str) {
-        self.state.steps_without_delay += 1;
-        if self.state.steps_without_delay > MAX_STEPS_WITHOUT_DELAY + self.nodes() {
-            fail(format!("it {action} again and again, so time never passes"));
+    fn check_for_storm(&mut self) {
+        let now = self.state.last_event;
+        let period = self.own.interval.min(STORM_PERIOD);
+        let activity = &mut self.state.activity;
+        if now >= activity.until {
+            *activity = Activity { until: now + period, ..Activity::default() };
+        }
+        if let Some(sent) = self.packet_sent {
+            activity.backlog = activity.backlog.max(now - sent);
+        }
+
+        // After a pause, a node answers the packets of many periods at once.
+        let Activity { backlog, packets, timers, .. } = *activity;
+        let periods = 1 + backlog.nanos() / period.nanos();
+        let storm = STORM_SIZE + STORM_SIZE_PER_NODE * u64::from(self.nodes());
+        if packets + timers >= storm.saturating_mul(periods) {
+            fail(format!(
+                "it causes a storm of {packets} packets and {timers} timers within {period}; look \
+                 for a tiny delay, a timer that sets several timers, or packets that multiply"
+            ));
         }
     }
 }

@@ -65,13 +65,7 @@ impl<N: Node> AnyProcess for Process<N> {
                 node.on_timer(host, timer);
             }
             Event::Packet { from, sent, payload_id } => {
-                if sent == host.context.now() {
-                    host.count_step_without_delay("gets packets without latency");
-                }
                 host.packet_sent = Some(sent);
-                if own.own_timeout().is_some() {
-                    host.state.last_heard.insert(from, sent);
-                }
                 if own.elects_leader {
                     let me = host.context.me();
                     let acting = host.context.acting_leader();

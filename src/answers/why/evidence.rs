@@ -1,0 +1,361 @@
+//! Lists what happened before an incident, without a diagnosis.
+//!
+//! The bugs of a protocol lie in what its packets say, often those of a third node. Only its author
+//! knows what they mean, so any cause that hbsim named would be a guess.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
+
+use hbsim_base::error::truncated;
+use hbsim_base::units::{Span, Time, TimeRange};
+use hbsim_sim::events::{ActiveFault, Event, EventFilter, RecordedEvents, TimedEvent};
+use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion};
+use hbsim_sim::own::ProtocolFailure;
+use hbsim_sim::results::{CrashRecord, History, WrongOpinion};
+use hbsim_sim::scenario::Scenario;
+
+use super::crash::crash_text;
+use super::diagram::Diagram;
+use super::event_lines::{fault_text, role_text};
+use super::packets::{SHOWN_CHARS, packets_in};
+use super::{IncidentEvent, IncidentReport, concerns_pair, earlier, format_duration, format_time};
+use crate::answers::setup::list_text;
+
+/// The events begin this many timeouts before an incident: one for the silence or the lease that has
+/// just ended, and one for what led to it.
+const TIMEOUTS_BEFORE: f64 = 2.0;
+/// The diagram goes on for this share of that time, so that it shows the verdict or the new leader.
+const SHARE_AFTER: f64 = 0.1;
+/// A reader can follow about this many events.
+const MAX_LINES: usize = 50;
+/// If not all events fit, printed lines get no more than these, so that packets remain.
+const PRINTED_LINES: usize = 15;
+
+/// What has gone wrong.
+#[derive(Clone, Copy)]
+pub(crate) enum Case<'a> {
+    Exception(&'a ProtocolFailure),
+    /// The older leader comes first.
+    TwoLeaders {
+        at: Time,
+        leaders: [NodeId; 2],
+    },
+    /// The observer is the first one that held this opinion, if any did.
+    FalsePositive {
+        at: Time,
+        node: NodeId,
+        observer: Option<NodeId>,
+    },
+    WrongOpinion(&'a WrongOpinion),
+    Crash(&'a CrashRecord),
+}
+
+/// The nodes and the time whose events show how a case came about.
+pub(crate) struct Evidence<'a> {
+    scenario: &'a Scenario,
+    run: u32,
+    case: Case<'a>,
+    /// The node that the case is about comes last.
+    nodes: Vec<NodeId>,
+    at: Time,
+    window: TimeRange<Time>,
+}
+
+/// An event that could be shown.
+struct Line {
+    /// Its position among all events.
+    position: usize,
+    at: Time,
+    text: String,
+    /// Its nodes, with `None` for those that are not involved.
+    nodes: Vec<Option<NodeId>>,
+}
+
+impl<'a> Evidence<'a> {
+    pub(crate) fn new(scenario: &'a Scenario, run: u32, case: Case<'a>) -> Evidence<'a> {
+        let (at, nodes) = match case {
+            Case::Exception(failure) => (failure.time, vec![failure.node]),
+            Case::TwoLeaders { at, leaders } => (at, leaders.to_vec()),
+            Case::FalsePositive { at, node, observer: Some(observer) } => {
+                (at, vec![observer, node])
+            }
+            Case::FalsePositive { at, node, observer: None } => (at, vec![node]),
+            Case::WrongOpinion(one) => (one.start, vec![one.pair.observer, one.pair.subject]),
+            Case::Crash(crash) => (crash.at, vec![crash.node]),
+        };
+
+        let interval = scenario.heartbeat_timing().interval;
+        let timeout = Span::from_seconds(scenario.time_scale().longest_timeout).max(interval);
+        let length = timeout.scaled(TIMEOUTS_BEFORE);
+        // What matters about a crash happens afterwards.
+        let window = match case {
+            Case::Crash(crash) => TimeRange {
+                from: earlier(at, timeout),
+                until: crash.declared.unwrap_or(at + length).min(Time::ZERO + scenario.duration),
+            },
+            _ => TimeRange { from: earlier(at, length), until: at },
+        };
+        Evidence { scenario, run, case, nodes, at, window }
+    }
+
+    /// Selects the packets of the nodes involved, the opinions about them, and all that concerns a
+    /// single node or the network.
+    pub(crate) fn event_filter(&self) -> EventFilter {
+        let nodes = self.nodes.clone();
+        let selects = move |event: &Event| match event {
+            Event::Message { .. } => event.nodes().any(|(_, node)| nodes.contains(&node)),
+            _ => event.subject().is_none_or(|subject| nodes.contains(&subject)),
+        };
+        let until = self.end_of_diagram();
+        EventFilter {
+            from: self.window.from,
+            until,
+            max_events: usize::MAX,
+            selects: Arc::new(selects),
+        }
+    }
+
+    fn end_of_diagram(&self) -> Time {
+        let TimeRange { from, until } = self.window;
+        match self.case {
+            Case::Exception(_) => until,
+            _ => until + (until - from).scaled(SHARE_AFTER),
+        }
+    }
+
+    /// `trace_command` writes all events of the run.
+    pub(crate) fn report(
+        &self,
+        event_log: &RecordedEvents,
+        history: Option<&History>,
+        trace_command: &str,
+    ) -> IncidentReport {
+        let events = Vec::from_iter(event_log.all().filter(|one| one.at <= self.window.until));
+        let mut packets = packets_in(events.iter().copied());
+
+        // The faults and roles of the nodes that they talk to matter, too.
+        let mut partners = BTreeSet::from_iter(self.nodes.iter().copied());
+        partners.extend(packets.iter().flat_map(|packet| [packet.message.from, packet.message.to]));
+        let mut texts =
+            BTreeMap::from_iter(packets.iter().map(|one| (one.position, one.text(self.scenario))));
+        let mut lines = Vec::new();
+        for (position, logged) in events.iter().enumerate() {
+            if let Some(text) = texts.remove(&position).or_else(|| self.text(logged, &partners)) {
+                let nodes = logged
+                    .event
+                    .nodes()
+                    .map(|(_, node)| self.nodes.contains(&node).then_some(node));
+                lines.push(Line { position, at: logged.at, text, nodes: nodes.collect() });
+            }
+        }
+
+        let total = lines.len();
+        // Each printed line can be a kind of its own. Those of the nodes involved are kept longest.
+        let (mut printed, mut lines): (Vec<Line>, Vec<Line>) = lines
+            .into_iter()
+            .partition(|line| matches!(events[line.position].event, Event::Printed { .. }));
+        printed.sort_by_key(|line| line.nodes[0].is_some());
+        let room = MAX_LINES.saturating_sub(lines.len()).max(PRINTED_LINES);
+        lines.extend(printed.into_iter().rev().take(room));
+        lines.sort_by_key(|line| line.position);
+
+        let lines = last_of_each_kind(lines);
+        packets.retain(|packet| lines.iter().any(|line| line.position == packet.position));
+        // The diagram goes on a little, so it may know what became of those on their way.
+        let mut drawn = packets_in(event_log.events.iter());
+        drawn.retain(|one| packets.iter().any(|listed| listed.message == one.message));
+
+        let names = Vec::from_iter(self.nodes.iter().map(|node| self.scenario.node_name(*node)));
+        let mut title = format!(
+            "These are the packets from and to {} since {}, and what happened around them.",
+            list_text(&names),
+            format_time(self.window.from),
+        );
+        if lines.len() < total {
+            title += &format!(
+                " Only {} of {total} events are shown: the last of each kind.",
+                lines.len()
+            );
+        }
+
+        let answer = self.answer(&events);
+        let diagram = Diagram {
+            scenario: self.scenario,
+            run: self.run,
+            nodes: &self.nodes,
+            packets: &drawn,
+            event_log,
+            history,
+            window: TimeRange { until: self.end_of_diagram(), ..self.window },
+            origin: self.at,
+        };
+        let mut chart = diagram.chart(&answer);
+        chart.subtitle.clone_from(&title);
+        if lines.first().is_some_and(|line| line.at < self.window.from) {
+            title += " Earlier lines say what was still in effect then.";
+        }
+
+        IncidentReport {
+            answer,
+            error: self.error().to_owned(),
+            title,
+            events: lines
+                .into_iter()
+                .map(|line| IncidentEvent { at: Some(line.at), text: line.text })
+                .collect(),
+            trace_command: format!(
+                "{trace_command} --from {}s --until {}s",
+                self.window.from.seconds().floor(),
+                self.window.until.seconds().ceil()
+            ),
+            diagram: Some(chart),
+            ..IncidentReport::default()
+        }
+    }
+
+    fn answer(&self, events: &[&TimedEvent]) -> String {
+        let name = |node| self.scenario.node_name(node);
+        let when = format!("At {} in run {}", format_time(self.at), self.run);
+        match self.case {
+            Case::Exception(failure) => {
+                format!("{when}, the protocol failed on {}:", name(failure.node))
+            }
+            Case::TwoLeaders { leaders: [older, newer], .. } => {
+                format!("{when}, both {} and {} were the leader.", name(older), name(newer))
+            }
+            Case::FalsePositive { node, .. } => {
+                format!("{when}, {} was declared dead although it was alive.", name(node))
+            }
+            Case::WrongOpinion(opinion) => format!(
+                "{when}, {} wrongly considered {} dead, for {}.",
+                name(opinion.pair.observer),
+                name(opinion.pair.subject),
+                format_duration(opinion.end - opinion.start)
+            ),
+            Case::Crash(crash) => {
+                let has_crashed = events.iter().any(|TimedEvent { at, event }| {
+                    *at == crash.at
+                        && event.is_crash()
+                        && event.nodes().any(|(_, node)| node == crash.node)
+                });
+                crash_text(
+                    crash,
+                    &name(crash.node),
+                    !has_crashed,
+                    Time::ZERO + self.scenario.duration,
+                )
+            }
+        }
+    }
+
+    fn error(&self) -> &str {
+        if let Case::Exception(failure) = self.case { failure.reason.trim() } else { "" }
+    }
+
+    /// Describes an event other than a packet, if it concerns these nodes.
+    fn text(&self, logged: &TimedEvent, partners: &BTreeSet<NodeId>) -> Option<String> {
+        let name = |node| self.scenario.node_name(node);
+        let event = &logged.event;
+        match *event {
+            Event::FaultStarted(ref fault) | Event::FaultEnded(ref fault) => {
+                let concerns = |node: &NodeId| {
+                    partners
+                        .iter()
+                        .any(|other| concerns_pair(fault, Some(*other), *node, self.scenario))
+                };
+                if !self.nodes.iter().any(concerns) {
+                    return None;
+                }
+                let starts = matches!(event, Event::FaultStarted(_));
+                Some(fault_text(self.scenario, fault, starts, self.links_of(fault)))
+            }
+            Event::ElectionRoleChanged { node, role } if partners.contains(&node) => {
+                Some(format!("{} {}", name(node), role_text(role)))
+            }
+            // The error quotes the last words of a program already.
+            Event::Printed { ref text, .. }
+                if logged.at == self.at
+                    && self.error().lines().any(|quoted| quoted.trim() == text.trim()) =>
+            {
+                None
+            }
+            Event::Printed { node, ref text } if partners.contains(&node) => {
+                Some(format!("{} prints: {}", name(node), truncated(text, SHOWN_CHARS)))
+            }
+            // A takeover counts as a verdict, which would only repeat the roles.
+            _ if matches!(self.case, Case::TwoLeaders { .. }) => None,
+            _ => self.opinion_text(event),
+        }
+    }
+
+    fn opinion_text(&self, event: &Event) -> Option<String> {
+        let subject = self.scenario.node_name(event.subject()?);
+        let (pair, action) = match *event {
+            Event::WatchingStarted(pair) => (pair, format!("starts to watch {subject}")),
+            Event::WatchingEnded(pair) => (pair, format!("stops watching {subject}")),
+            Event::DeclaredDead(pair) => (pair, format!("declares {subject} dead for the cluster")),
+            Event::DeclaredAlive(pair) => {
+                (pair, format!("declares {subject} alive for the cluster"))
+            }
+            Event::OpinionChanged(change) => match change.opinion {
+                Opinion::Trusted => (change.pair, format!("trusts {subject} again")),
+                Opinion::Suspected => (change.pair, format!("suspects {subject}")),
+                Opinion::Dead => (change.pair, format!("declares {subject} dead")),
+            },
+            _ => return None,
+        };
+        Some(format!("{} {action}", self.scenario.node_name(pair.observer)))
+    }
+
+    /// Where a fault of the network is: `between n0 and n2`.
+    fn links_of(&self, fault: &ActiveFault) -> String {
+        let names = |ranges: &Vec<Range<u32>>| {
+            Vec::from_iter(ranges.iter().map(|range| self.scenario.range_name(range))).join(",")
+        };
+        let mut sides = match &fault.effect {
+            FaultEffect::Partition(partition) => partition.sides.iter().map(names).collect(),
+            FaultEffect::Degradation(degradation) => match &degradation.links {
+                DegradedLinks::Between(from, to) => {
+                    return format!("from {} to {}", names(from), names(to));
+                }
+                DegradedLinks::ToAndFrom(nodes) => vec![names(nodes)],
+            },
+            _ => Vec::new(),
+        };
+        // A fault of each node, or of the leader, only gets its node when it starts.
+        if sides.iter().all(String::is_empty) {
+            sides = Vec::from_iter(fault.node.map(|node| self.scenario.node_name(node)));
+        }
+        if sides.len() == 1 {
+            sides.push("the others".to_owned());
+        }
+        format!("between {}", list_text(&sides))
+    }
+}
+
+/// At most [`MAX_LINES`] of the lines. To keep only the very last ones would let routine heartbeats
+/// push out the one packet that matters. So the last of each kind comes first, then the last but one,
+/// and so on. Lines are of one kind if they differ only in numbers, and in nodes that are not involved.
+fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
+    let mut counts = BTreeMap::new();
+    let mut ranked = Vec::new();
+    for line in lines.into_iter().rev() {
+        let kind = (line.nodes.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
+        let later_ones: &mut usize = counts.entry(kind).or_default();
+        // Binary packets are all different. They must not push out faults and roles, which have at most
+        // one node, or what the nodes involved tell each other.
+        let is_with_third_node = line.nodes.len() > 1 && line.nodes.contains(&None);
+        ranked.push((
+            (*later_ones, is_with_third_node, line.nodes.len(), Reverse(line.position)),
+            line,
+        ));
+        *later_ones += 1;
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+
+    let mut lines = Vec::from_iter(ranked.into_iter().take(MAX_LINES).map(|(_, line)| line));
+    lines.sort_by_key(|line| line.position);
+    lines
+}
