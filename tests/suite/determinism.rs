@@ -169,8 +169,7 @@ fn crashes_do_not_depend_on_topology_detector_and_network() {
 /// round differently.
 #[test]
 fn no_dependency_uses_the_mathematical_functions_of_the_platform() {
-    let arguments =
-        "tree --workspace --offline --locked -e features,normal,build,dev -i num-traits";
+    let arguments = "tree --workspace --locked -e features,normal,build,dev -i num-traits";
     let tree = run(Command::new(env!("CARGO")).args(arguments.split(' ')).current_dir(project()));
     assert_eq!(tree.code, Some(0), "{}", tree.stderr);
     assert!(tree.stdout.contains("num-traits v"), "{}", tree.stdout);
