@@ -7,7 +7,7 @@
 //! - `periods` and `timeline`: when a node cannot serve requests, and why.
 //! - `links`: the share of attempts that fail on their way through the network.
 //! - `balanced`: clients that spread their requests over all nodes in service.
-//! - `backlog`: the same if requests wait at nodes that have too many.
+//! - `backlog`: balanced clients whose requests queue up at overloaded nodes.
 //! - `leaders`: clients that need one certain node, a leader or a node with a standby.
 //! - `majority`: when an elected leader cannot store writes, or a monitor cannot fail over.
 
@@ -42,7 +42,7 @@ pub struct Routing {
     to_leader: bool,
     /// Whether a standby gets the requests of a node that is marked down.
     has_standbys: bool,
-    /// The seconds from a verdict until they avoid its node; `None` if they never do.
+    /// The seconds from a verdict until clients avoid its node; `None` if they never do.
     follow_verdicts_after: Option<f64>,
 }
 
@@ -59,7 +59,7 @@ impl Clients {
         }
     }
 
-    /// Their links in a network with this latency and packet loss.
+    /// The links of these clients in a network with this latency and packet loss.
     pub fn links(&self, latency: &LatencyDistribution, loss: f64) -> Links {
         Links::new(latency, loss, self.timeout)
     }
@@ -89,10 +89,11 @@ impl Clients {
             }
             (Target::All, None) => balanced::add(self, &timelines, links.usual, &mut tally),
         }
-        // The failovers stay. The requests fail in other ways.
+
+        // With backlogs, the failover times from above hold, but the requests are counted anew.
         if self.backlog.is_some() {
-            tally.outcome =
-                ClientOutcome { failed: Default::default(), retried: 0.0, ..tally.outcome };
+            tally.outcome.failed = Default::default();
+            tally.outcome.retried = 0.0;
             backlog::add(self, history, links, &mut tally);
         }
         tally.outcome

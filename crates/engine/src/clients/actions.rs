@@ -101,40 +101,51 @@ impl Actions {
 
     /// The key of an action that only clients notice, if there is one.
     pub fn only_for_clients(&self) -> Option<&'static str> {
-        self.remove.map(|_| "remove").or(self.fail_over.map(|_| "fail_over"))
+        if self.remove.is_some() {
+            Some("remove")
+        } else if self.fail_over.is_some() {
+            Some("fail_over")
+        } else {
+            None
+        }
     }
 
     /// The action that changes a node, if there is one.
     pub fn restart_policy(&self) -> Option<RestartPolicy> {
-        let crash = |refuses_connections| FaultEffect::Crash { refuses_connections };
-        let restart = self.restart.map(|restart| RestartPolicy {
-            after: restart.after,
-            takes: restart.takes,
-            again_after: restart.again_after,
-            repeats: true,
-            // The first probe can come at once.
-            start_within: restart
-                .startup_misses
-                .checked_sub(1)
-                .map(|waits| restart.startup_interval.times(waits.into())),
-            crash: crash(true),
-        });
-        restart.or(self.fence.map(|Fence { after, takes }| RestartPolicy {
-            after,
-            takes: takes.unwrap_or(Span::LONGEST),
+        if let Some(restart) = self.restart {
+            // The first probe can come at once, so n probes span n - 1 intervals.
+            let start_within = match restart.startup_misses {
+                0 => None,
+                probes => Some(restart.startup_interval.times(u64::from(probes - 1))),
+            };
+            return Some(RestartPolicy {
+                after: restart.after,
+                takes: restart.takes,
+                again_after: restart.again_after,
+                repeats: true,
+                start_within,
+                crash: FaultEffect::Crash { refuses_connections: true },
+            });
+        }
+
+        let fence = self.fence?;
+        Some(RestartPolicy {
+            after: fence.after,
+            takes: fence.takes.unwrap_or(Span::LONGEST),
             again_after: None,
             repeats: false,
             start_within: None,
-            crash: crash(false),
-        }))
+            crash: FaultEffect::Crash { refuses_connections: false },
+        })
     }
 
     /// The time from a verdict until another node can take over; `None` if none does.
     pub(super) fn takeover_delay(&self) -> Option<Span> {
+        if let Some(remove) = self.remove {
+            return Some(remove.after);
+        }
         let fencing = self.fence.map_or(Span::ZERO, |fence| fence.after);
-        self.remove
-            .map(|remove| remove.after)
-            .or(self.fail_over.map(|fail_over| fencing + fail_over.after))
+        Some(fencing + self.fail_over?.after)
     }
 }
 

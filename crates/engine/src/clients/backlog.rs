@@ -37,15 +37,16 @@ const SHORTEST_STEP: Span = Span::from_millis(5);
 /// The members as their clients see them.
 struct Servers {
     all: Vec<Server>,
-    /// The numbers of those that need attention, in ascending order. All others are in service and
-    /// serve each request at once, so the steps pass them by.
+    /// The indices of the nodes that a step must visit, in ascending order. All other nodes are in
+    /// service and serve each request at once.
     busy: Vec<usize>,
     /// What each node in service gets per second, by the number of retries before.
-    for_each: Vec<f64>,
+    rates_per_node: Vec<f64>,
     limits: Limits,
     links: Links,
-    /// The requests of all clients per second: usually, and at present.
+    /// The requests of all clients per second, without surges.
     usual_rate: f64,
+    /// The requests of all clients per second at present.
     rate: f64,
     /// The shares of the requests that get through the usual network after 0, 1, 2 … retries. As
     /// these retries come all the time, they need no steps.
@@ -54,18 +55,27 @@ struct Servers {
     removal_delay: Option<Span>,
     step: Span,
     /// Clients give up on the requests of a step at the end of the step that is this many later.
-    steps_of_patience: u64,
+    steps_per_timeout: u64,
     now: Time,
-    /// How many changes of the history it has followed.
-    followed: usize,
-    followed_surges: usize,
+    /// How many of the history's status changes have been applied.
+    applied_changes: usize,
+    applied_surges: usize,
     /// When clients will learn that a node is marked down, or up again.
-    pending_verdicts: VecDeque<(Time, NodeId, bool)>,
+    pending_verdicts: VecDeque<PendingVerdict>,
+    /// The number of nodes in service.
     in_service: usize,
     /// Whether every request is served at once, so that no steps are needed.
-    is_calm: bool,
+    keeps_up: bool,
     tally: Tally,
     collapse: CollapseWatch,
+}
+
+/// A verdict, or its withdrawal, of which clients learn at `time`.
+#[derive(Clone, Copy)]
+struct PendingVerdict {
+    time: Time,
+    node: NodeId,
+    is_marked_down: bool,
 }
 
 /// Adds what becomes of the requests in a run.
@@ -86,13 +96,6 @@ pub(super) fn add(clients: &Clients, history: &History, links: Links, tally: &mu
 }
 
 impl Clients {
-    /// How many whole steps their timeout has, and the length of one.
-    fn steps(&self) -> (u64, Span) {
-        let steps = (self.timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
-        // The requests of a step arrive in its middle on average.
-        (steps, self.timeout.scaled(1.0 / (steps as f64 + 0.5)).max(SHORTEST_STEP))
-    }
-
     /// The backlogs at the beginning of a run.
     pub fn empty_backlogs(&self, links: Links) -> Box<dyn Backlogs> {
         Box::new(Servers::new(self, links, Tally::new(0.0, &[], Time::ZERO..Time::ZERO)))
@@ -103,25 +106,31 @@ impl Backlogs for Servers {
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work {
         self.advance(history, now);
         let server = &mut self.all[node.index()];
-        server.receive(&self.for_each, self.in_service);
+        server.receive(&self.rates_per_node, self.in_service);
         server.work_after((now - self.now).seconds(), self.limits)
     }
 }
 
 impl Servers {
     fn new(clients: &Clients, links: Links, tally: Tally) -> Servers {
-        let (steps_of_patience, step) = clients.steps();
+        let steps_per_timeout =
+            (clients.timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
+        // The requests of a step arrive in its middle on average, so they wait half a step more.
+        let step =
+            clients.timeout.scaled(1.0 / (steps_per_timeout as f64 + 0.5)).max(SHORTEST_STEP);
+
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
         let failing = links.usual.failing;
         let getting_through = (0..attempts)
             .map(|retries| libm::pow(failing, retries as f64) * (1.0 - failing))
             .collect();
+
         let mut servers = Servers {
             all: vec![Server::new(attempts); clients.members as usize],
             busy: Vec::new(),
-            for_each: vec![0.0; attempts],
+            rates_per_node: vec![0.0; attempts],
             limits: Limits {
-                capacity: clients.capacity.map_or(f64::INFINITY, |capacity| capacity.per_second()),
+                capacity: clients.capacity_per_s(),
                 backlog: clients.backlog.map_or(0.0, f64::from),
             },
             links,
@@ -130,13 +139,13 @@ impl Servers {
             getting_through,
             removal_delay: clients.removal_delay(),
             step,
-            steps_of_patience,
+            steps_per_timeout,
             now: Time::ZERO,
-            followed: 0,
-            followed_surges: 0,
+            applied_changes: 0,
+            applied_surges: 0,
             pending_verdicts: VecDeque::new(),
             in_service: 0,
-            is_calm: true,
+            keeps_up: true,
             collapse: CollapseWatch::new(tally.measured()),
             tally,
         };
@@ -148,46 +157,53 @@ impl Servers {
     /// when the engine asks.
     fn advance(&mut self, history: &History, until: Time) {
         loop {
-            let change =
-                history.changes().get(self.followed).map_or(Time::NEVER, |change| change.time);
-            let verdict = self.pending_verdicts.front().map_or(Time::NEVER, |(time, ..)| *time);
+            // Rates are constant until the next change, verdict, surge or end of a step.
             let step = self.now.nanos() / self.step.nanos();
-            let end_of_step = if self.is_calm { Time::NEVER } else { self.times_of(step).end };
-            let surge = history.load_factors.get(self.followed_surges);
-            let next = surge
-                .map_or(Time::NEVER, |(time, _)| *time)
-                .min(change)
-                .min(verdict)
-                .min(end_of_step);
+            let end_of_step = if self.keeps_up { Time::NEVER } else { self.times_of(step).end };
+            let mut next = end_of_step;
+            if let Some(change) = history.changes().get(self.applied_changes) {
+                next = next.min(change.time);
+            }
+            if let Some(verdict) = self.pending_verdicts.front() {
+                next = next.min(verdict.time);
+            }
+            let surge = history.load_factors.get(self.applied_surges);
+            if let Some(&(time, _)) = surge {
+                next = next.min(time);
+            }
             if next > until {
                 return;
             }
-            if !self.is_calm {
+
+            if !self.keeps_up {
                 self.flow((next - self.now).seconds(), step);
             }
             self.now = next;
+
+            // Apply everything that is due now.
             if next == end_of_step {
                 self.end_step(step);
             }
             if let Some(&(time, factor)) = surge
                 && time == next
             {
-                self.followed_surges += 1;
+                self.applied_surges += 1;
                 self.rate = self.usual_rate * factor;
             }
-            while let Some(change) =
-                history.changes().get(self.followed).filter(|change| change.time == next)
+            while let Some(change) = history.changes().get(self.applied_changes)
+                && change.time == next
             {
-                self.followed += 1;
-                self.follow(history, change);
+                self.applied_changes += 1;
+                self.apply_change(history, change);
             }
-            while let Some(&(_, node, is_dead)) =
-                self.pending_verdicts.front().filter(|(time, ..)| *time == next)
+            while let Some(&verdict) = self.pending_verdicts.front()
+                && verdict.time == next
             {
                 self.pending_verdicts.pop_front();
-                self.all[node.index()].set_removed(is_dead);
-                self.attend_to(node);
+                self.all[verdict.node.index()].set_removed(verdict.is_marked_down);
+                self.mark_busy(verdict.node);
             }
+
             self.distribute_requests();
         }
     }
@@ -197,22 +213,26 @@ impl Servers {
         start..start + self.step
     }
 
-    fn follow(&mut self, history: &History, StatusChange { time, node, statuses }: &StatusChange) {
+    fn apply_change(&mut self, history: &History, change: &StatusChange) {
+        let node = change.node;
         let Some(server) = self.all.get_mut(node.index()) else { return };
-        for batch in server.set_statuses(statuses, self.links.shares(history, statuses).failing) {
+
+        let failing_share = self.links.shares(history, &change.statuses).failing;
+        for batch in server.set_statuses(&change.statuses, failing_share) {
             self.fail(node.index(), &batch);
         }
-        self.attend_to(*node);
+        self.mark_busy(node);
+
         if let Some(delay) = self.removal_delay {
-            self.pending_verdicts.push_back((
-                *time + delay,
-                *node,
-                statuses.contains(&Status::MarkedDown),
-            ));
+            self.pending_verdicts.push_back(PendingVerdict {
+                time: change.time + delay,
+                node,
+                is_marked_down: change.statuses.contains(&Status::MarkedDown),
+            });
         }
     }
 
-    fn attend_to(&mut self, node: NodeId) {
+    fn mark_busy(&mut self, node: NodeId) {
         if let Err(position) = self.busy.binary_search(&node.index()) {
             self.busy.insert(position, node.index());
         }
@@ -221,30 +241,30 @@ impl Servers {
     /// Each node in service gets the same share of the new requests, and of the retries after a
     /// failure at another node.
     fn distribute_requests(&mut self) {
-        self.busy.retain(|number| !self.all[*number].is_at_ease());
+        self.busy.retain(|number| !self.all[*number].is_unaffected());
         let busy = self.busy.iter().map(|number| &self.all[*number]);
         self.in_service =
             self.all.len() - busy.clone().filter(|server| !server.is_in_service()).count();
 
-        for (rate, share) in self.for_each.iter_mut().zip(&self.getting_through) {
+        for (rate, share) in self.rates_per_node.iter_mut().zip(&self.getting_through) {
             *rate = share * self.rate / self.in_service.max(1) as f64;
         }
         for server in busy {
             let others = server.others_among(self.in_service).max(1) as f64;
-            for (rate, retried) in self.for_each.iter_mut().zip(&server.retried) {
+            for (rate, retried) in self.rates_per_node.iter_mut().zip(&server.retried) {
                 *rate += retried / others;
             }
         }
-        if self.for_each.iter().sum::<f64>() > self.limits.capacity {
+        if self.rates_per_node.iter().sum::<f64>() > self.limits.capacity {
             self.busy = Vec::from_iter(0..self.all.len());
         }
 
-        self.is_calm = self.in_service > 0;
+        self.keeps_up = self.in_service > 0;
         let mut strained = 0;
         for number in &self.busy {
             let server = &mut self.all[*number];
-            server.receive(&self.for_each, self.in_service);
-            self.is_calm &= server.is_calm(self.limits);
+            server.receive(&self.rates_per_node, self.in_service);
+            self.keeps_up &= server.keeps_up(self.limits);
             strained += usize::from(server.is_strained(self.limits));
         }
         self.collapse.note_strain(strained, self.all.len(), self.now);
@@ -258,28 +278,26 @@ impl Servers {
             let refused = server.flow(seconds, step, self.limits);
             let lost = server.lost_on_the_way(seconds, step);
             let without_node = server.retries_without_node(seconds, step, self.in_service);
-            let new_requests = (self.in_service == 0).then(|| {
-                let share = self.rate * seconds / self.all.len() as f64;
-                Batch::of_rates(
-                    &self.getting_through,
-                    share,
-                    step,
-                    self.all[number].cause_of_removal,
-                )
-            });
-            for batch in [refused, lost, without_node, new_requests].into_iter().flatten() {
+            for batch in [refused, lost, without_node].into_iter().flatten() {
                 self.fail(number, &batch);
+            }
+
+            // Without a node in service, all new requests fail. Each node takes an equal blame.
+            if self.in_service == 0 {
+                let requests = self.rate * seconds / self.all.len() as f64;
+                let cause = self.all[number].cause_of_removal;
+                self.fail(number, &Batch::of_rates(&self.getting_through, requests, step, cause));
             }
         }
     }
 
+    /// Fails the requests that have waited for a whole timeout, and sends the retries.
     fn end_step(&mut self, step: u64) {
         for position in 0..self.busy.len() {
             let number = self.busy[position];
-            let too_old = step
-                .checked_sub(self.steps_of_patience)
-                .and_then(|step| self.all[number].time_out(step));
-            if let Some(batch) = too_old {
+            if let Some(expired_step) = step.checked_sub(self.steps_per_timeout)
+                && let Some(batch) = self.all[number].time_out(expired_step)
+            {
                 self.fail(number, &batch);
             }
             self.all[number].begin_retries(self.step.seconds());
@@ -291,15 +309,22 @@ impl Servers {
     /// that they have not tried.
     fn fail(&mut self, node: usize, Batch { step, attempts, cause }: &Batch) {
         let measured_share = self.tally.seconds(&self.times_of(*step)) / self.step.seconds();
-        let (server, outcome) = (&mut self.all[node], &mut self.tally.outcome);
+        let server = &mut self.all[node];
+        let outcome = &mut self.tally.outcome;
         let others = server.others_among(self.in_service);
+
+        // A request counts as retried from its first failure on. If its last attempt fails, too, it
+        // moves from `retried` to `failed`.
         for (retries, requests) in attempts.iter().enumerate() {
-            let left = &mut server.to_retry[retries + 1..];
-            if !left.is_empty() && retries < others {
-                for (next, share) in left.iter_mut().zip(&self.getting_through) {
+            let later_attempts = &mut server.to_retry[retries + 1..];
+            if !later_attempts.is_empty() && retries < others {
+                for (next, share) in later_attempts.iter_mut().zip(&self.getting_through) {
                     *next += requests * share;
                 }
-                let lost = requests * libm::pow(self.links.usual.failing, left.len() as f64);
+
+                // The usual network can fail all remaining attempts.
+                let lost =
+                    requests * libm::pow(self.links.usual.failing, later_attempts.len() as f64);
                 outcome.failed[*cause as usize] += lost * measured_share;
                 outcome.retried -= lost * measured_share;
                 outcome.retried += if retries == 0 { requests * measured_share } else { 0.0 };

@@ -1,356 +1,411 @@
-//! Clients that spread their requests evenly over all nodes in service.
+//! Clients that spread their requests evenly over all nodes in service, as a load balancer does.
+//!
+//! The calculation has two steps:
+//!
+//! 1. For each node by itself, a [`Backend`] finds when attempts fail there, and when clients avoid
+//!    the node. The start and the end of each such period is a [`Change`].
+//! 2. The changes of all nodes are applied to a [`Pool`] in the order of time. Between two changes,
+//!    a constant share of the requests fails. For example, if one of ten nodes has crashed and is
+//!    still in service, a tenth of the requests fail, or need a retry.
 
 use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 
 use super::config::Breaker;
-use super::links::Shares;
+use super::links::{FailureShares, ROUNDING_ERROR};
 use super::outcome::Tally;
 use super::periods::Periods;
-use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failing_attempts};
+use super::timeline::{
+    Disruptions, Episode, FOREVER, NodeTimeline, Symptom, episodes, failing_attempts,
+};
 use super::{Clients, FailureCause};
 
-/// When clients avoid a node, and why if it has not crashed. A breaker opens without a verdict, so
-/// it makes no false positive.
-type Removals = Periods<FailureCause>;
+/// Adds the results for the nodes with these timelines. All other nodes always work.
+pub(super) fn add(
+    clients: &Clients,
+    timelines: &[NodeTimeline],
+    usual: FailureShares,
+    tally: &mut Tally,
+) {
+    let mut changes = Changes::default();
+    let mut failovers = Vec::new();
+    for timeline in timelines {
+        let mut backend = Backend::new(clients, timeline);
+        if let Some(breaker) = clients.breaker {
+            backend.open_breaker_while_failing(breaker, tally, &mut changes);
+            backend.open_breaker_while_degraded(breaker, tally, &mut changes);
+        }
+        backend.add_changes(&mut changes);
+        backend.add_failovers(&mut failovers);
+    }
+    changes.0.sort_unstable_by_key(|change| change.time);
 
-/// How many nodes serve no requests at one moment, by cause.
-#[derive(Default)]
-struct Missing {
-    /// Clients still use these.
-    in_service: [i32; FailureCause::ALL.len()],
-    removed: [i32; FailureCause::ALL.len()],
-    /// For each degraded node in service that works: the share of attempts that fail on the way.
-    degraded: Vec<f64>,
-    /// The share of the attempts that fail on the way to any node.
-    usual_failures: f64,
-    /// The requests per second with which open breakers try their nodes in vain.
-    trials: [f64; FailureCause::ALL.len()],
+    let mut pool = Pool { usual_failing_share: usual.failing, ..Pool::default() };
+    let mut blackouts = Periods::default();
+    let mut last_change = Time::ZERO;
+    for change in changes.0 {
+        if change.time > last_change {
+            pool.add_period(clients, last_change..change.time, tally);
+            if total(pool.failing) + total(pool.removed) == f64::from(clients.members) {
+                blackouts.push(last_change..change.time, ());
+            }
+        }
+        last_change = change.time;
+        pool.apply(change);
+    }
+    pool.add_period(clients, last_change..FOREVER, tally);
+
+    for failover in failovers {
+        // It does not help to turn to the other nodes while none of them works.
+        tally.add_failover(failover.start..blackouts.wait_out(failover.end));
+    }
 }
 
-/// One node begins or ceases to serve no requests.
-struct Change {
-    time: Time,
-    cause: FailureCause,
-    state: State,
-    /// 1 or −1.
-    nodes: i32,
-}
-
-/// How clients treat a node that serves no requests, or not all.
+/// What is wrong with a node, from the point of view of clients.
 #[derive(Clone, Copy)]
 enum State {
-    InService,
+    /// Clients still use the node, but every attempt fails.
+    Failing,
+    /// Clients avoid the node.
     Removed,
-    /// Its breaker is open, and still lets this many requests per second through.
-    Tried(f64),
-    /// It is in service, but this share of the attempts fails on its links.
-    Degraded(f64),
+    /// The node's breaker is open, but lets trial requests through. It also counts as `Removed`.
+    HalfOpen { failed_trials_per_s: f64 },
+    /// The node works and is in service, but some attempts fail on its links.
+    Degraded { failing_share: f64 },
 }
 
-/// Adds the results for the nodes with these timelines. All other nodes always work.
-pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], usual: Shares, tally: &mut Tally) {
-    let (mut changes, mut failovers) = (Vec::new(), Vec::new());
-    for timeline in timelines {
-        let troubles = timeline.seen_from_outside();
-        let failing = failing_attempts(&troubles, clients.timeout, FOREVER);
-        let mut removed = removed_by_verdicts(clients, timeline)
-            .under(timeline.not_joined.with_value(FailureCause::Deployment));
-        if let Some(breaker) = clients.breaker {
-            let open = open_periods(breaker, clients, &failing, &removed, tally, &mut changes);
-            removed = open.under(removed);
+/// One node enters or leaves a state.
+struct Change {
+    time: Time,
+    state: State,
+    cause: FailureCause,
+    enters: bool,
+}
 
-            let open =
-                open_while_degraded(breaker, clients, timeline, &removed, tally, &mut changes);
-            removed = open.under(removed);
-        }
-        add_changes(&troubles, &failing, &removed, &mut changes);
-        add_degradations(timeline, &failing, &removed, &mut changes);
-        failovers.extend(failovers_of(clients, &troubles, &removed));
+#[derive(Default)]
+struct Changes(Vec<Change>);
+
+impl Changes {
+    /// Records that one node is in `state` during `period`.
+    fn add(&mut self, period: Range<Time>, state: State, cause: FailureCause) {
+        self.0.push(Change { time: period.start, state, cause, enters: true });
+        self.0.push(Change { time: period.end, state, cause, enters: false });
     }
-    changes.sort_unstable_by_key(|change| change.time);
+}
 
-    let mut missing = Missing { usual_failures: usual.failing, ..Missing::default() };
-    let mut blackouts = Periods::default();
-    let mut since = Time::ZERO;
-    for Change { time, cause, state, nodes } in changes {
-        if time > since {
-            missing.add_period(clients, since..time, tally);
-            if missing.are_all(clients.members) {
-                blackouts.push(since..time, ());
+/// One node over the whole run.
+struct Backend<'a> {
+    clients: &'a Clients,
+    /// When a share of the attempts fails on the node's links.
+    degraded: &'a Periods<f64>,
+    /// When the node does not reply at once.
+    disruptions: Disruptions,
+    /// The parts of the disruptions in which no reply comes within the timeout either.
+    failing: Disruptions,
+    /// When clients avoid the node, and why. If the node crashes or is deployed in such a period,
+    /// `add_changes` takes that as the cause instead.
+    removed: Periods<FailureCause>,
+}
+
+impl<'a> Backend<'a> {
+    fn new(clients: &'a Clients, timeline: &'a NodeTimeline) -> Self {
+        let disruptions = timeline.seen_from_outside();
+        let failing = failing_attempts(&disruptions, clients.timeout, FOREVER);
+
+        let mut removed = Periods::default();
+        if let Some(delay) = clients.removal_delay() {
+            for period in &timeline.marked_down {
+                removed.push(period.start + delay..period.end + delay, FailureCause::FalsePositive);
             }
         }
-        match state {
-            State::InService => missing.in_service[cause as usize] += nodes,
-            State::Removed => missing.removed[cause as usize] += nodes,
-            State::Tried(rate) => missing.trials[cause as usize] += rate * f64::from(nodes),
-            State::Degraded(share) if nodes > 0 => missing.degraded.push(share),
-            State::Degraded(share) => {
-                let position = missing.degraded.iter().position(|other| *other == share);
-                missing.degraded.swap_remove(position.expect("each period begins before it ends"));
-            }
-        }
-        since = time;
-    }
-    missing.add_period(clients, since..FOREVER, tally);
+        removed = removed.overlaid_with(timeline.not_joined.with_value(FailureCause::Deployment));
 
-    for Range { start, end } in failovers {
-        // It does not help to turn to the other nodes while none of them works.
-        tally.add_failover(start..blackouts.at(end).map_or(end, |(blackout, ())| blackout.end));
-    }
-}
-
-impl Change {
-    fn at_both_ends(period: Range<Time>, cause: FailureCause, state: State) -> [Change; 2] {
-        [(period.start, 1), (period.end, -1)].map(|(time, nodes)| Change {
-            time,
-            cause,
-            state,
-            nodes,
-        })
-    }
-}
-
-/// Adds when one node serves no requests.
-fn add_changes(
-    troubles: &Troubles,
-    failing: &Troubles,
-    removed: &Removals,
-    changes: &mut Vec<Change>,
-) {
-    for (period, trouble) in failing.iter() {
-        changes.extend(
-            removed
-                .gaps(period)
-                .flat_map(|period| Change::at_both_ends(period, trouble.cause, State::InService)),
-        );
-    }
-    for (period, cause) in removed.iter() {
-        let has_occurred = |cause: &FailureCause| {
-            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == *cause)
-        };
-        let cause = FailureCause::OF_RIGHT_VERDICTS.into_iter().find(has_occurred).unwrap_or(cause);
-        changes.extend(Change::at_both_ends(period, cause, State::Removed));
-    }
-}
-
-/// Adds when one node would serve all requests, if its links were not degraded.
-fn add_degradations(
-    timeline: &NodeTimeline,
-    failing: &Troubles,
-    removed: &Removals,
-    changes: &mut Vec<Change>,
-) {
-    for (period, share) in timeline.degraded.iter() {
-        for period in removed.gaps(period).flat_map(|in_service| failing.gaps(in_service)) {
-            changes.extend(Change::at_both_ends(
-                period,
-                FailureCause::Pause,
-                State::Degraded(share),
-            ));
-        }
-    }
-}
-
-fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Removals {
-    let Some(delay) = clients.removal_delay() else { return Removals::default() };
-    let removal = |period: &Range<Time>| {
-        (period.start + delay..period.end + delay, FailureCause::FalsePositive)
-    };
-    timeline.marked_down.iter().map(removal).collect()
-}
-
-/// When the circuit breaker of a node is open. Adds the requests with which it tries the node in
-/// vain.
-fn open_periods(
-    breaker: Breaker,
-    clients: &Clients,
-    failing: &Troubles,
-    removed: &Removals,
-    tally: &Tally,
-    changes: &mut Vec<Change>,
-) -> Removals {
-    let mut periods = Removals::default();
-    for (episode, trouble, _) in episodes(failing) {
-        let request_gap = f64::from(clients.members) / tally.rate_at(episode.start);
-        let until_enough = Span::from_seconds(f64::from(breaker.failures) * request_gap);
-        let wait = if trouble.symptom == Symptom::Refused { Span::ZERO } else { clients.timeout };
-        let open = episode.start + until_enough + wait..episode.end;
-        // A node that fails again while its breaker is open gets no requests that could open it.
-        let open =
-            periods.at(episode.start).map_or(open, |(still_open, _)| still_open.end..episode.end);
-        if open.is_empty() || removed.contains(open.start) {
-            continue;
-        }
-        let cycle = (breaker.open_for + wait).max(Span::from_seconds(request_gap));
-        let tried = State::Tried(1.0 / cycle.seconds());
-        changes.extend(
-            removed
-                .gaps(open.clone())
-                .flat_map(|period| Change::at_both_ends(period, trouble.cause, tried)),
-        );
-        let cycles = (open.end - open.start).nanos().div_ceil(cycle.nanos());
-        periods
-            .push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), trouble.cause);
-    }
-    periods
-}
-
-/// The same for a degraded node. Its breaker opens after each series of failures, and
-/// closes with the first trial that happens to succeed. Both take their mean time.
-fn open_while_degraded(
-    breaker: Breaker,
-    clients: &Clients,
-    timeline: &NodeTimeline,
-    removed: &Removals,
-    tally: &Tally,
-    changes: &mut Vec<Change>,
-) -> Removals {
-    let mut periods = Removals::default();
-    for (degraded, share) in timeline.degraded.within(Time::ZERO..tally.measured().end) {
-        let request_gap = f64::from(clients.members) / tally.rate_at(degraded.start);
-        let trial_gap = (breaker.open_for + clients.timeout).seconds().max(request_gap);
-        let until_series = (libm::pow(share, -f64::from(breaker.failures)) - 1.0) / (1.0 - share);
-        let closed_for = Span::from_seconds(until_series * request_gap);
-        let open_for = Span::from_seconds(trial_gap / (1.0 - share));
-        let tried = State::Tried(share / trial_gap);
-
-        let mut opens = degraded.start + closed_for;
-        while opens < degraded.end {
-            let open = opens..degraded.end.min(opens + open_for);
-            opens = open.end + closed_for;
-            for period in removed.gaps(open.clone()) {
-                changes.extend(Change::at_both_ends(period, FailureCause::Pause, tried));
-            }
-            periods.push(open, FailureCause::Pause);
-        }
-    }
-    periods
-}
-
-/// From each fault of a node in service until clients have turned to the others, or the node works
-/// again. A pause or an outage that ends sooner does not count.
-fn failovers_of(
-    clients: &Clients,
-    troubles: &Troubles,
-    removed: &Removals,
-) -> impl Iterator<Item = Range<Time>> {
-    episodes(troubles).into_iter().filter_map(|(episode, first, has_failure)| {
-        let removal = removed.overlapping(episode.clone()).next().map(|(removal, _)| removal.start);
-        let is_noticed = first.cause != FailureCause::FalsePositive
-            && removal.is_none_or(|time| time > episode.start);
-        let is_hidden = clients.retries > 0 && first.symptom == Symptom::Refused;
-        let end = if is_hidden { episode.start } else { removal.unwrap_or(episode.end) };
-        (is_noticed && (has_failure || removal.is_some())).then_some(episode.start..end)
-    })
-}
-
-impl Missing {
-    fn are_all(&self, members: u32) -> bool {
-        self.in_service.iter().chain(&self.removed).sum::<i32>().unsigned_abs() == members
+        Backend { clients, degraded: &timeline.degraded, disruptions, failing, removed }
     }
 
-    /// Adds what becomes of the requests that open breakers let through. Returns how many of them
-    /// fail.
-    fn add_trials(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) -> f64 {
-        // Rounding can leave a tiny rate after all breakers have closed.
-        const ROUNDING: f64 = 1e-12;
-        let mut failed = 0.0;
-        for (cause, trials) in FailureCause::ALL.into_iter().zip(self.trials) {
-            let share = trials / rate;
-            if share <= ROUNDING {
+    /// Removes the node while its circuit breaker is open because all attempts fail, and adds the
+    /// failed trial requests to `changes`.
+    fn open_breaker_while_failing(
+        &mut self,
+        breaker: Breaker,
+        tally: &Tally,
+        changes: &mut Changes,
+    ) {
+        let mut open_periods = Periods::default();
+        for Episode { period, first, .. } in episodes(&self.failing) {
+            let request_gap_s = f64::from(self.clients.members) / tally.rate_at(period.start);
+            let until_enough_sent = Span::from_seconds(f64::from(breaker.failures) * request_gap_s);
+            let time_to_fail =
+                if first.symptom == Symptom::Refused { Span::ZERO } else { self.clients.timeout };
+
+            let opens = match open_periods.at(period.start) {
+                // The breaker is still open from the last episode, and simply stays open.
+                Some((still_open, _)) => still_open.end,
+                None => period.start + until_enough_sent + time_to_fail,
+            };
+            if opens >= period.end || self.removed.contains(opens) {
                 continue;
             }
-            if clients.retries == 0 {
-                tally.add_failed(cause, share * requests);
-                failed += share * requests;
-            } else {
-                tally.outcome.retried += share * requests;
+
+            // Trials cannot be more frequent than requests.
+            let trial_gap =
+                (breaker.open_for + time_to_fail).max(Span::from_seconds(request_gap_s));
+            let half_open = State::HalfOpen { failed_trials_per_s: 1.0 / trial_gap.seconds() };
+            for in_service in self.removed.gaps(opens..period.end) {
+                changes.add(in_service, half_open, first.cause);
             }
+
+            // The first trial after the episode closes the breaker.
+            let trials = (period.end - opens).nanos().div_ceil(trial_gap.nanos());
+            let closes = opens + Span::from_nanos(trials * trial_gap.nanos());
+            open_periods.push(opens..closes, first.cause);
         }
-        failed
+        self.removed = open_periods.overlaid_with(std::mem::take(&mut self.removed));
     }
 
-    /// Each retry goes to a node that was not tried yet.
-    fn chance_that_all_attempts_fail(
-        &self,
-        clients: &Clients,
-        failing: f64,
-        in_service: f64,
-    ) -> f64 {
-        let attempts = (clients.retries + 1).min(in_service as u32) as usize;
+    /// Removes the node while its circuit breaker is open because some attempts fail, and adds the
+    /// failed trial requests to `changes`.
+    ///
+    /// The breaker opens after each series of failures, and closes with the first trial that
+    /// happens to succeed. Both are assumed to take their mean time.
+    fn open_breaker_while_degraded(
+        &mut self,
+        breaker: Breaker,
+        tally: &Tally,
+        changes: &mut Changes,
+    ) {
+        let mut open_periods = Periods::default();
+        for (period, failing_share) in self.degraded.within(Time::ZERO..tally.measured().end) {
+            let request_gap_s = f64::from(self.clients.members) / tally.rate_at(period.start);
+            let trial_gap_s =
+                (breaker.open_for + self.clients.timeout).seconds().max(request_gap_s);
+            let half_open = State::HalfOpen { failed_trials_per_s: failing_share / trial_gap_s };
 
-        // For each number of attempts, the chance that all of them go to nodes that fail.
-        let mut chances = vec![1.0];
-        for tried in 0..attempts {
-            let next_fails = (failing - tried as f64).max(0.0) / (in_service - tried as f64);
-            chances.push(chances[tried] * next_fails);
-        }
+            // If each attempt fails with chance p, then k failures in a row take on average
+            // (p^-k - 1) / (1 - p) attempts, and one success takes 1 / (1 - p).
+            let success_share = 1.0 - failing_share;
+            let requests_until_open =
+                (libm::pow(failing_share, -f64::from(breaker.failures)) - 1.0) / success_share;
+            let closed_for = Span::from_seconds(requests_until_open * request_gap_s);
+            let open_for = Span::from_seconds(trial_gap_s / success_share);
 
-        // A degraded node adds the cases in which any one of the attempts goes to it, and fails.
-        for share in &self.degraded {
-            for others in (0..attempts).rev() {
-                let goes_there = (others + 1) as f64 / (in_service - others as f64);
-                chances[others + 1] += chances[others] * goes_there * share;
+            let mut opens = period.start + closed_for;
+            while opens < period.end {
+                let closes = period.end.min(opens + open_for);
+                for in_service in self.removed.gaps(opens..closes) {
+                    changes.add(in_service, half_open, FailureCause::Pause);
+                }
+                open_periods.push(opens..closes, FailureCause::Pause);
+                opens = closes + closed_for;
             }
         }
-
-        // Each attempt can also fail in the usual network. Then only the others must meet a bad node.
-        for _ in 0..attempts {
-            for others in 0..attempts {
-                chances[others] = self.usual_failures * chances[others]
-                    + (1.0 - self.usual_failures) * chances[others + 1];
-            }
-        }
-        chances[0].min(1.0)
+        self.removed = open_periods.overlaid_with(std::mem::take(&mut self.removed));
     }
 
-    /// Adds what becomes of the requests in a period.
+    /// Adds when the node is failing, removed or degraded. It is never two of these at once.
+    fn add_changes(&self, changes: &mut Changes) {
+        for (period, disruption) in self.failing.iter() {
+            for in_service in self.removed.gaps(period) {
+                changes.add(in_service, State::Failing, disruption.cause);
+            }
+        }
+
+        for (period, cause) in self.removed.iter() {
+            // A removal is no false positive if the node has really failed meanwhile.
+            let real_failure = FailureCause::OF_RIGHT_VERDICTS.into_iter().find(|failure| {
+                self.disruptions.within(period.clone()).any(|(_, found)| found.cause == *failure)
+            });
+            changes.add(period, State::Removed, real_failure.unwrap_or(cause));
+        }
+
+        for (period, failing_share) in self.degraded.iter() {
+            for in_service in self.removed.gaps(period) {
+                for working in self.failing.gaps(in_service) {
+                    changes.add(working, State::Degraded { failing_share }, FailureCause::Pause);
+                }
+            }
+        }
+    }
+
+    /// Adds the time from each fault until clients have turned to the other nodes, or this node
+    /// works again.
+    fn add_failovers(&self, failovers: &mut Vec<Range<Time>>) {
+        for Episode { period, first, has_crash } in episodes(&self.disruptions) {
+            if first.cause == FailureCause::FalsePositive {
+                continue;
+            }
+
+            let end = match self.removed.overlapping(period.clone()).next() {
+                // Clients did not use the node when the fault began.
+                Some((removal, _)) if removal.start <= period.start => continue,
+                Some((removal, _)) => removal.start,
+                None if has_crash => period.end,
+                // A pause or an outage that ends before clients react is no failover.
+                None => continue,
+            };
+
+            let is_retried_at_once = self.clients.retries > 0 && first.symptom == Symptom::Refused;
+            failovers.push(period.start..if is_retried_at_once { period.start } else { end });
+        }
+    }
+}
+
+/// A number for each cause, in the order of [`FailureCause::ALL`].
+type ByCause = [f64; FailureCause::ALL.len()];
+
+/// All nodes at one moment.
+#[derive(Default)]
+struct Pool {
+    /// How many nodes are in service although every attempt fails there.
+    failing: ByCause,
+    /// How many nodes clients avoid.
+    removed: ByCause,
+    /// The requests with which all open breakers together try their nodes in vain.
+    failed_trials_per_s: ByCause,
+    /// For each degraded node, the share of attempts that fail on its links.
+    degraded: Vec<f64>,
+    /// The share of attempts that fail on the way to any node, even without a fault.
+    usual_failing_share: f64,
+}
+
+impl Pool {
+    fn apply(&mut self, change: Change) {
+        let cause = change.cause as usize;
+        let sign = if change.enters { 1.0 } else { -1.0 };
+        match change.state {
+            State::Failing => self.failing[cause] += sign,
+            State::Removed => self.removed[cause] += sign,
+            State::HalfOpen { failed_trials_per_s } => {
+                self.failed_trials_per_s[cause] += failed_trials_per_s * sign;
+            }
+            State::Degraded { failing_share } if change.enters => self.degraded.push(failing_share),
+            State::Degraded { failing_share } => {
+                let position = self.degraded.iter().position(|share| *share == failing_share);
+                self.degraded.swap_remove(position.expect("each period begins before it ends"));
+            }
+        }
+    }
+
+    /// Adds what becomes of the requests in a period in which the pool does not change.
     fn add_period(&self, clients: &Clients, period: Range<Time>, tally: &mut Tally) {
         for (part, rate) in tally.rates(period) {
             self.add_requests(clients, tally.requests(&part), rate, tally);
         }
     }
 
-    /// Adds what becomes of some requests that arrive at this rate.
+    /// Adds what becomes of a number of requests that arrive at `rate` per second.
     fn add_requests(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) {
-        let [failing, removed] =
-            [self.in_service, self.removed].map(|counts| f64::from(counts.iter().sum::<i32>()));
-        let in_service = f64::from(clients.members) - removed;
-        let all_fail = self.chance_that_all_attempts_fail(clients, failing, in_service);
-        let working = in_service - failing;
-        let degraded = self.degraded.iter().sum::<f64>();
-        let on_the_way = degraded + self.usual_failures * (working - degraded);
-        let failing = failing + on_the_way;
         if requests == 0.0 {
             return;
         }
-        if in_service == 0.0 {
-            return add_by_cause(self.removed.map(f64::from), requests, tally);
+        let nodes_in_service = f64::from(clients.members) - total(self.removed);
+        if nodes_in_service == 0.0 {
+            add_failed_by_cause(self.removed, requests, tally);
+            return;
         }
         let requests = requests - self.add_trials(clients, requests, rate, tally);
-        let capacity = clients.capacity.map_or(f64::INFINITY, |capacity| capacity.per_second());
-        let can_be_served = (working * capacity / rate).min(1.0);
-        let served = (1.0 - all_fail).min(can_be_served);
-        if all_fail > 0.0 {
-            let mut failing_nodes = self.in_service.map(f64::from);
-            failing_nodes[FailureCause::Pause as usize] += on_the_way;
-            add_by_cause(failing_nodes, requests * all_fail, tally);
+
+        // Failures in the network count as fractions of nodes: a node that half of the attempts do
+        // not reach is half unreachable.
+        let failing_nodes = total(self.failing);
+        let working_nodes = nodes_in_service - failing_nodes;
+        let degraded_nodes: f64 = self.degraded.iter().sum();
+        let unreachable_nodes =
+            degraded_nodes + self.usual_failing_share * (working_nodes - degraded_nodes);
+
+        // Some requests reach no working node with any of their attempts.
+        let failed_share =
+            self.chance_that_all_attempts_fail(clients, failing_nodes, nodes_in_service);
+        if failed_share > 0.0 {
+            let mut nodes_to_blame = self.failing;
+            nodes_to_blame[FailureCause::Pause as usize] += unreachable_nodes;
+            add_failed_by_cause(nodes_to_blame, requests * failed_share, tally);
         }
-        tally.add_failed(FailureCause::Overload, requests * (1.0 - all_fail - served));
-        if served > 0.0 {
+
+        // The others are served as far as the capacity allows.
+        let arriving_share = 1.0 - failed_share;
+        let share_within_capacity = (working_nodes * clients.capacity_per_s() / rate).min(1.0);
+        let served_share = arriving_share.min(share_within_capacity);
+        tally.add_failed(FailureCause::Overload, requests * (arriving_share - served_share));
+
+        if served_share > 0.0 {
+            let first_attempt_fails = (failing_nodes + unreachable_nodes) / nodes_in_service;
             // Without retries both chances are equal, and rounding must not make a negative count.
-            let saved_by_retry = (failing / in_service - all_fail).max(0.0);
-            tally.outcome.retried += requests * saved_by_retry * served / (1.0 - all_fail);
+            let saved_by_retry = (first_attempt_fails - failed_share).max(0.0);
+            tally.outcome.retried += requests * saved_by_retry * served_share / arriving_share;
         }
+    }
+
+    /// Adds what becomes of the requests that open breakers let through. Returns how many of them
+    /// fail.
+    fn add_trials(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) -> f64 {
+        let mut failed = 0.0;
+        for cause in FailureCause::ALL {
+            let share = self.failed_trials_per_s[cause as usize] / rate;
+            // Rounding can leave a tiny rate after all breakers have closed.
+            if share <= ROUNDING_ERROR {
+                continue;
+            }
+
+            let trials = share * requests;
+            if clients.retries == 0 {
+                tally.add_failed(cause, trials);
+                failed += trials;
+            } else {
+                tally.outcome.retried += trials;
+            }
+        }
+        failed
+    }
+
+    /// The chance that a request fails in spite of its retries, each of which goes to a node that
+    /// was not tried yet.
+    fn chance_that_all_attempts_fail(
+        &self,
+        clients: &Clients,
+        failing_nodes: f64,
+        nodes_in_service: f64,
+    ) -> f64 {
+        let attempts = (clients.retries + 1).min(nodes_in_service as u32) as usize;
+
+        // `all_fail[n]` is the chance that n attempts all go to failing nodes. That is drawing
+        // without replacement: if 2 of 10 nodes fail, the list is 1, 2/10, 2/10 × 1/9, 0.
+        let mut all_fail = vec![1.0];
+        for n in 0..attempts {
+            let next_fails = (failing_nodes - n as f64).max(0.0) / (nodes_in_service - n as f64);
+            all_fail.push(all_fail[n] * next_fails);
+        }
+
+        // Each degraded node adds the cases in which one of n + 1 attempts fails there, and the
+        // other n fail elsewhere. Going backwards keeps the node out of `all_fail[n]`.
+        for failing_share in &self.degraded {
+            for n in (0..attempts).rev() {
+                let goes_there = (n + 1) as f64 / (nodes_in_service - n as f64);
+                all_fail[n + 1] += all_fail[n] * goes_there * failing_share;
+            }
+        }
+
+        // An attempt either fails in the usual network, or is one more that must meet a bad node.
+        // After k passes, `all_fail[n]` is the chance that k attempts fail in either way, and n
+        // further ones at bad nodes.
+        let usual = self.usual_failing_share;
+        for _ in 0..attempts {
+            for n in 0..attempts {
+                all_fail[n] = usual * all_fail[n] + (1.0 - usual) * all_fail[n + 1];
+            }
+        }
+        all_fail[0].min(1.0)
     }
 }
 
-/// Divides failed requests among the causes of these nodes.
-fn add_by_cause(nodes: [f64; FailureCause::ALL.len()], failed: f64, tally: &mut Tally) {
-    let all = nodes.iter().sum::<f64>();
-    for (cause, count) in FailureCause::ALL.into_iter().zip(nodes) {
-        tally.add_failed(cause, failed * count / all);
+fn total(nodes: ByCause) -> f64 {
+    nodes.iter().sum()
+}
+
+/// Divides failed requests among the causes, in proportion to their numbers of nodes.
+fn add_failed_by_cause(nodes: ByCause, failed: f64, tally: &mut Tally) {
+    for cause in FailureCause::ALL {
+        tally.add_failed(cause, failed * nodes[cause as usize] / total(nodes));
     }
 }

@@ -97,22 +97,28 @@ impl Clients {
         self.actions.remove.map(|remove| remove.after + self.learn_after)
     }
 
+    /// The requests that one node can serve per second; infinite if there is no limit.
+    pub(super) fn capacity_per_s(&self) -> f64 {
+        self.capacity.map_or(f64::INFINITY, Frequency::per_second)
+    }
+
     /// The same clients with another backlog, if they can have one.
     pub fn with_backlog(self, backlog: Option<u32>) -> Clients {
-        Clients {
-            backlog: backlog.filter(|_| self.capacity.is_some() && self.breaker.is_none()),
-            ..self
-        }
+        let can_have_backlog = self.capacity.is_some() && self.breaker.is_none();
+        Clients { backlog: if can_have_backlog { backlog } else { None }, ..self }
     }
 
     /// About the longest time from a verdict until requests succeed again.
     pub fn delay_after_verdict(&self) -> Span {
-        let restart = self.actions.restart_policy().map(|restart| restart.after + restart.takes);
-        self.actions
-            .takeover_delay()
-            .or(restart.filter(|time| *time < Span::LONGEST))
-            .unwrap_or(Span::ZERO)
-            + self.learn_after
+        if let Some(takeover) = self.actions.takeover_delay() {
+            return takeover + self.learn_after;
+        }
+        if let Some(restart) = self.actions.restart_policy()
+            && restart.after + restart.takes < Span::LONGEST
+        {
+            return restart.after + restart.takes + self.learn_after;
+        }
+        self.learn_after
     }
 
     fn check(&mut self, table: &TableReader<'_>, context: &ClientsReadContext) {
@@ -123,6 +129,7 @@ impl Clients {
                 "write a rate above zero, or delete [clients]",
             );
         }
+
         if self.backlog.is_some() && self.capacity.is_none() {
             let reason =
                 "`backlog` has no effect, because a node serves any number of requests at once";
@@ -138,6 +145,7 @@ impl Clients {
                 "delete breaker or backlog",
             );
         }
+
         let action = context.actions.and_then(|actions| actions.only_for_clients());
         match (self.target, action) {
             (Target::Leader, _) if !context.has_leader => {
@@ -174,11 +182,13 @@ impl Clients {
                 );
             }
         }
+
         if self.needs_majority && self.fencing_tokens {
             let reason = "`fencing_tokens` has no effect, because an old leader has no majority \
                 for its writes";
             table.report_unused("fencing_tokens", reason, "delete fencing_tokens");
         }
+
         if self.async_replication && self.fencing_tokens {
             let reason = "fencing tokens need shared storage, but with async_replication each \
                 leader has its own";
@@ -204,6 +214,7 @@ impl Clients {
                 table.report_unused(key, format!("`{key}` has no effect without a leader"), help);
             }
         }
+
         if self.learn_after > Span::ZERO && self.actions.remove.is_none() {
             let reason = "`learn_after` has no effect, because no node is taken out of service";
             table.report_unused(
@@ -212,10 +223,12 @@ impl Clients {
                 "write remove = {} in [actions], or delete learn_after",
             );
         }
+
         if self.retries > 0 && self.members == 1 {
             let reason = "`retries` has no effect, because there is no other node";
             table.report_unused("retries", reason, "use at least two nodes, or delete retries");
         }
+
         let needed = self.rate.per_second() / f64::from(self.members);
         if self.capacity.is_some_and(|capacity| capacity.per_second() < needed) {
             let help = format!(

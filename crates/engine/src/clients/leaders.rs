@@ -8,12 +8,12 @@ use std::ops::Range;
 use hbsim_base::units::{Span, Time};
 
 use super::actions::FailOver;
-use super::links::{Shares, either};
+use super::links::{FailureShares, either};
 use super::majority::{MonitorMajority, without_majority};
 use super::outcome::Tally;
 use super::periods::{Periods, overlap, without_last};
 use super::timeline::{
-    ALWAYS, FOREVER, NodeTimeline, Trouble, Troubles, episodes, failing_attempts,
+    ALWAYS, Disruption, Disruptions, Episode, FOREVER, NodeTimeline, episodes, failing_attempts,
 };
 use super::{Clients, FailureCause};
 use crate::outcome::history::History;
@@ -24,13 +24,13 @@ struct Term<'a> {
     node: &'a NodeTimeline,
     leads: Range<Time>,
     /// When the node cannot store writes, if it needs a majority for that.
-    without_majority: &'a Troubles,
+    without_majority: &'a Disruptions,
     /// Whether the next term only has another name for the same machine, so that clients have
     /// nothing to learn.
     is_renamed: bool,
 }
 
-/// Where clients are.
+/// On which side clients are when a partition cuts their leader off.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Side {
     /// With the rest of the cluster.
@@ -44,14 +44,18 @@ pub(super) fn add_elected(
     clients: &Clients,
     history: &History,
     timelines: &[NodeTimeline],
-    usual: Shares,
+    usual: FailureShares,
     tally: &mut Tally,
 ) {
     let mut leaders = Vec::new();
     for timeline in timelines.iter().filter(|timeline| !timeline.leading.is_empty()) {
-        let node = timeline.node.filter(|_| clients.needs_majority);
-        let lacks = node.map(|node| without_majority(node, 0..clients.members, history, timelines));
-        leaders.push((timeline, lacks.unwrap_or_default()));
+        let in_minority = match timeline.node {
+            Some(node) if clients.needs_majority => {
+                without_majority(node, 0..clients.members, history, timelines)
+            }
+            _ => Disruptions::default(),
+        };
+        leaders.push((timeline, in_minority));
     }
 
     let mut terms = Vec::new();
@@ -69,13 +73,12 @@ pub(super) fn add_elected(
         faults.extend(node.seen_by_all(ALWAYS).iter().next().map(|(fault, _)| fault.start));
         faults.extend(node.degraded.iter().next().map(|(fault, _)| fault.start));
     }
-    let first_fault = faults.into_iter().min();
-    let first_election = terms.first().map(|term| term.leads.start);
-    if let Some(start) =
-        first_election.filter(|election| first_fault.is_none_or(|fault| *election <= fault))
+    if let Some(first) = terms.first()
+        && faults.iter().all(|fault| first.leads.start <= *fault)
     {
-        tally.begin_at(start);
+        tally.begin_at(first.leads.start);
     }
+
     add_terms(clients, &terms, 1.0, usual, tally);
 }
 
@@ -87,30 +90,32 @@ pub(super) fn add_standbys(
     clients: &Clients,
     history: &History,
     timelines: &[NodeTimeline],
-    usual: Shares,
+    usual: FailureShares,
     tally: &mut Tally,
 ) {
-    let (Some(fail_over), Some(delay)) =
-        (clients.actions.fail_over, clients.actions.takeover_delay())
-    else {
-        return;
-    };
-    let (standby, without_majority) = (NodeTimeline::default(), &Troubles::default());
+    let Some(fail_over) = clients.actions.fail_over else { return };
+    let Some(delay) = clients.actions.takeover_delay() else { return };
+
+    let standby = NodeTimeline::default();
+    let without_majority = &Disruptions::default();
     let monitors = clients.cluster.range(NodeRole::Monitor);
     let needs_majority = fail_over.needs_majority && !monitors.is_empty();
     let majority = needs_majority.then(|| MonitorMajority::new(monitors, history));
 
     for node in timelines {
         let marked_down = node.marked_down.iter().map(|verdict| (verdict.clone(), ())).collect();
-        let troubles = node.seen_from_outside();
-        let away = troubles.with_value(()).under(marked_down);
-        let (mut terms, mut since) = (Vec::new(), Time::ZERO);
+        let disruptions = node.seen_from_outside();
+        let away = disruptions.with_value(()).overlaid_with(marked_down);
+
+        // Each failover ends a term of the node, and adds a term of its standby.
+        let mut terms = Vec::new();
+        let mut leads_since = Time::ZERO;
         for verdict in &node.marked_down {
-            if verdict.start < since {
-                continue;
+            if verdict.start < leads_since {
+                continue; // The standby still leads.
             }
             let start = match (&majority, node.node) {
-                (Some(majority), Some(id)) => majority.start_of_failover(id, verdict, &troubles),
+                (Some(majority), Some(id)) => majority.start_of_failover(id, verdict, &disruptions),
                 _ => Some(verdict.start),
             };
             let Some(start) = start else {
@@ -119,17 +124,21 @@ pub(super) fn add_standbys(
                 continue;
             };
 
+            // The old node is back when it has been demoted, works, and is marked up.
             let promotion = start + delay;
             let demotion = verdict.end.max(promotion) + fail_over.demote_after;
-            let back = away.at(demotion).map_or(demotion, |(away, ())| away.end);
-            // Its bad links stay with the old machine, so its timeline cannot stand for the new one.
-            let swapped = node.degraded.at(back).map_or(back, |(degraded, _)| degraded.end);
+            let back = away.wait_out(demotion);
+            // Bad links stay with the old machine, so the roles are only swapped after they heal.
+            let swapped = node.degraded.wait_out(back);
+
             // A node that was fenced does not lead again, even if it is back before the promotion.
-            let replaced =
-                if clients.actions.fence.is_some() { verdict.start } else { promotion }..back;
+            let replaced_at =
+                if clients.actions.fence.is_some() { verdict.start } else { promotion };
+            let steps_down = end_of_lead(node, replaced_at..back, fail_over).max(leads_since);
+
             terms.push(Term {
                 node,
-                leads: since..end_of_lead(node, replaced, fail_over).max(since),
+                leads: leads_since..steps_down,
                 without_majority,
                 is_renamed: false,
             });
@@ -139,9 +148,9 @@ pub(super) fn add_standbys(
                 without_majority,
                 is_renamed: true,
             });
-            since = swapped;
+            leads_since = swapped;
         }
-        terms.push(Term { node, leads: since..FOREVER, without_majority, is_renamed: false });
+        terms.push(Term { node, leads: leads_since..FOREVER, without_majority, is_renamed: false });
         add_terms(clients, &terms, 1.0 / f64::from(clients.members), usual, tally);
     }
 
@@ -153,10 +162,14 @@ pub(super) fn add_standbys(
 
 /// When a node that is replaced stops leading: it is demoted, it is down, or it stops by itself.
 fn end_of_lead(node: &NodeTimeline, replaced: Range<Time>, fail_over: FailOver) -> Time {
-    let crash = node.down.overlapping(replaced.clone()).next().map(|(down, _)| down.start);
-    let stop =
-        self_stops(node, fail_over.stop_after, replaced.clone()).next().map(|stop| stop.start);
-    [crash, stop].into_iter().flatten().fold(replaced.end, Time::min)
+    let mut end = replaced.end;
+    if let Some((down, _)) = node.down.overlapping(replaced.clone()).next() {
+        end = end.min(down.start);
+    }
+    if let Some(stop) = self_stops(node, fail_over.stop_after, replaced).next() {
+        end = end.min(stop.start);
+    }
+    end
 }
 
 /// The periods that overlap `range` in which a node accepts no writes, because it has been cut off
@@ -173,7 +186,13 @@ fn self_stops(
 }
 
 /// Adds the results for a share of the requests.
-fn add_terms(clients: &Clients, terms: &[Term<'_>], share: f64, usual: Shares, tally: &mut Tally) {
+fn add_terms(
+    clients: &Clients,
+    terms: &[Term<'_>],
+    share: f64,
+    usual: FailureShares,
+    tally: &mut Tally,
+) {
     for (side, share) in [
         (Side::Outside, share * (1.0 - clients.local_share)),
         (Side::Local, share * clients.local_share),
@@ -200,9 +219,9 @@ struct View<'a> {
     /// The times at which they have turned to another leader.
     switches: Vec<Time>,
     /// When they get no reply at once.
-    troubles: Troubles,
+    disruptions: Disruptions,
     /// When their attempts fail.
-    failing: Troubles,
+    failing: Disruptions,
     /// The share of attempts that fail on the way to their leader.
     degraded: Periods<f64>,
     /// The share of requests that do not even arrive there.
@@ -213,13 +232,12 @@ struct View<'a> {
 
 impl<'a> View<'a> {
     fn new(clients: &'a Clients, side: Side, first_election: Time) -> View<'a> {
-        let failing = Troubles::from_iter([(Time::ZERO..first_election, Trouble::PAUSE)]);
-        let (switches, troubles) = (vec![first_election], Troubles::default());
+        let failing = Disruptions::from_iter([(Time::ZERO..first_election, Disruption::PAUSE)]);
         View {
             clients,
             side,
-            switches,
-            troubles,
+            switches: vec![first_election],
+            disruptions: Disruptions::default(),
             failing,
             degraded: Periods::default(),
             lost_requests: Periods::default(),
@@ -233,6 +251,7 @@ impl<'a> View<'a> {
         let start = self.switches[self.switches.len() - 1];
         let used = start..self.switch_time(term, next).max(start);
         self.switches.push(used.end);
+
         self.degraded.extend(term.node.degraded.within(used.clone()));
         self.lost_requests.extend(term.node.lost_requests.within(used.clone()));
         if !self.clients.needs_majority {
@@ -245,74 +264,85 @@ impl<'a> View<'a> {
         // A node that has restarted is a follower, but the crash is the reason.
         let cause =
             term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
-        let refusing = Troubles::from_iter([(
-            overlap(&(refuses_from..FOREVER), &used),
-            Trouble::refused(cause),
-        )]);
+        let mut refusing = Disruptions::default();
+        refusing.push(overlap(&(refuses_from..FOREVER), &used), Disruption::refused(cause));
+
         let of_node = self
-            .partition_troubles(term.node, used.clone())
-            .under(term.node.seen_by_all(used.clone()));
-        let mut troubles =
-            refusing.under(term.without_majority.within(used.clone()).collect()).under(of_node);
+            .partition_disruptions(term.node, used.clone())
+            .overlaid_with(term.node.seen_by_all(used.clone()));
+        let in_minority = term.without_majority.within(used.clone()).collect();
+        let mut disruptions = refusing.overlaid_with(in_minority).overlaid_with(of_node);
+
         if self.side == Side::Local {
             // Whatever has stopped their leader, only the partition keeps these clients from its
             // successor.
-            let stranded = term.node.cut_off.within(overlap(&(succession..FOREVER), &used));
-            let stranded = stranded.flat_map(|(period, ())| troubles.within(period));
-            let stranded = stranded.map(|(period, trouble)| {
-                (period, Trouble { cause: FailureCause::Pause, ..trouble })
-            });
-            let stranded = stranded.collect();
-            troubles = troubles.under(stranded);
+            let mut stranded = Disruptions::default();
+            for (outage, ()) in term.node.cut_off.within(overlap(&(succession..FOREVER), &used)) {
+                for (period, disruption) in disruptions.within(outage) {
+                    stranded.push(period, Disruption { cause: FailureCause::Pause, ..disruption });
+                }
+            }
+            disruptions = disruptions.overlaid_with(stranded);
         }
-        self.failing.extend(
-            failing_attempts(&troubles, self.clients.timeout, succession.min(used.end)).iter(),
-        );
-        self.troubles.extend(troubles.iter());
+
+        let failing =
+            failing_attempts(&disruptions, self.clients.timeout, succession.min(used.end));
+        self.failing.extend(failing.iter());
+        self.disruptions.extend(disruptions.iter());
     }
 
+    /// When the clients turn from the leader of `term` to the leader of the next term.
     fn switch_time(&self, term: &Term<'_>, next: Option<&Term<'_>>) -> Time {
         let Some(next) = next else { return FOREVER };
         if term.is_renamed || std::ptr::eq(term.node, next.node) {
             return next.leads.start;
         }
+
         let learned = next.leads.start + self.clients.learn_after;
         if self.side == Side::Outside {
             return learned;
         }
+
+        // Local clients stay until their leader steps down and the partition ends.
         let willing = learned.max(term.leads.end);
-        term.node.cut_off.at(willing).map_or(willing, |(outage, ())| outage.end)
+        term.node.cut_off.wait_out(willing)
     }
 
     /// When partitions keep a node from serving these clients in a period.
-    fn partition_troubles(&self, node: &NodeTimeline, period: Range<Time>) -> Troubles {
+    fn partition_disruptions(&self, node: &NodeTimeline, period: Range<Time>) -> Disruptions {
         let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
         match self.side {
             Side::Outside => node
                 .cut_off
                 .within(period.clone())
-                .map(|(outage, ())| (outage, Trouble::PAUSE))
+                .map(|(outage, ())| (outage, Disruption::PAUSE))
                 .collect(),
             Side::Local => self_stops(node, stop_after, period.clone())
-                .map(|stop| (overlap(&stop, &period), Trouble::refused(FailureCause::Pause)))
+                .map(|stop| (overlap(&stop, &period), Disruption::refused(FailureCause::Pause)))
                 .collect(),
         }
     }
 
+    /// Finds the writes that the leader of `term` accepts, but that its successor does not know.
+    /// The successor leads from `succession` on, and clients send to the old leader during `used`.
     fn find_late_writes(&mut self, term: &Term<'_>, succession: Time, used: Range<Time>) {
         let Term { node, leads, .. } = term;
-        let outage = node.cut_off.at(succession).filter(|_| self.clients.async_replication);
-        let late = outage.map_or(succession, |(outage, ())| outage.start)..leads.end;
+
+        let late = match node.cut_off.at(succession) {
+            // The successor lacks all that the old leader has accepted since it was cut off.
+            Some((outage, ())) if self.clients.async_replication => outage.start..leads.end,
+            _ => succession..leads.end,
+        };
         let of_process = node.of_process.within(used.clone()).collect();
-        let troubles = self.partition_troubles(node, used.clone()).under(of_process);
-        self.late_writes.extend(troubles.gaps(overlap(&late, &used)));
+        let disruptions = self.partition_disruptions(node, used.clone()).overlaid_with(of_process);
+        self.late_writes.extend(disruptions.gaps(overlap(&late, &used)));
 
         // Writes wait for a paused leader. It executes them when it resumes, because it does not
         // know of its successor.
-        for (pause, trouble) in node.of_process.overlapping(used.clone()) {
+        for (pause, disruption) in node.of_process.overlapping(used.clone()) {
             let resumes_late =
                 succession < pause.end && pause.end <= leads.end && !node.down.contains(pause.end);
-            if trouble == Trouble::PAUSE && resumes_late && pause.end < FOREVER {
+            if disruption == Disruption::PAUSE && resumes_late && pause.end < FOREVER {
                 let sent = overlap(&pause, &used);
                 match self.side {
                     Side::Outside => self.late_writes.extend(node.cut_off.gaps(sent)),
@@ -322,16 +352,20 @@ impl<'a> View<'a> {
         }
     }
 
-    fn add_requests(&self, share: f64, usual: Shares, tally: &mut Tally) {
-        let patience = self.clients.timeout.times(self.clients.retries.into());
-        for (episode, ..) in episodes(&self.failing) {
-            let hopeless = without_last(&episode, patience);
-            tally.outcome.retried += share * tally.requests(&(hopeless.end..episode.end));
-            for (period, trouble) in self.failing.within(hopeless) {
-                tally.add_failed(trouble.cause, share * tally.requests(&period));
+    /// Adds the failed, retried and conflicting requests. These clients send `share` of all
+    /// requests.
+    fn add_requests(&self, share: f64, usual: FailureShares, tally: &mut Tally) {
+        // Retries save the requests near the end of an episode. The earlier ones fail.
+        let retry_time = self.clients.timeout.times(self.clients.retries.into());
+        for episode in episodes(&self.failing) {
+            let hopeless = without_last(&episode.period, retry_time);
+            tally.outcome.retried += share * tally.requests(&(hopeless.end..episode.period.end));
+            for (period, disruption) in self.failing.within(hopeless) {
+                tally.add_failed(disruption.cause, share * tally.requests(&period));
             }
         }
 
+        // While the leader works, attempts can still fail in the network.
         let all_fail = |failing| libm::pow(failing, f64::from(self.clients.retries + 1));
         let intact = self.degraded.gaps(ALWAYS).map(|period| (period, 0.0));
         for (period, by_fault) in self.degraded.iter().chain(intact) {
@@ -354,19 +388,20 @@ impl<'a> View<'a> {
                     share * tally.requests(&degraded) * (1.0 - all_fail(either(usual.lost, lost)));
             }
         }
-        match self.clients.fencing_tokens {
-            true => tally.outcome.rejected_writes += late,
-            false => tally.outcome.conflicting_writes += late,
+        if self.clients.fencing_tokens {
+            tally.outcome.rejected_writes += late;
+        } else {
+            tally.outcome.conflicting_writes += late;
         }
     }
 
     /// A crash or a hang always counts. A pause or an outage only counts if clients have turned to
     /// another leader.
     fn add_failovers(&self, tally: &mut Tally) {
-        for (episode, first, has_failure) in episodes(&self.troubles) {
-            let has_switched = self.switches.binary_search(&episode.end).is_ok();
-            if first.cause != FailureCause::FalsePositive && (has_switched || has_failure) {
-                tally.add_failover(episode);
+        for Episode { period, first, has_crash } in episodes(&self.disruptions) {
+            let has_switched = self.switches.binary_search(&period.end).is_ok();
+            if first.cause != FailureCause::FalsePositive && (has_switched || has_crash) {
+                tally.add_failover(period);
             }
         }
     }

@@ -16,27 +16,29 @@ use crate::network::tcp::{USUAL_RTO, retransmission_timeout};
 use crate::outcome::history::{History, Status};
 use crate::protocol::{Latency, NodeId};
 
-/// Linux gives up after this many (`tcp_retries2`).
+/// Linux gives up after this many retransmissions (`tcp_retries2`).
 const MOST_RETRANSMISSIONS: u8 = 15;
 /// The latency of a request is integrated in this many steps, which gives about two digits.
 const LATENCY_STEPS: u32 = 32;
 /// A smaller share of failed attempts is an error of rounding.
-const ROUNDING: f64 = 1e-12;
+pub(super) const ROUNDING_ERROR: f64 = 1e-12;
 
 /// What links do to the attempts of clients, as shares of all attempts.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(super) struct Shares {
+pub(super) struct FailureShares {
     /// No reply comes in time.
     pub failing: f64,
     /// Not even the request arrives. The node executes the others, even if they fail.
     pub lost: f64,
 }
 
-impl Shares {
-    fn beyond(self, usual: Shares) -> Shares {
+impl FailureShares {
+    /// What a fault adds to the `usual` failures, as shares of the attempts that usually get
+    /// through. This is the inverse of [`either`].
+    fn beyond(self, usual: FailureShares) -> FailureShares {
         let of_rest =
             |all: f64, usual: f64| if all > usual { (all - usual) / (1.0 - usual) } else { 0.0 };
-        Shares {
+        FailureShares {
             failing: of_rest(self.failing, usual.failing),
             lost: of_rest(self.lost, usual.lost),
         }
@@ -53,11 +55,11 @@ pub struct Links {
     /// The latency and the packet loss of the network, to which a degradation adds.
     latency: LatencyDistribution,
     loss: f64,
-    /// What these two do to attempts without any fault.
-    pub(super) usual: Shares,
+    /// What happens to attempts without any fault.
+    pub(super) usual: FailureShares,
     timeout: Span,
     /// The last result. A fault that recurs has the same quality thousands of times.
-    last_shares: Option<(LinkQuality, Shares)>,
+    last_shares: Option<(LinkQuality, FailureShares)>,
 }
 
 impl Links {
@@ -65,7 +67,7 @@ impl Links {
         let mut links = Links {
             latency: latency.clone(),
             loss,
-            usual: Shares::default(),
+            usual: FailureShares::default(),
             timeout,
             last_shares: None,
         };
@@ -77,19 +79,21 @@ impl Links {
     pub(super) fn shares_by_node(
         &mut self,
         history: &History,
-    ) -> BTreeMap<NodeId, Periods<Shares>> {
-        let (mut shares, mut since) = (BTreeMap::<_, Periods<Shares>>::new(), BTreeMap::new());
+    ) -> BTreeMap<NodeId, Periods<FailureShares>> {
+        let mut shares: BTreeMap<NodeId, Periods<FailureShares>> = BTreeMap::new();
+        // The start and the shares of each node's period that has not ended yet.
+        let mut ongoing = BTreeMap::new();
         for change in history.changes() {
-            if let Some((start, share)) = since.remove(&change.node) {
+            if let Some((start, share)) = ongoing.remove(&change.node) {
                 shares.entry(change.node).or_default().push(start..change.time, share);
             }
             let share = self.shares(history, &change.statuses);
             if share.failing > 0.0 {
-                since.insert(change.node, (change.time, share));
+                ongoing.insert(change.node, (change.time, share));
             }
         }
 
-        for (node, (start, share)) in since {
+        for (node, (start, share)) in ongoing {
             shares.entry(node).or_default().push(start..FOREVER, share);
         }
         shares
@@ -97,23 +101,27 @@ impl Links {
 
     /// What happens to attempts on their way to a node with these statuses, and back. These are
     /// shares of the attempts that the usual network would have let through.
-    pub(super) fn shares(&mut self, history: &History, statuses: &[Status]) -> Shares {
+    pub(super) fn shares(&mut self, history: &History, statuses: &[Status]) -> FailureShares {
         let qualities = statuses.iter().filter_map(|status| match status {
             Status::Degraded(fault) => Some(history.degradations[fault].degradation.link_quality()),
             _ => None,
         });
         let Some(quality) = qualities.reduce(LinkQuality::combine) else {
-            return Shares::default();
+            return FailureShares::default();
         };
 
-        let known = self.last_shares.filter(|(last, _)| *last == quality);
-        let shares = known
-            .map_or_else(|| self.shares_with(quality).beyond(self.usual), |(_, shares)| shares);
+        if let Some((last_quality, shares)) = self.last_shares
+            && last_quality == quality
+        {
+            return shares;
+        }
+        let shares = self.shares_with(quality).beyond(self.usual);
         self.last_shares = Some((quality, shares));
         shares
     }
 
-    fn shares_with(&self, quality: LinkQuality) -> Shares {
+    /// Sums over all combinations of how often the request and its reply are retransmitted.
+    fn shares_with(&self, quality: LinkQuality) -> FailureShares {
         let transmissions = self.transmissions(quality.loss(self.loss));
         let mut succeeding = 0.0;
         for (request_delay, request_chance) in &transmissions {
@@ -128,13 +136,15 @@ impl Links {
         }
 
         let arriving = transmissions.iter().map(|(_, chance)| chance).sum();
-        let rest = |share: f64| if share < 1.0 - ROUNDING { 1.0 - share } else { 0.0 };
-        Shares { failing: rest(succeeding), lost: rest(arriving) }
+        let complement = |share: f64| if share < 1.0 - ROUNDING_ERROR { 1.0 - share } else { 0.0 };
+        FailureShares { failing: complement(succeeding), lost: complement(arriving) }
     }
 
     /// How late each transmission of a packet is, and the chance that it is the first to arrive.
     fn transmissions(&self, loss: f64) -> Vec<(Span, f64)> {
-        let (mut transmissions, mut delay, mut chance) = (Vec::new(), Span::ZERO, 1.0 - loss);
+        let mut transmissions = Vec::new();
+        let mut delay = Span::ZERO;
+        let mut chance = 1.0 - loss;
         for earlier in 0..=MOST_RETRANSMISSIONS {
             if delay > self.timeout || chance == 0.0 {
                 break;
@@ -156,6 +166,7 @@ impl Links {
         if long < f64::EPSILON {
             return 0.0;
         }
+
         let step = (1.0 - long) / f64::from(LATENCY_STEPS);
         let short = (0..LATENCY_STEPS).map(|n| self.latency.quantile((f64::from(n) + 0.5) * step));
         let one_short: f64 = short.map(|short| step * self.latency.tail(limit - short)).sum();

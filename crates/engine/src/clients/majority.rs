@@ -8,7 +8,7 @@ use hbsim_base::units::Time;
 
 use super::outcome::FailureCause;
 use super::periods::Periods;
-use super::timeline::{ALWAYS, NodeTimeline, Symptom, Trouble, Troubles};
+use super::timeline::{ALWAYS, Disruption, Disruptions, NodeTimeline, Symptom};
 use crate::outcome::history::History;
 use crate::protocol::NodeId;
 
@@ -19,30 +19,83 @@ pub(super) fn without_majority(
     members: Range<u32>,
     history: &History,
     timelines: &[NodeTimeline],
-) -> Troubles {
-    let troubles_of = |member: NodeId| {
-        let between =
-            history.partitions().filter(|past| past.partition.separates(past.node, leader, member));
-        let mut outages = Vec::from_iter(between.map(|past| (past.period.clone(), Trouble::PAUSE)));
-        for past in history.degradations.values() {
-            if past.degradation.separates(leader, member) {
-                outages.push((past.period.clone(), Trouble::PAUSE));
-            }
+) -> Disruptions {
+    let mut changes = Vec::new();
+    for member in members.clone().map(NodeId) {
+        for (period, disruption) in disruptions_seen_by(leader, member, history, timelines).iter() {
+            let is_crash = disruption.cause == FailureCause::Crash;
+            changes.push(Change { time: period.start, missing: 1, is_crash });
+            changes.push(Change { time: period.end, missing: -1, is_crash });
         }
-        outages.sort_by_key(|(period, _)| period.start);
+    }
+    changes.sort_unstable_by_key(|change| change.time);
 
-        let position = timelines.binary_search_by_key(&Some(member), |timeline| timeline.node);
-        let of_node = position.map(|position| timelines[position].seen_by_all(ALWAYS));
-        Troubles::from_iter(outages).under(of_node.unwrap_or_default())
-    };
     let majority = members.len() / 2 + 1;
-    more_missing_than(members.len() - majority, members.map(NodeId).map(troubles_of))
+    let tolerated = (members.len() - majority) as isize;
+
+    let mut periods = Disruptions::default();
+    let mut last_change = Time::ZERO;
+    let mut missing = 0;
+    let mut crashed = 0;
+    for change in changes {
+        if missing > tolerated && last_change < change.time {
+            // Crashes are only the cause if they alone are too many.
+            let disruption = if crashed > tolerated {
+                Disruption { cause: FailureCause::Crash, symptom: Symptom::Lost }
+            } else {
+                Disruption::PAUSE
+            };
+            periods.push(last_change..change.time, disruption);
+        }
+
+        missing += change.missing;
+        if change.is_crash {
+            crashed += change.missing;
+        }
+        last_change = change.time;
+    }
+    periods
+}
+
+/// The leader loses or regains one member.
+struct Change {
+    time: Time,
+    /// What this adds to the number of missing members: 1 or -1.
+    missing: isize,
+    is_crash: bool,
+}
+
+/// When `member` does not work, or the network separates it from `leader`.
+fn disruptions_seen_by(
+    leader: NodeId,
+    member: NodeId,
+    history: &History,
+    timelines: &[NodeTimeline],
+) -> Disruptions {
+    let mut outages = Vec::new();
+    for past in history.partitions() {
+        if past.partition.separates(past.node, leader, member) {
+            outages.push((past.period.clone(), Disruption::PAUSE));
+        }
+    }
+    for past in history.degradations.values() {
+        if past.degradation.separates(leader, member) {
+            outages.push((past.period.clone(), Disruption::PAUSE));
+        }
+    }
+    outages.sort_by_key(|(period, _)| period.start);
+    let outages = Disruptions::from_iter(outages);
+
+    match timelines.binary_search_by_key(&Some(member), |timeline| timeline.node) {
+        Ok(position) => outages.overlaid_with(timelines[position].seen_by_all(ALWAYS)),
+        Err(_) => outages,
+    }
 }
 
 /// When each monitor cannot start a failover, because it reaches too few others.
 pub(super) struct MonitorMajority<'a> {
     history: &'a History,
-    powerless: BTreeMap<NodeId, Periods>,
+    blocked: BTreeMap<NodeId, Periods>,
 }
 
 impl<'a> MonitorMajority<'a> {
@@ -52,12 +105,13 @@ impl<'a> MonitorMajority<'a> {
             timelines.push(NodeTimeline::of(monitor, history.of(monitor), &Periods::default()));
         }
 
-        let mut powerless = BTreeMap::new();
+        let mut blocked = BTreeMap::new();
         for (monitor, own) in monitors.clone().map(NodeId).zip(&timelines) {
-            let lacks = without_majority(monitor, monitors.clone(), history, &timelines);
-            powerless.insert(monitor, lacks.under(own.seen_by_all(ALWAYS)).with_value(()));
+            let in_minority = without_majority(monitor, monitors.clone(), history, &timelines);
+            blocked
+                .insert(monitor, in_minority.overlaid_with(own.seen_by_all(ALWAYS)).with_value(()));
         }
-        MonitorMajority { history, powerless }
+        MonitorMajority { history, blocked }
     }
 
     /// When the failover of a node begins; `None` if it is marked up again before that.
@@ -65,47 +119,22 @@ impl<'a> MonitorMajority<'a> {
         &self,
         node: NodeId,
         marked_down: &Range<Time>,
-        troubles: &Troubles,
+        disruptions: &Disruptions,
     ) -> Option<Time> {
         let mut starts = Vec::new();
         for (declared, monitor) in self.history.verdicts_of_monitors.get(&node)? {
             if *declared >= marked_down.start {
-                match self.powerless[monitor].at(*declared) {
+                match self.blocked[monitor].at(*declared) {
                     None => starts.push(*declared),
                     // The monitors that it meets again only agree if they miss the node, too.
-                    Some((wait, ())) if troubles.at(wait.end).is_some() => starts.push(wait.end),
+                    Some((wait, ())) if disruptions.at(wait.end).is_some() => starts.push(wait.end),
                     Some(_) => (),
                 }
             }
         }
-        starts
-            .into_iter()
-            .min()
-            .filter(|start| *start == marked_down.start || *start < marked_down.end)
-    }
-}
 
-/// When more than `spare` nodes have troubles. Crashes are the cause if they alone are too many.
-fn more_missing_than(spare: usize, troubles: impl Iterator<Item = Troubles>) -> Troubles {
-    let mut changes: Vec<(Time, isize, bool)> = Vec::new();
-    for (period, trouble) in troubles.flat_map(|of_node| of_node.iter().collect::<Vec<_>>()) {
-        let is_crash = trouble.cause == FailureCause::Crash;
-        changes.extend([(period.start, 1, is_crash), (period.end, -1, is_crash)]);
+        // Even a verdict that is withdrawn at once starts a failover, unless that has to wait.
+        let start = starts.into_iter().min()?;
+        (start == marked_down.start || start < marked_down.end).then_some(start)
     }
-    changes.sort_unstable();
-    let (mut periods, mut since, mut missing, mut crashed) =
-        (Troubles::default(), Time::ZERO, 0, 0);
-    for (time, nodes, is_crash) in changes {
-        if missing > spare as isize && since < time {
-            let by_crashes = Trouble { cause: FailureCause::Crash, symptom: Symptom::Lost };
-            periods.push(
-                since..time,
-                if crashed > spare as isize { by_crashes } else { Trouble::PAUSE },
-            );
-        }
-        missing += nodes;
-        crashed += if is_crash { nodes } else { 0 };
-        since = time;
-    }
-    periods
 }

@@ -43,9 +43,9 @@ impl FailureCause {
 pub struct ClientOutcome {
     /// All requests.
     pub requests: f64,
-    /// Those that fail, in the order of [`FailureCause::ALL`].
+    /// The requests that fail, in the order of [`FailureCause::ALL`].
     pub failed: [f64; FailureCause::ALL.len()],
-    /// Those that succeed only with a retry.
+    /// The requests that succeed only with a retry.
     pub retried: f64,
     /// Writes that an old leader accepts.
     pub conflicting_writes: f64,
@@ -78,10 +78,14 @@ impl ClientOutcome {
         self.longest_failover_s = 0.0;
     }
 
-    /// A request and its retry can lie on different sides of the warm-up, or of the end of a run.
+    /// Limits the failed and retried requests to the number of all requests. They can exceed it,
+    /// because a request and its retry can lie on different sides of the warm-up, or of the end of
+    /// a run.
     pub(super) fn keep_within_requests(&mut self) {
         let excess = (self.failed_total() / self.requests).max(1.0);
-        self.failed.iter_mut().for_each(|failed| *failed /= excess);
+        for failed in &mut self.failed {
+            *failed /= excess;
+        }
         self.retried = self.retried.clamp(0.0, (self.requests - self.failed_total()).max(0.0));
     }
 }
@@ -91,7 +95,7 @@ impl ClientOutcome {
 pub(super) struct Tally {
     /// The usual requests per second.
     rate: f64,
-    /// When there are more, and by which factor.
+    /// When clients send more than the usual rate, and by which factor.
     surges: Periods<f64>,
     measured: Range<Time>,
     pub outcome: ClientOutcome,
@@ -135,8 +139,8 @@ impl Tally {
 
     /// The measured part of a period, in seconds.
     pub(super) fn seconds(&self, period: &Range<Time>) -> f64 {
-        let (start, end) =
-            (period.start.max(self.measured.start), period.end.min(self.measured.end));
+        let start = period.start.max(self.measured.start);
+        let end = period.end.min(self.measured.end);
         if start < end { (end - start).seconds() } else { 0.0 }
     }
 

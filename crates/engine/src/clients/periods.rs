@@ -21,8 +21,8 @@ impl<V: Copy + PartialEq> Periods<V> {
     /// Adds a period that does not start before the last one. Where both overlap, the earlier value
     /// stays.
     pub(super) fn push(&mut self, mut period: Range<Time>, value: V) {
-        if let Some((last, last_value)) =
-            self.0.last_mut().filter(|(last, _)| period.start <= last.end)
+        if let Some((last, last_value)) = self.0.last_mut()
+            && period.start <= last.end
         {
             if *last_value == value {
                 last.end = last.end.max(period.end);
@@ -44,6 +44,11 @@ impl<V: Copy + PartialEq> Periods<V> {
         self.overlapping(time..time.just_after()).next()
     }
 
+    /// The end of the period that contains `time`, or `time` itself if it is in no period.
+    pub(super) fn wait_out(&self, time: Time) -> Time {
+        self.at(time).map_or(time, |(period, _)| period.end)
+    }
+
     pub(super) fn contains(&self, time: Time) -> bool {
         self.at(time).is_some()
     }
@@ -57,7 +62,7 @@ impl<V: Copy + PartialEq> Periods<V> {
             .cloned()
     }
 
-    /// The same, cut at the ends of the range.
+    /// The periods that overlap a range, cut off at its ends.
     pub(super) fn within(&self, range: Range<Time>) -> impl Iterator<Item = (Range<Time>, V)> {
         self.overlapping(range.clone())
             .map(move |(period, value)| (overlap(&period, &range), value))
@@ -65,24 +70,33 @@ impl<V: Copy + PartialEq> Periods<V> {
 
     /// The parts of a range that are in no period.
     pub(super) fn gaps(&self, range: Range<Time>) -> impl Iterator<Item = Range<Time>> {
-        let mut start = range.start;
-        let obstacles = self
-            .within(range.clone())
-            .map(|(period, _)| period)
-            .chain(std::iter::once(range.end..range.end));
-        obstacles
-            .map(move |next| std::mem::replace(&mut start, next.end)..next.start)
-            .filter(|gap| !gap.is_empty())
+        // A gap ends where a period starts. An empty period at the end closes the last gap.
+        let periods = self.within(range.clone()).map(|(period, _)| period);
+        let sentinel = std::iter::once(range.end..range.end);
+
+        let mut previous_end = range.start;
+        periods.chain(sentinel).filter_map(move |period| {
+            let gap = previous_end..period.start;
+            previous_end = period.end;
+            if gap.is_empty() { None } else { Some(gap) }
+        })
     }
 
     /// These periods, and those of `top`, which take precedence.
-    pub(super) fn under(self, top: Periods<V>) -> Periods<V> {
-        if self.0.is_empty() || top.0.is_empty() {
-            return if self.0.is_empty() { top } else { self };
+    pub(super) fn overlaid_with(self, top: Periods<V>) -> Periods<V> {
+        if self.0.is_empty() {
+            return top;
         }
+        if top.0.is_empty() {
+            return self;
+        }
+
         let mut all = top.0.clone();
-        self.iter()
-            .for_each(|(period, value)| all.extend(top.gaps(period).map(|gap| (gap, value))));
+        for (period, value) in self.0 {
+            for uncovered in top.gaps(period) {
+                all.push((uncovered, value));
+            }
+        }
         all.sort_by_key(|(period, _)| period.start);
         all.into_iter().collect()
     }
@@ -95,7 +109,9 @@ impl<V: Copy + PartialEq> Periods<V> {
 
 impl<V: Copy + PartialEq> Extend<(Range<Time>, V)> for Periods<V> {
     fn extend<I: IntoIterator<Item = (Range<Time>, V)>>(&mut self, periods: I) {
-        periods.into_iter().for_each(|(period, value)| self.push(period, value));
+        for (period, value) in periods {
+            self.push(period, value);
+        }
     }
 }
 
@@ -141,7 +157,7 @@ mod tests {
             ("..aa....", "bbbbbb..", "bbbbbb..", 1),
             ("........", ".b......", ".b......", 1),
         ] {
-            let found = drawn(bottom).under(drawn(top));
+            let found = drawn(bottom).overlaid_with(drawn(top));
             assert_eq!((found.iter().count(), found), (count, drawn(both)), "{bottom} under {top}");
         }
     }

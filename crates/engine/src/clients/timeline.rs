@@ -5,7 +5,7 @@ use std::ops::Range;
 use hbsim_base::units::{Span, Time};
 
 use super::FailureCause;
-use super::links::Shares;
+use super::links::FailureShares;
 use super::periods::{Periods, without_last};
 use crate::outcome::history::{Status, StopReason};
 use crate::protocol::NodeId;
@@ -27,12 +27,12 @@ pub(super) enum Symptom {
 
 /// Why a node does not serve requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Trouble {
+pub(super) struct Disruption {
     pub cause: FailureCause,
     pub symptom: Symptom,
 }
 
-pub(super) type Troubles = Periods<Trouble>;
+pub(super) type Disruptions = Periods<Disruption>;
 
 /// The history of one node, as clients see it.
 #[derive(Default)]
@@ -40,15 +40,16 @@ pub(super) struct NodeTimeline {
     /// `None` for a standby, which is not simulated.
     pub node: Option<NodeId>,
     /// Crashes, hangs and pauses.
-    pub of_process: Troubles,
+    pub of_process: Disruptions,
     /// The periods in which the process is gone, and why.
     pub down: Periods<FailureCause>,
+    /// When a partition separates the node from the rest of the cluster.
     pub cut_off: Periods,
-    /// Its links are so degraded that every attempt fails.
-    pub unreachable: Troubles,
-    /// Otherwise, the share of attempts that fail on its degraded links.
+    /// When the node's links are so degraded that every attempt fails.
+    pub unreachable: Disruptions,
+    /// When only some attempts fail on its links, and which share.
     pub degraded: Periods<f64>,
-    /// In both cases, the share of requests that never arrive.
+    /// The share of requests that never arrive while the node is unreachable or degraded.
     pub lost_requests: Periods<f64>,
     /// Clients do not know the node yet.
     pub not_joined: Periods,
@@ -61,93 +62,104 @@ impl NodeTimeline {
     pub(super) fn of(
         node: NodeId,
         periods: &[(Status, Range<Time>)],
-        of_links: &Periods<Shares>,
+        of_links: &Periods<FailureShares>,
     ) -> NodeTimeline {
-        let (mut timeline, mut pauses, mut failures) =
-            (NodeTimeline::default(), Troubles::default(), Troubles::default());
+        let mut timeline = NodeTimeline::default();
+        let mut pauses = Disruptions::default();
+        let mut failures = Disruptions::default();
         for (status, period) in periods.iter().cloned() {
             match status {
                 Status::MarkedDown => timeline.marked_down.push(period),
                 Status::Leading => timeline.leading.push(period),
                 Status::CutOff => timeline.cut_off.push(period, ()),
-                // What several of them do together is known only to `Links`.
+                // What several degradations do together is known only to `Links`.
                 Status::Degraded(_) => (),
-                Status::Paused(_) => pauses.push(period, Trouble::PAUSE),
-                Status::Hung => failures.push(period, Trouble::HANG),
-                Status::Starting => failures.push(period, Trouble::START),
+                Status::Paused(_) => pauses.push(period, Disruption::PAUSE),
+                Status::Hung => failures.push(period, Disruption::HANG),
+                Status::Starting => failures.push(period, Disruption::START),
                 Status::Crashed { refuses_connections, reason } => {
-                    let trouble = Trouble::of_stop(refuses_connections, reason);
-                    timeline
-                        .not_joined
-                        .extend((reason == StopReason::NotJoined).then(|| (period.clone(), ())));
-                    timeline.down.push(period.clone(), trouble.cause);
+                    let disruption = Disruption::of_stop(refuses_connections, reason);
+                    if reason == StopReason::NotJoined {
+                        timeline.not_joined.push(period.clone(), ());
+                    }
+                    timeline.down.push(period.clone(), disruption.cause);
                     // A process that starts again at once still loses the requests that wait for
                     // it.
-                    failures.push(period.start..period.end.max(period.start.just_after()), trouble);
+                    failures
+                        .push(period.start..period.end.max(period.start.just_after()), disruption);
                 }
             }
         }
 
-        for (period, Shares { failing, lost }) in of_links.iter() {
+        for (period, FailureShares { failing, lost }) in of_links.iter() {
             timeline.lost_requests.push(period.clone(), lost);
-            match failing {
-                1.0 => timeline.unreachable.push(period, Trouble::PAUSE),
-                _ => timeline.degraded.push(period, failing),
+            if failing == 1.0 {
+                timeline.unreachable.push(period, Disruption::PAUSE);
+            } else {
+                timeline.degraded.push(period, failing);
             }
         }
-        NodeTimeline { node: Some(node), of_process: pauses.under(failures), ..timeline }
+        NodeTimeline { node: Some(node), of_process: pauses.overlaid_with(failures), ..timeline }
     }
 
-    /// The troubles in a period that are the same on both sides of a partition.
-    pub(super) fn seen_by_all(&self, period: Range<Time>) -> Troubles {
-        let unreachable = Troubles::from_iter(self.unreachable.within(period.clone()));
-        unreachable.under(self.of_process.within(period).collect())
+    /// The disruptions in a period that are the same on both sides of a partition.
+    pub(super) fn seen_by_all(&self, period: Range<Time>) -> Disruptions {
+        let unreachable = Disruptions::from_iter(self.unreachable.within(period.clone()));
+        unreachable.overlaid_with(self.of_process.within(period).collect())
     }
 
-    /// The troubles of clients that a partition separates from the node.
-    pub(super) fn seen_from_outside(&self) -> Troubles {
-        self.cut_off.with_value(Trouble::PAUSE).under(self.seen_by_all(ALWAYS))
+    /// The disruptions of clients that a partition separates from the node.
+    pub(super) fn seen_from_outside(&self) -> Disruptions {
+        self.cut_off.with_value(Disruption::PAUSE).overlaid_with(self.seen_by_all(ALWAYS))
     }
 }
 
-impl Trouble {
-    pub(super) const PAUSE: Trouble =
-        Trouble { cause: FailureCause::Pause, symptom: Symptom::Waiting };
-    pub(super) const HANG: Trouble =
-        Trouble { cause: FailureCause::Crash, symptom: Symptom::Waiting };
-    pub(super) const START: Trouble =
-        Trouble { cause: FailureCause::Deployment, symptom: Symptom::Refused };
+impl Disruption {
+    pub(super) const PAUSE: Disruption =
+        Disruption { cause: FailureCause::Pause, symptom: Symptom::Waiting };
+    pub(super) const HANG: Disruption =
+        Disruption { cause: FailureCause::Crash, symptom: Symptom::Waiting };
+    pub(super) const START: Disruption =
+        Disruption { cause: FailureCause::Deployment, symptom: Symptom::Refused };
 
-    pub(super) fn of_stop(refuses_connections: bool, reason: StopReason) -> Trouble {
+    pub(super) fn of_stop(refuses_connections: bool, reason: StopReason) -> Disruption {
         let cause = match reason {
             StopReason::Failure => FailureCause::Crash,
             StopReason::FalsePositive => FailureCause::FalsePositive,
             StopReason::Left | StopReason::NotJoined => FailureCause::Deployment,
         };
-        Trouble {
+        Disruption {
             cause,
             symptom: if refuses_connections { Symptom::Refused } else { Symptom::Lost },
         }
     }
 
-    pub(super) fn refused(cause: FailureCause) -> Trouble {
-        Trouble { cause, symptom: Symptom::Refused }
+    pub(super) fn refused(cause: FailureCause) -> Disruption {
+        Disruption { cause, symptom: Symptom::Refused }
     }
 }
 
 /// The periods in which attempts fail. An attempt succeeds if the node continues within the
 /// timeout, and before `deadline`.
-pub(super) fn failing_attempts(troubles: &Troubles, timeout: Span, deadline: Time) -> Troubles {
-    let mut failing: Vec<(Range<Time>, Trouble)> = troubles.iter().collect();
-    // A request goes on waiting if another trouble follows at once. So this goes back in time.
-    let (mut next_start, mut served_at) = (Time::NEVER, Time::NEVER);
-    for (period, trouble) in failing.iter_mut().rev() {
-        served_at = match trouble.symptom {
+pub(super) fn failing_attempts(
+    disruptions: &Disruptions,
+    timeout: Span,
+    deadline: Time,
+) -> Disruptions {
+    let mut failing: Vec<(Range<Time>, Disruption)> = disruptions.iter().collect();
+
+    // A request goes on waiting if another disruption follows at once. So this goes back in time.
+    let mut next_start = Time::NEVER;
+    let mut served_at = Time::NEVER;
+    for (period, disruption) in failing.iter_mut().rev() {
+        served_at = match disruption.symptom {
             Symptom::Waiting if period.end == next_start => served_at,
             Symptom::Waiting => period.end,
             Symptom::Refused | Symptom::Lost => Time::NEVER,
         };
         next_start = period.start;
+
+        // Attempts in the last `timeout` before the node continues still get their reply.
         if served_at < deadline {
             period.end = period.end.min(without_last(&(period.start..served_at), timeout).end);
         }
@@ -155,17 +167,25 @@ pub(super) fn failing_attempts(troubles: &Troubles, timeout: Span, deadline: Tim
     failing.into_iter().collect()
 }
 
-/// The periods of trouble without a break, each with its first trouble, and whether a crash or a
-/// hang is part of it.
-pub(super) fn episodes(troubles: &Troubles) -> Vec<(Range<Time>, Trouble, bool)> {
-    let mut episodes: Vec<(Range<Time>, Trouble, bool)> = Vec::new();
-    for (period, trouble) in troubles.iter() {
-        let is_failure = trouble.cause == FailureCause::Crash;
-        match episodes.last_mut().filter(|(last, ..)| last.end == period.start) {
-            Some((last, _, has_failure)) => {
-                (last.end, *has_failure) = (period.end, *has_failure || is_failure)
-            }
-            None => episodes.push((period, trouble, is_failure)),
+/// Disruptions that follow each other without a break.
+pub(super) struct Episode {
+    pub period: Range<Time>,
+    pub first: Disruption,
+    /// Whether one of the disruptions is a crash or a hang.
+    pub has_crash: bool,
+}
+
+pub(super) fn episodes(disruptions: &Disruptions) -> Vec<Episode> {
+    let mut episodes: Vec<Episode> = Vec::new();
+    for (period, disruption) in disruptions.iter() {
+        let has_crash = disruption.cause == FailureCause::Crash;
+        if let Some(last) = episodes.last_mut()
+            && last.period.end == period.start
+        {
+            last.period.end = period.end;
+            last.has_crash |= has_crash;
+        } else {
+            episodes.push(Episode { period, first: disruption, has_crash });
         }
     }
     episodes

@@ -2,7 +2,7 @@
 //!
 //! It collapses when most requests fail although their nodes work. It has not recovered as soon as
 //! fewer fail: nodes that take turns at being overloaded and marked down serve a few requests in
-//! between. Nearly all must be at ease again.
+//! between. Nearly all nodes must keep up with their requests again.
 
 use std::ops::Range;
 
@@ -33,7 +33,7 @@ pub(super) struct CollapseWatch {
     measured: Range<Time>,
     /// The requests that overload and false positives have cost in this step.
     failed: f64,
-    /// Since when these have been most requests.
+    /// Since when most requests have failed in every step.
     failing_since: Option<Time>,
     collapsed_since: Option<Time>,
     found: Collapse,
@@ -54,15 +54,21 @@ impl CollapseWatch {
         self.failed += requests;
     }
 
-    /// Clients have sent this many new requests in a step.
+    /// Ends a step in which clients have sent this many new requests. A collapse may begin.
     pub(super) fn end_step(&mut self, step: Range<Time>, requests: f64) {
-        let most_fail = std::mem::take(&mut self.failed) > FAILED_SHARE * requests
-            && step.end <= self.measured.end;
-        self.failing_since = most_fail.then(|| self.failing_since.unwrap_or(step.start));
-        let has_lasted = |since: &Time| step.end - *since >= SHORTEST_COLLAPSE;
-        self.collapsed_since = self.collapsed_since.or(self.failing_since.filter(has_lasted));
+        let failed = std::mem::take(&mut self.failed);
+        if failed > FAILED_SHARE * requests && step.end <= self.measured.end {
+            let since = *self.failing_since.get_or_insert(step.start);
+            if step.end - since >= SHORTEST_COLLAPSE {
+                self.collapsed_since.get_or_insert(since);
+            }
+        } else {
+            self.failing_since = None;
+        }
     }
 
+    /// Ends a collapse if few enough nodes are strained, that is, overloaded or needlessly out of
+    /// service.
     pub(super) fn note_strain(&mut self, strained: usize, nodes: usize, now: Time) {
         if strained * NODES_PER_STRAINED <= nodes && now <= self.measured.end {
             self.end_collapse(now);
@@ -71,7 +77,9 @@ impl CollapseWatch {
 
     fn end_collapse(&mut self, now: Time) {
         self.failing_since = None;
-        if let Some(since) = self.collapsed_since.take().filter(|_| now > self.measured.start) {
+        if let Some(since) = self.collapsed_since.take()
+            && now > self.measured.start
+        {
             self.found.began.get_or_insert(since);
             self.found.seconds += (now - since.max(self.measured.start)).seconds();
         }

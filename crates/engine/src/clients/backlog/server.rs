@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use smallvec::{SmallVec, smallvec};
 
 use crate::clients::FailureCause;
-use crate::clients::timeline::{Symptom, Trouble};
+use crate::clients::timeline::{Disruption, Symptom};
 use crate::outcome::history::{Status, StopReason};
 use crate::outcome::load::Work;
 
@@ -51,7 +51,7 @@ fn total(attempts: &Attempts) -> f64 {
 
 #[derive(Clone)]
 pub(super) struct Server {
-    trouble: Option<Trouble>,
+    disruption: Option<Disruption>,
     /// Whether requests get to its process. Otherwise only their clients wait.
     is_reached: bool,
     /// The share of attempts that fail on its degraded links. They take no capacity.
@@ -62,26 +62,26 @@ pub(super) struct Server {
     pub cause_of_removal: FailureCause,
     /// The requests for which clients still wait, the oldest first.
     waiting: VecDeque<Batch>,
-    /// Those before them, whose clients have given up.
+    /// The requests at the head of the backlog whose clients have given up.
     abandoned: f64,
-    /// Both together.
+    /// The number of waiting and abandoned requests together.
     backlog: f64,
     /// The requests that have left the backlog.
     done: f64,
-    /// What it receives per second.
+    /// The attempts that arrive per second.
     pub arriving: Attempts,
-    /// What is sent to it per second, and does not arrive.
+    /// The attempts per second that are sent to the node, but do not arrive.
     lost: Attempts,
-    /// What has failed here in this step, and will be tried again.
+    /// The requests that have failed here in this step, and will be tried again.
     pub to_retry: Attempts,
-    /// The same of the last step, per second.
+    /// The retries per second that other nodes get because of failures here in the last step.
     pub retried: Attempts,
 }
 
 impl Server {
     pub(super) fn new(attempts: usize) -> Server {
         Server {
-            trouble: None,
+            disruption: None,
             is_reached: true,
             lost_share: 0.0,
             has_process: true,
@@ -99,41 +99,54 @@ impl Server {
         }
     }
 
-    /// Returns the waiting requests if they fail, because its process has ended or started.
+    /// Updates the state of the node. If its process has ended or started, the waiting requests
+    /// fail, and are returned.
     pub(super) fn set_statuses(&mut self, statuses: &[Status], failing_share: f64) -> Vec<Batch> {
-        let stop = statuses.iter().find_map(|status| match status {
-            Status::Crashed { refuses_connections, reason } => {
-                Some((*refuses_connections, *reason))
+        let previous = self.disruption;
+        let had_process = self.has_process;
+
+        let mut stop = None;
+        self.has_joined = true;
+        for status in statuses {
+            if let Status::Crashed { refuses_connections, reason } = *status {
+                stop = Some(Disruption::of_stop(refuses_connections, reason));
+                self.has_joined = reason != StopReason::NotJoined;
+                break;
             }
-            _ => None,
-        });
-        let has = |status: Status| statuses.contains(&status);
+        }
         let is_paused = statuses.iter().any(|status| matches!(status, Status::Paused(_)));
-        let is_cut_off = has(Status::CutOff) || failing_share == 1.0;
-        let before = self.trouble;
-        self.trouble = match stop {
-            Some((refuses_connections, reason)) => {
-                Some(Trouble::of_stop(refuses_connections, reason))
-            }
-            None if has(Status::Starting) => Some(Trouble::START),
-            None if has(Status::Hung) => Some(Trouble::HANG),
-            None => (is_paused || is_cut_off).then_some(Trouble::PAUSE),
+        let is_cut_off = statuses.contains(&Status::CutOff) || failing_share == 1.0;
+
+        self.disruption = if stop.is_some() {
+            stop
+        } else if statuses.contains(&Status::Starting) {
+            Some(Disruption::START)
+        } else if statuses.contains(&Status::Hung) {
+            Some(Disruption::HANG)
+        } else if is_paused || is_cut_off {
+            Some(Disruption::PAUSE)
+        } else {
+            None
         };
-        self.is_reached = stop.is_none() && !is_cut_off;
+        self.has_process = stop.is_none();
+        self.is_reached = self.has_process && !is_cut_off;
         // Whatever stops the node itself decides what becomes of its requests.
-        self.lost_share = if self.trouble.is_none() { failing_share } else { 0.0 };
-        self.has_joined = stop.is_none_or(|(_, reason)| reason != StopReason::NotJoined);
+        self.lost_share = if self.disruption.is_none() { failing_share } else { 0.0 };
         self.note_cause_of_removal();
-        if std::mem::replace(&mut self.has_process, stop.is_none()) == self.has_process {
+        if self.has_process == had_process {
             return Vec::new();
         }
-        (self.abandoned, self.backlog) = (0.0, 0.0);
-        let cause =
-            if self.has_process { before } else { self.trouble }.map(|trouble| trouble.cause);
-        self.waiting
-            .drain(..)
-            .map(|batch| Batch { cause: cause.unwrap_or(batch.cause), ..batch })
-            .collect()
+
+        // The waiting requests fail because of the stop that has just begun or ended.
+        self.abandoned = 0.0;
+        self.backlog = 0.0;
+        let mut failed = Vec::from_iter(self.waiting.drain(..));
+        if let Some(stop) = stop.or(previous) {
+            for batch in &mut failed {
+                batch.cause = stop.cause;
+            }
+        }
+        failed
     }
 
     pub(super) fn set_removed(&mut self, is_removed: bool) {
@@ -143,13 +156,12 @@ impl Server {
 
     /// A node that has crashed stays out of service for this reason, also when it runs again.
     fn note_cause_of_removal(&mut self) {
-        match self
-            .trouble
-            .filter(|trouble| FailureCause::OF_RIGHT_VERDICTS.contains(&trouble.cause))
+        if let Some(Disruption { cause, .. }) = self.disruption
+            && FailureCause::OF_RIGHT_VERDICTS.contains(&cause)
         {
-            Some(trouble) => self.cause_of_removal = trouble.cause,
-            None if self.is_in_service() => self.cause_of_removal = FailureCause::FalsePositive,
-            None => (),
+            self.cause_of_removal = cause;
+        } else if self.is_in_service() {
+            self.cause_of_removal = FailureCause::FalsePositive;
         }
     }
 
@@ -162,38 +174,46 @@ impl Server {
         in_service - usize::from(self.is_in_service() && in_service > 0)
     }
 
-    /// It gets what each node in service gets, except the retries that come from itself.
-    pub(super) fn receive(&mut self, for_each: &[f64], in_service: usize) {
-        let (is_in_service, others) =
-            (self.is_in_service(), self.others_among(in_service).max(1) as f64);
-        for (retries, (for_each, own)) in for_each.iter().zip(&self.retried).enumerate() {
-            let sent = if is_in_service { (for_each - own / others).max(0.0) } else { 0.0 };
+    /// Sets the rates that arrive: what each node in service gets, without the retries of requests
+    /// that have failed here.
+    pub(super) fn receive(&mut self, rates_per_node: &[f64], in_service: usize) {
+        let is_in_service = self.is_in_service();
+        let others = self.others_among(in_service).max(1) as f64;
+        for (retries, (rate, own_retries)) in rates_per_node.iter().zip(&self.retried).enumerate() {
+            let sent = if is_in_service { (rate - own_retries / others).max(0.0) } else { 0.0 };
             self.lost[retries] = sent * self.lost_share;
             self.arriving[retries] = sent - self.lost[retries];
         }
     }
 
-    fn capacity(&self, limits: Limits) -> f64 {
-        if self.trouble.is_none() { limits.capacity } else { 0.0 }
+    /// The cause of the node's disruption, or `default` if the node works.
+    fn cause_or(&self, default: FailureCause) -> FailureCause {
+        self.disruption.map_or(default, |disruption| disruption.cause)
     }
 
-    /// Whether nothing happens at it, as long as its share of the requests is within its capacity.
-    pub(super) fn is_at_ease(&self) -> bool {
-        let is_healthy = self.is_in_service() && self.trouble.is_none() && self.lost_share == 0.0;
+    fn capacity(&self, limits: Limits) -> f64 {
+        if self.disruption.is_none() { limits.capacity } else { 0.0 }
+    }
+
+    /// Whether steps can skip this node, as long as its share of the requests is within its
+    /// capacity.
+    pub(super) fn is_unaffected(&self) -> bool {
+        let is_healthy =
+            self.is_in_service() && self.disruption.is_none() && self.lost_share == 0.0;
         let is_empty = self.backlog == 0.0 && self.waiting.is_empty();
         is_healthy && is_empty && total(&self.to_retry) + total(&self.retried) == 0.0
     }
 
     /// Whether its backlog stays empty, and no attempt fails.
-    pub(super) fn is_calm(&self, limits: Limits) -> bool {
+    pub(super) fn keeps_up(&self, limits: Limits) -> bool {
         let has_failures = total(&self.lost) + total(&self.to_retry) + total(&self.retried) > 0.0;
         self.backlog == 0.0 && total(&self.arriving) <= self.capacity(limits) && !has_failures
     }
 
-    /// Whether it has too much work, or none although it could work.
+    /// Whether the node has too much work, or none although it could work.
     pub(super) fn is_strained(&self, limits: Limits) -> bool {
-        match self.trouble {
-            Some(trouble) => trouble.cause == FailureCause::FalsePositive,
+        match self.disruption {
+            Some(disruption) => disruption.cause == FailureCause::FalsePositive,
             None => {
                 self.is_removed || self.backlog > 0.0 || total(&self.arriving) > limits.capacity
             }
@@ -204,9 +224,10 @@ impl Server {
     /// serves meanwhile.
     fn admitted_and_served(&self, seconds: f64, limits: Limits) -> (f64, f64) {
         let can_serve = self.capacity(limits) * seconds;
-        let room = match self.trouble {
-            Some(Trouble { symptom: Symptom::Refused, .. }) => 0.0,
+        let room = match self.disruption {
+            Some(Disruption { symptom: Symptom::Refused, .. }) => 0.0,
             _ if self.is_reached => (limits.backlog - self.backlog + can_serve).max(0.0),
+            // Only the clients wait, and their number has no limit.
             _ => f64::INFINITY,
         };
         let admitted = room.min(total(&self.arriving) * seconds);
@@ -228,16 +249,18 @@ impl Server {
             return None;
         }
         let (admitted, served) = self.admitted_and_served(seconds, limits);
-        let cause = self.trouble.map_or(FailureCause::Overload, |trouble| trouble.cause);
+        let cause = self.cause_or(FailureCause::Overload);
         if admitted > 0.0 {
             self.admit(Batch::of_rates(&self.arriving, admitted / rate, step, cause));
         }
+
         self.serve(served);
         self.backlog = self.backlog + admitted - served;
         if self.backlog == 0.0 {
             self.abandoned = 0.0;
             self.waiting.clear();
         }
+
         (admitted < rate * seconds)
             .then(|| Batch::of_rates(&self.arriving, seconds - admitted / rate, step, cause))
     }
@@ -249,26 +272,33 @@ impl Server {
     }
 
     fn admit(&mut self, batch: Batch) {
-        match self.waiting.back_mut().filter(|last| last.step == batch.step) {
-            Some(last) => {
-                last.attempts.iter_mut().zip(batch.attempts).for_each(|(all, new)| *all += new)
+        if let Some(last) = self.waiting.back_mut()
+            && last.step == batch.step
+        {
+            for (waiting, new) in last.attempts.iter_mut().zip(batch.attempts) {
+                *waiting += new;
             }
-            None => self.waiting.push_back(batch),
+        } else {
+            self.waiting.push_back(batch);
         }
     }
 
+    /// Serves this many requests, the oldest first.
     fn serve(&mut self, requests: f64) {
         self.done += requests;
         let in_vain = requests.min(self.abandoned);
         self.abandoned -= in_vain;
+
         let mut rest = requests - in_vain;
-        while let Some(first) = self.waiting.front_mut().filter(|_| rest > 0.0) {
+        while rest > 0.0
+            && let Some(first) = self.waiting.front_mut()
+        {
             let waiting = total(&first.attempts);
             if rest < waiting {
-                return first
-                    .attempts
-                    .iter_mut()
-                    .for_each(|requests| *requests *= 1.0 - rest / waiting);
+                for requests in &mut first.attempts {
+                    *requests *= 1.0 - rest / waiting;
+                }
+                return;
             }
             rest -= waiting;
             self.waiting.pop_front();
@@ -277,16 +307,20 @@ impl Server {
 
     /// Returns the requests of a step that still wait. Their clients give up.
     pub(super) fn time_out(&mut self, step: u64) -> Option<Batch> {
-        self.waiting.front().filter(|first| first.step <= step)?;
+        if self.waiting.front()?.step > step {
+            return None;
+        }
+
         let batch = self.waiting.pop_front()?;
         if self.is_reached {
             self.abandoned += total(&batch.attempts);
         } else {
+            // These requests never arrived, so they leave no work behind.
             self.done += total(&batch.attempts);
             self.backlog = self.abandoned
                 + self.waiting.iter().map(|batch| total(&batch.attempts)).sum::<f64>();
         }
-        Some(Batch { cause: self.trouble.map_or(batch.cause, |trouble| trouble.cause), ..batch })
+        Some(Batch { cause: self.cause_or(batch.cause), ..batch })
     }
 
     /// The retries in some seconds that fail, because the other nodes have gone out of service
@@ -297,12 +331,12 @@ impl Server {
         step: u64,
         in_service: usize,
     ) -> Option<Batch> {
-        let cause = self.trouble.map_or(FailureCause::Overload, |trouble| trouble.cause);
+        let cause = self.cause_or(FailureCause::Overload);
         (self.others_among(in_service) == 0)
             .then(|| Batch::of_rates(&self.retried, seconds, step, cause))
     }
 
-    /// A step of these seconds begins.
+    /// Spreads the retries of the last step over the next one, which lasts `seconds`.
     pub(super) fn begin_retries(&mut self, seconds: f64) {
         for (rate, failed) in self.retried.iter_mut().zip(&mut self.to_retry) {
             *rate = std::mem::take(failed) / seconds;
