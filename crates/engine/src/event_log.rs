@@ -17,7 +17,6 @@ use serde::Serialize;
 
 use super::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, mix};
 use lasting_events::LastingEvents;
-pub use lasting_events::Period;
 
 /// Something that can happen in a run.
 ///
@@ -104,8 +103,7 @@ pub struct MessageInfo {
     /// The receiver.
     #[serde(skip)]
     pub to: NodeId,
-    /// The kind of message, from
-    /// `Traffic::message_kinds`.
+    /// The kind of message, from `Traffic::message_kinds`.
     pub kind: &'static str,
     /// When it was sent.
     #[serde(rename = "sent_s")]
@@ -349,6 +347,36 @@ impl RecordedEvents {
     pub fn all(&self) -> impl Iterator<Item = &TimedEvent> {
         self.active_before.iter().chain(&self.events)
     }
+
+    /// How long faults, opinions, verdicts and roles lasted, ordered by start. `end` is the end of
+    /// those that no event ends.
+    pub fn periods(&self, end: Time) -> Vec<Period> {
+        let mut periods = Vec::new();
+        let mut lasting = LastingEvents::default();
+        for next in self.all() {
+            for ended in lasting.update(next) {
+                periods.push(Period { event: ended.event, from: ended.at, until: next.at });
+            }
+        }
+        for open in lasting.into_events() {
+            periods.push(Period { event: open.event, from: open.at, until: end });
+        }
+
+        periods.retain(|period| period.from < period.until);
+        periods.sort_by_key(|period| period.from);
+        periods
+    }
+}
+
+/// How long the effect of an event lasted.
+#[derive(Clone, Debug)]
+pub struct Period {
+    /// The event that started it.
+    pub event: Event,
+    /// When it started.
+    pub from: Time,
+    /// When it ended.
+    pub until: Time,
 }
 
 /// A panic or a mistake in the user's code. It unwinds to the start of the run, so that the event
@@ -375,8 +403,12 @@ pub(crate) struct EventLog {
 
 impl EventLog {
     pub(crate) fn new(filter: EventFilter) -> EventLog {
-        let (lasting, recorded) = (LastingEvents::default(), RecordedEvents::default());
-        EventLog { filter, lasting, has_begun: false, recorded }
+        EventLog {
+            filter,
+            lasting: LastingEvents::default(),
+            has_begun: false,
+            recorded: RecordedEvents::default(),
+        }
     }
 
     /// An event happens now. Opinions that do not differ from the present one are ignored.
@@ -389,14 +421,18 @@ impl EventLog {
         }
 
         if (self.filter.selects)(&event) {
-            if !matches!(event, Event::OpinionChanged(change) if self.lasting.has_opinion(change)) {
-                self.record(now, event);
+            if let Event::OpinionChanged(change) = event
+                && self.lasting.has_opinion(change)
+            {
+                return;
             }
+            self.record(now, event);
         } else if event.is_crash() {
             // The crash is not recorded, but the end of the node's opinions is.
             for (_, node) in event.nodes() {
-                let pairs = self.lasting.opinions_of(node);
-                pairs.into_iter().for_each(|pair| self.record(now, Event::WatchingEnded(pair)));
+                for pair in self.lasting.opinions_of(node) {
+                    self.record(now, Event::WatchingEnded(pair));
+                }
             }
         }
     }
@@ -405,6 +441,7 @@ impl EventLog {
         self.begin_if_due(at);
         let logged_event = TimedEvent { at, event };
         self.lasting.update(&logged_event);
+
         let RecordedEvents { active_before, events, omitted, .. } = &mut self.recorded;
         if !(self.filter.from..=self.filter.until).contains(&at) {
             return;

@@ -43,7 +43,7 @@ impl Estimates {
         self.0[metric as usize]
     }
 
-    /// The same without its interval.
+    /// The estimate of a metric without its interval.
     pub fn value(&self, metric: Metric) -> Option<f64> {
         self.get(metric).map(|estimate| estimate.value)
     }

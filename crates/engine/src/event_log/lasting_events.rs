@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use hbsim_base::units::Time;
-
-use super::{Event, OpinionChange, RecordedEvents, TimedEvent};
+use super::{Event, OpinionChange, TimedEvent};
 use crate::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, PauseScope};
 
-/// What an event changes for a while. The first variants end when the node crashes.
+/// What an event changes for a while. The variants before `Crashed` end when the node crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
     Paused(PauseScope),
@@ -70,11 +68,13 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
 pub(super) struct LastingEvents(BTreeMap<StateOfNode, TimedEvent>);
 
 impl LastingEvents {
-    /// Returns the events whose effects end now.
+    /// Applies an event. Returns the earlier events whose effects end now.
     pub(super) fn update(&mut self, logged_event: &TimedEvent) -> Vec<TimedEvent> {
         let Some(((node, state), starts)) = state_change(&logged_event.event) else {
             return Vec::new();
         };
+
+        // An event replaces the previous one of its state, and can end other states, too.
         let mut ended = vec![(node, state)];
         match state {
             State::Opinion(subject) => ended.push((node, State::VerdictDelayed(subject))),
@@ -84,11 +84,16 @@ impl LastingEvents {
             }
             _ => (),
         }
+
         let ended = ended.into_iter().filter_map(|state| self.0.remove(&state)).collect();
         if starts {
             self.0.insert((node, state), logged_event.clone());
         }
         ended
+    }
+
+    pub(super) fn into_events(self) -> impl Iterator<Item = TimedEvent> {
+        self.0.into_values()
     }
 
     /// Whether an observer already has this opinion. A detector may also suspect a node that the
@@ -105,11 +110,16 @@ impl LastingEvents {
     /// The pairs in which `observer` does not trust the subject.
     pub(super) fn opinions_of(&self, observer: NodeId) -> Vec<Pair> {
         let first = (Some(observer), State::Opinion(NodeId(0)));
-        let subjects = self.0.range(first..).map_while(|((node, state), _)| match state {
-            State::Opinion(subject) if *node == Some(observer) => Some(*subject),
-            _ => None,
-        });
-        subjects.map(|subject| Pair { observer, subject }).collect()
+        let mut pairs = Vec::new();
+        for (&(node, state), _) in self.0.range(first..) {
+            match state {
+                State::Opinion(subject) if node == Some(observer) => {
+                    pairs.push(Pair { observer, subject })
+                }
+                _ => break,
+            }
+        }
+        pairs
     }
 
     /// At most `max_events` of the events in order, and the number of omitted ones. Opinions are
@@ -118,43 +128,10 @@ impl LastingEvents {
         let mut events: Vec<&TimedEvent> = self.0.values().collect();
         let is_about_pair = |event: &Event| event.nodes().count() > 1;
         events.sort_by_key(|logged_event| (is_about_pair(&logged_event.event), logged_event.at));
+
         let omitted = events.len().saturating_sub(max_events) as u64;
         events.truncate(max_events);
         events.sort_by_key(|logged_event| logged_event.at);
         (events.into_iter().cloned().collect(), omitted)
-    }
-}
-
-/// How long the effect of an event lasted.
-#[derive(Clone, Debug)]
-pub struct Period {
-    /// The event that started it.
-    pub event: Event,
-    /// When it started.
-    pub from: Time,
-    /// When it ended.
-    pub until: Time,
-}
-
-impl RecordedEvents {
-    /// How long faults, opinions, verdicts and roles lasted, ordered by start. `end` is the end of
-    /// those that no event ends.
-    pub fn periods(&self, end: Time) -> Vec<Period> {
-        let mut periods = Vec::new();
-        let mut add = |TimedEvent { at, event }: TimedEvent, until: Time| {
-            if at < until {
-                periods.push(Period { event, from: at, until });
-            }
-        };
-        let mut lasting = LastingEvents::default();
-        for logged_event in self.all() {
-            lasting
-                .update(logged_event)
-                .into_iter()
-                .for_each(|started| add(started, logged_event.at));
-        }
-        lasting.0.into_values().for_each(|started| add(started, end));
-        periods.sort_by_key(|period| period.from);
-        periods
     }
 }

@@ -34,7 +34,8 @@ fn crash(node: NodeId) -> ActiveFault {
 }
 
 fn pause(node: NodeId) -> ActiveFault {
-    let (scope, on_resume) = (PauseScope::Process, None);
+    let scope = PauseScope::Process;
+    let on_resume = None;
     fault(1, node, FaultEffect::Pause(PauseEffect { scope, on_resume }))
 }
 
@@ -57,7 +58,7 @@ fn record(
     event_log.finish()
 }
 
-/// The times of events, and whether they are about a pair.
+/// The times of events.
 fn times(events: &[TimedEvent]) -> Vec<u64> {
     events.iter().map(|logged| logged.at.nanos()).collect()
 }

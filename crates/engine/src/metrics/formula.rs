@@ -20,7 +20,7 @@ pub enum MetricFormula {
     Recurrence(fn(&RunRecord) -> (u64, f64)),
     /// A ratio of sums, with a Student interval.
     Ratio(fn(&RunRecord) -> (f64, f64)),
-    /// The same for something that may not occur. If it is zero, it has no interval.
+    /// A ratio of sums for something that may not occur. If it is zero, it has no interval.
     Share(fn(&RunRecord) -> (f64, f64)),
     /// One minus a share.
     Accuracy(fn(&RunRecord) -> (f64, f64)),
@@ -78,7 +78,7 @@ impl DetectedBy {
         run.crashes_to_detect().filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
     }
 
-    /// The detection times in seconds of each run, with infinity for crashes that were not detected.
+    /// The detection times in seconds of each run, with infinity for undetected crashes.
     pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
         let longest = self.longest(runs);
         let sample = |crash: &CrashRecord, end: Time| match self.of(crash) {
@@ -92,7 +92,7 @@ impl DetectedBy {
             .collect()
     }
 
-    /// The crashes for which that time is infinite: how each ended, and how long it lasted.
+    /// The crashes whose detection time is infinite: how each ended, and how long it lasted.
     pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
         let longest = self.longest(runs);
         let mut failures = Vec::new();
@@ -170,42 +170,39 @@ impl MetricFormula {
         bursts: Bursts,
     ) -> Option<Estimate> {
         match self {
-            MetricFormula::Total(count) => exact(runs.iter().map(count).sum::<u64>() as f64),
+            MetricFormula::Total(count) => {
+                without_interval(runs.iter().map(count).sum::<u64>() as f64)
+            }
             MetricFormula::RareCount(count) => {
-                let counts: Vec<u64> = runs.iter().map(count).collect();
-                Some(statistics::count(&counts, bursts))
+                Some(statistics::count(&per_run(runs, count), bursts))
             }
-            MetricFormula::Rate(events) => {
-                statistics::rate(&runs.iter().map(events).collect::<Vec<_>>(), bursts)
-            }
+            MetricFormula::Rate(events) => statistics::rate(&per_run(runs, events), bursts),
             MetricFormula::Recurrence(events) => {
                 let rate = MetricFormula::Rate(events).estimate(runs, samples, bursts)?;
                 let Interval { low, high } = rate.interval?;
                 let interval = Interval { low: 1.0 / high, high: 1.0 / low };
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
             }
-            MetricFormula::Ratio(parts) => ratio(&runs.iter().map(parts).collect::<Vec<_>>()),
-            MetricFormula::Share(parts) => share(&runs.iter().map(parts).collect::<Vec<_>>()),
-            MetricFormula::Accuracy(parts) => accuracy(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Ratio(parts) => ratio(&per_run(runs, parts)),
+            MetricFormula::Share(parts) => share(&per_run(runs, parts)),
+            MetricFormula::Accuracy(parts) => accuracy(&per_run(runs, parts)),
             MetricFormula::Mean(value) => {
                 statistics::mean(&runs.iter().filter_map(value).collect::<Vec<_>>())
                     .map(not_negative)
             }
-            MetricFormula::Sum(value) => {
-                statistics::sum(&runs.iter().map(value).collect::<Vec<_>>(), bursts)
-            }
+            MetricFormula::Sum(value) => statistics::sum(&per_run(runs, value), bursts),
             MetricFormula::Maximum(value) => {
                 let longest = runs.iter().map(value).reduce(f64::max)?;
                 let interval = Some(Interval { low: longest, high: f64::INFINITY });
                 Some(without_interval_at_zero(Estimate { value: longest, interval }))
             }
-            MetricFormula::Undetected => {
-                exact(samples.pooled[DetectedBy::Authority as usize].count_infinite() as f64)
-            }
+            MetricFormula::Undetected => without_interval(
+                samples.pooled[DetectedBy::Authority as usize].count_infinite() as f64,
+            ),
             MetricFormula::DetectionTime(observers, Statistic::Mean)
                 if samples.pooled[observers as usize].count_infinite() > 0 =>
             {
-                exact(f64::INFINITY)
+                without_interval(f64::INFINITY)
             }
             MetricFormula::DetectionTime(observers, Statistic::Mean) => {
                 let sums: Vec<(f64, f64)> = runs
@@ -222,11 +219,15 @@ impl MetricFormula {
     }
 }
 
+fn per_run<T>(runs: &[RunRecord], value: fn(&RunRecord) -> T) -> Vec<T> {
+    runs.iter().map(value).collect()
+}
+
 /// A ratio of sums. It has no interval if only one run contributes.
 fn ratio(parts: &[(f64, f64)]) -> Option<Estimate> {
     let estimate = statistics::ratio(parts).map(not_negative)?;
     let contributing = parts.iter().filter(|(_, count)| *count > 0.0).count();
-    Some(Estimate { interval: estimate.interval.filter(|_| contributing > 1), ..estimate })
+    if contributing > 1 { Some(estimate) } else { without_interval(estimate.value) }
 }
 
 /// Limits the interval to positive values.
@@ -236,7 +237,7 @@ fn not_negative(estimate: Estimate) -> Estimate {
     Estimate { interval, ..estimate }
 }
 
-fn exact(value: f64) -> Option<Estimate> {
+fn without_interval(value: f64) -> Option<Estimate> {
     Some(Estimate { value, interval: None })
 }
 
@@ -248,7 +249,7 @@ fn share(parts: &[(f64, f64)]) -> Option<Estimate> {
 /// Removes an interval of zero width at zero. It would claim certainty, although nothing is known
 /// about the size of the events.
 fn without_interval_at_zero(estimate: Estimate) -> Estimate {
-    Estimate { interval: estimate.interval.filter(|_| estimate.value > 0.0), ..estimate }
+    if estimate.value > 0.0 { estimate } else { Estimate { interval: None, ..estimate } }
 }
 
 /// One minus a share.

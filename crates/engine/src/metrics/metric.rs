@@ -9,6 +9,7 @@ use super::MetricFormula::{
     Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
 };
 use super::Statistic::Quantile;
+use super::run_record::{NANOS_PER_S, SECONDS_PER_DAY};
 use super::{DetectedBy, MetricFormula, PossibleBursts, RunRecord, Statistic};
 use crate::clients::FailureCause;
 use crate::outcome::run_outcome::{Cause, CrashOutcome};
@@ -46,6 +47,7 @@ macro_rules! metrics {
 }
 
 metrics! {
+    // Crashes and their detection.
     Crashes "crashes" => always(Total(|run| run.outcome.crashes.len() as u64)),
     Detected "detected" => always(Total(|run| run.detected())),
     Undetected "undetected" => always(Undetected),
@@ -71,6 +73,8 @@ metrics! {
     DetectionFirstMean "detection_first_s_mean" => detection(First, Statistic::Mean),
     DetectionMajorityMean "detection_majority_s_mean" => detection(Majority, Statistic::Mean),
     DetectionAllMean "detection_all_s_mean" => detection(All, Statistic::Mean),
+
+    // False positives of the cluster.
     FalsePositives "false_positives" =>
         always(RareCount(|run| run.outcome.false_positives)).with(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
@@ -100,6 +104,8 @@ metrics! {
     FalsePositivesLatency "false_positives_latency" =>
         false_positives::<{ Cause::Latency as usize }>(),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
+
+    // Wrong opinions of single observers.
     WrongOpinions "wrong_opinions" =>
         always(RareCount(|run| run.outcome.wrong_opinions_total()))
             .with(|bursts| bursts.wrong_opinions),
@@ -135,6 +141,8 @@ metrics! {
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
             .with(|bursts| bursts.wrong_opinions),
     QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
+
+    // Downtime, and gaps in the monitoring.
     UndetectedDowntime "undetected_downtime_s" =>
         always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
     FalseDowntime "false_downtime_s" =>
@@ -148,6 +156,8 @@ metrics! {
         .only_if(|run| run.outcome.silent_regions.is_some()),
     SilenceNoticedMean "silence_noticed_s_mean" =>
         always(Ratio(|run| run.silent_regions().seconds_and_count())),
+
+    // Leaders.
     Leaderless "leaderless_s" =>
         with_leader(Sum(|run| run.leadership().leaderless_nanos as f64 / NANOS_PER_S)),
     TwoLeaders "two_leaders_s" =>
@@ -157,6 +167,8 @@ metrics! {
     Elections "elections" => with_leader(RareCount(|run| run.leadership().elections)),
     UnnecessaryElections "unnecessary_elections" =>
         with_leader(RareCount(|run| run.leadership().unnecessary_elections)),
+
+    // Restarts, leaves and joins.
     Restarts "restarts" => with_restarts(RareCount(|run| run.restarts().count)),
     UnnecessaryRestarts "unnecessary_restarts" =>
         with_restarts(RareCount(|run| run.restarts().unnecessary)),
@@ -175,6 +187,8 @@ metrics! {
     Joins "joins" => with_leaves(Total(|run| run.leaves_and_joins().joins.count)),
     JoinMean "join_s_mean" =>
         with_leaves(Ratio(|run| run.leaves_and_joins().joins.seconds_and_count())),
+
+    // Clients. `is_about_clients` relies on the first and the last of this group.
     Failovers "failovers" => with_clients(Total(|run| run.clients().failovers)),
     UnfinishedFailovers "unfinished_failovers" =>
         with_clients(Total(|run| run.clients().unfinished_failovers)),
@@ -230,6 +244,8 @@ metrics! {
     ConflictingWrites "conflicting_writes" =>
         with_clients(Sum(|run| run.clients().conflicting_writes)),
     RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
+
+    // Messages and queues.
     MessagesSent "messages_sent" => always(Total(|run| run.sent())),
     MessagesDelivered "messages_delivered" =>
         always(Total(|run| run.traffic.delivered.iter().sum())),
@@ -274,25 +290,35 @@ impl Metric {
     /// The metric that a user means. The unit and `mean` can be left out, as in `bytes` or
     /// `detection_all`.
     pub fn from_short_name(name: &str) -> Result<Metric, Error> {
+        if let Some(metric) = Metric::from_name(name) {
+            return Ok(metric);
+        }
         let short = without_unit(name);
-        let has_name = |metric: &Metric| without_unit(metric.name()) == short;
-        let found = Metric::from_name(name).or_else(|| Metric::ALL.iter().copied().find(has_name));
-        found.ok_or_else(|| {
-            let mut similar =
-                Vec::from_iter(Metric::names().filter(|known| known.contains(&short)));
-            similar.extend(closest_match(name, Metric::names()).filter(|_| similar.is_empty()));
-            if similar.is_empty() {
-                let first_word = short.split('_').next().unwrap_or_default();
-                similar.extend(Metric::names().filter(|known| known.starts_with(first_word)));
+        for &metric in Metric::ALL {
+            if without_unit(metric.name()) == short {
+                return Ok(metric);
             }
-            similar.truncate(MAX_SUGGESTIONS);
-            let help = match similar.is_empty() {
-                true => "--all shows the metrics with their names, such as flaps or bytes_per_s"
-                    .to_owned(),
-                false => format!("did you mean {}?", similar.join(" or ")),
-            };
-            Error::invalid(format!("there is no metric `{}`", printable(name))).with_help(help)
-        })
+        }
+
+        // Suggest names that contain this one, or else a typo, or else names that begin alike.
+        let mut similar = Vec::from_iter(Metric::names().filter(|known| known.contains(&short)));
+        if similar.is_empty()
+            && let Some(meant) = closest_match(name, Metric::names())
+        {
+            similar.push(meant);
+        }
+        if similar.is_empty() {
+            let first_word = short.split('_').next().unwrap_or_default();
+            similar.extend(Metric::names().filter(|known| known.starts_with(first_word)));
+        }
+        similar.truncate(MAX_SUGGESTIONS);
+
+        let help = if similar.is_empty() {
+            "--all shows the metrics with their names, such as flaps or bytes_per_s".to_owned()
+        } else {
+            format!("did you mean {}?", similar.join(" or "))
+        };
+        Err(Error::invalid(format!("there is no metric `{}`", printable(name))).with_help(help))
     }
 
     /// The names of all metrics.
@@ -313,6 +339,11 @@ impl Metric {
     /// How much of it one random fault can cause at once, in the scenario of this run.
     pub(super) fn bursts_in(self, run: &RunRecord) -> Bursts {
         (self.definition().bursts)(&run.possible.bursts)
+    }
+
+    /// Whether it describes what clients experience. These metrics are listed together.
+    pub fn is_about_clients(self) -> bool {
+        (Metric::Failovers as usize..=Metric::RejectedWrites as usize).contains(&(self as usize))
     }
 
     /// Whether it is a duration. The name of a column contains its unit.
@@ -383,13 +414,6 @@ fn with_leaves(formula: MetricFormula) -> Definition {
     always(formula).only_if(|run| run.outcome.leaves_and_joins.is_some())
 }
 
-impl Metric {
-    /// Whether it describes what clients experience. These metrics are listed together.
-    pub fn is_about_clients(self) -> bool {
-        (Metric::Failovers as usize..=Metric::RejectedWrites as usize).contains(&(self as usize))
-    }
-}
-
 /// A metric for scenarios with clients.
 fn with_clients(formula: MetricFormula) -> Definition {
     always(formula).only_if(|run| run.clients.is_some())
@@ -428,8 +452,6 @@ fn wrong_opinions<const CAUSE: usize>() -> Definition {
 
 /// A longer list would not be read.
 const MAX_SUGGESTIONS: usize = 5;
-const NANOS_PER_S: f64 = 1e9;
-const SECONDS_PER_DAY: f64 = 86_400.0;
 
 impl<C> FromValue<C> for Metric {
     fn value_type() -> ValueType {

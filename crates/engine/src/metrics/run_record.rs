@@ -14,6 +14,9 @@ use crate::outcome::run_outcome::{
 };
 use crate::simulation::EngineOutput;
 
+pub(super) const NANOS_PER_S: f64 = 1e9;
+pub(super) const SECONDS_PER_DAY: f64 = 86_400.0;
+
 /// The results of one run.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub struct RunRecord {
@@ -92,7 +95,8 @@ impl RunRecord {
         possible: PossibleEvents,
     ) -> RunRecord {
         let EngineOutput { outcome, traffic, digest, .. } = outcome;
-        let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
+        let counted_s = measured.seconds();
+        let nodes = f64::from(nodes);
         RunRecord { number, outcome, traffic, counted_s, nodes, possible, clients: None, digest }
     }
 
@@ -131,7 +135,7 @@ impl RunRecord {
         self.outcome.false_positives - self.outcome.false_positives_at_start
     }
 
-    /// The same for wrong opinions.
+    /// The wrong opinions of which a longer run has more.
     pub(crate) fn recurring_wrong_opinions(&self) -> u64 {
         self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_at_start
     }
@@ -151,21 +155,24 @@ impl RunRecord {
         if self.possible.unknown_causes {
             return false;
         }
-        let counts =
-            [&self.outcome.false_positives_by_cause, &self.outcome.wrong_opinions_by_cause];
-        counts.iter().any(|by_cause| by_cause[cause as usize] > 0)
-            || match cause {
-                Cause::ReportedByOther => self.possible.relayed_opinions,
-                Cause::Partition => self.possible.partitions,
-                Cause::Pause | Cause::ObserverPause => self.possible.pauses,
-                Cause::Overload => {
-                    self.traffic.wait_times.is_some() || self.clients().collapse.is_some()
-                }
-                Cause::Loss | Cause::StartUp | Cause::Latency => true,
+        if self.outcome.false_positives_by_cause[cause as usize] > 0
+            || self.outcome.wrong_opinions_by_cause[cause as usize] > 0
+        {
+            return true;
+        }
+
+        match cause {
+            Cause::ReportedByOther => self.possible.relayed_opinions,
+            Cause::Partition => self.possible.partitions,
+            Cause::Pause | Cause::ObserverPause => self.possible.pauses,
+            Cause::Overload => {
+                self.traffic.wait_times.is_some() || self.clients().collapse.is_some()
             }
+            Cause::Loss | Cause::StartUp | Cause::Latency => true,
+        }
     }
 
-    /// The same for single observers, if their causes are known.
+    /// Whether wrong opinions have known causes, and this cause is possible or occurred.
     pub(crate) fn has_opinions_with_cause(&self, cause: Cause) -> bool {
         !self.possible.opinions_without_causes && self.has_cause(cause)
     }
@@ -183,12 +190,12 @@ impl RunRecord {
 
     /// Seconds in which two nodes that were up had marked each other down.
     pub fn split_brain_s(&self) -> f64 {
-        self.outcome.split_brain_nanos.unwrap_or(0) as f64 / 1e9
+        self.outcome.split_brain_nanos.unwrap_or(0) as f64 / NANOS_PER_S
     }
 
     /// Node-seconds in which no observer that was up monitored a member.
     pub fn unmonitored_s(&self) -> f64 {
-        self.outcome.unmonitored_nanos.unwrap_or(0) as f64 / 1e9
+        self.outcome.unmonitored_nanos.unwrap_or(0) as f64 / NANOS_PER_S
     }
 
     /// Results about leaders.
@@ -223,7 +230,7 @@ impl RunRecord {
 
     /// The measured time in months of 30 days.
     pub(crate) fn months(&self) -> f64 {
-        self.counted_s / (30.0 * 86_400.0)
+        self.counted_s / (30.0 * SECONDS_PER_DAY)
     }
 
     /// How long messages waited in queues.
@@ -233,27 +240,29 @@ impl RunRecord {
 
     /// Seconds in which members were up, summed over members.
     pub fn node_s(&self) -> f64 {
-        self.outcome.node_nanos as f64 / 1e9
+        self.outcome.node_nanos as f64 / NANOS_PER_S
     }
 
     /// The part of [`RunRecord::node_s`] in which an observer watched the member.
     pub fn watched_node_s(&self) -> f64 {
-        self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
+        self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64
+            / NANOS_PER_S
     }
 
     /// Seconds in which observer and subject were up, summed over pairs.
     pub fn pair_s(&self) -> f64 {
-        self.outcome.pair_nanos as f64 / 1e9
+        self.outcome.pair_nanos as f64 / NANOS_PER_S
     }
 
     /// The part of [`RunRecord::pair_s`] with a wrong opinion.
     pub fn wrong_s(&self) -> f64 {
-        self.outcome.wrong_opinion_nanos as f64 / 1e9
+        self.outcome.wrong_opinion_nanos as f64 / NANOS_PER_S
     }
 
     /// The part of [`RunRecord::pair_s`] without a wrong opinion.
     pub fn right_s(&self) -> f64 {
-        self.outcome.pair_nanos.saturating_sub(self.outcome.wrong_opinion_nanos) as f64 / 1e9
+        self.outcome.pair_nanos.saturating_sub(self.outcome.wrong_opinion_nanos) as f64
+            / NANOS_PER_S
     }
 
     /// Frees the details that only files contain. Metrics need only the sums.

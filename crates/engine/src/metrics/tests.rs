@@ -26,7 +26,7 @@ fn quiet_run() -> RunRecord {
     }
 }
 
-fn of(records: &[RunRecord], name: &str) -> Option<Estimate> {
+fn estimate_of(records: &[RunRecord], name: &str) -> Option<Estimate> {
     Estimates::of(records).get(Metric::from_name(name).expect("a metric"))
 }
 
@@ -63,7 +63,7 @@ fn metrics_without_a_meaning_in_a_scenario_are_empty() {
         "queued_share",
     ];
     for name in names {
-        assert_eq!(of(&[quiet_run()], name), None, "{name}");
+        assert_eq!(estimate_of(&[quiet_run()], name), None, "{name}");
     }
 }
 
@@ -81,27 +81,33 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
         stands_for_long_term: false,
         bursts: PossibleBursts::default(),
     };
-    (run.outcome.unmonitored_nanos, run.outcome.split_brain_nanos) = (Some(0), Some(0));
+    run.outcome.unmonitored_nanos = Some(0);
+    run.outcome.split_brain_nanos = Some(0);
     run.traffic.wait_times = Some(WaitTimes { handled: 7, ..WaitTimes::default() });
     let runs = [run.clone(), run];
     for cause in Cause::ALL {
-        let none_of = |what: &str| of(&runs, &format!("{what}_{}", cause.name().replace('-', "_")));
+        let none_of =
+            |what: &str| estimate_of(&runs, &format!("{what}_{}", cause.name().replace('-', "_")));
         for none in ["wrong_opinions", "false_positives"].map(none_of) {
             let bound = none.and_then(|none| none.interval).map(|interval| interval.high);
             assert!(bound.is_some_and(|high| high > 2.9), "{cause:?}: {none:?}");
         }
     }
     for name in ["wrong_opinions", "false_positives"] {
-        let none = of(&runs, name).expect("it is possible");
+        let none = estimate_of(&runs, name).expect("it is possible");
         assert!(none.interval.is_some_and(|interval| interval.high > 2.9), "{name}: {none:?}");
     }
     for name in
         ["unmonitored_s", "split_brain_s", "queue_wait_s_mean", "queue_wait_s_max", "queued_share"]
     {
-        assert_eq!(of(&runs, name), Some(Estimate { value: 0.0, interval: None }), "{name}");
+        assert_eq!(
+            estimate_of(&runs, name),
+            Some(Estimate { value: 0.0, interval: None }),
+            "{name}"
+        );
     }
     for name in ["messages_blocked", "messages_dropped"] {
-        assert_eq!(of(&runs, name).map(|none| none.value), Some(0.0), "{name}");
+        assert_eq!(estimate_of(&runs, name).map(|none| none.value), Some(0.0), "{name}");
     }
 }
 
@@ -113,14 +119,15 @@ fn events_that_occurred_are_reported_even_if_they_seemed_impossible() {
         run.outcome.false_positives_by_cause[cause as usize] = 4;
         let counts = ["wrong_opinions", "false_positives"].map(|what| {
             let name = format!("{what}_{}", cause.name().replace('-', "_"));
-            of(std::slice::from_ref(&run), &name).map(|estimate| estimate.value)
+            estimate_of(std::slice::from_ref(&run), &name).map(|estimate| estimate.value)
         });
         assert_eq!(counts, [Some(3.0), Some(4.0)], "{cause:?}");
     }
     let mut run = quiet_run();
-    (run.traffic.blocked, run.traffic.dropped) = (vec![5], vec![6]);
+    run.traffic.blocked = vec![5];
+    run.traffic.dropped = vec![6];
     let counts = ["messages_blocked", "messages_dropped"]
-        .map(|name| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value));
+        .map(|name| estimate_of(std::slice::from_ref(&run), name).map(|estimate| estimate.value));
     assert_eq!(counts, [Some(5.0), Some(6.0)]);
 }
 
@@ -143,8 +150,9 @@ fn counts_by_cause_add_up_to_the_total() {
     run.outcome.false_positives_by_cause = [128, 64, 32, 16, 8, 4, 2, 1];
     run.outcome.false_positives = 255;
     for (what, of_relay) in [("wrong_opinions", 1.0), ("false_positives", 128.0)] {
-        let value =
-            |name: &str| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
+        let value = |name: &str| {
+            estimate_of(std::slice::from_ref(&run), name).map(|estimate| estimate.value)
+        };
         let parts = Cause::ALL.map(|cause| format!("{what}_{}", cause.name().replace('-', "_")));
         assert_eq!(value(&parts[0]), Some(of_relay));
         assert_eq!(parts.iter().filter_map(|part| value(part)).sum::<f64>(), 255.0, "{what}");
@@ -159,13 +167,14 @@ fn wrong_opinions_that_are_cut_off_count_with_their_time() {
     let run = |wrong_opinions, ended, wrong_ended, wrong| {
         let mut run = quiet_run();
         run.outcome.wrong_opinions_by_cause[0] = wrong_opinions;
-        (run.outcome.wrong_opinions_ended, run.outcome.wrong_opinion_ends) = (ended, wrong_ended);
+        run.outcome.wrong_opinions_ended = ended;
+        run.outcome.wrong_opinion_ends = wrong_ended;
         run.outcome.wrong_opinion_nanos = wrong * SECOND;
         run.outcome.pair_nanos = 100 * SECOND;
         run
     };
     let runs = [run(3, 2, 2, 12), run(0, 0, 1, 8)];
-    let value = |name| of(&runs, name).map(|estimate| estimate.value);
+    let value = |name| estimate_of(&runs, name).map(|estimate| estimate.value);
     assert_eq!(value("wrong_opinion_s_mean"), Some(20.0 / 3.0));
     assert_eq!(value("wrong_opinion_recurrence_s_mean"), Some(200.0 / 3.0));
     assert_eq!(value("good_period_s_mean"), Some(180.0 / 3.0));
@@ -173,8 +182,9 @@ fn wrong_opinions_that_are_cut_off_count_with_their_time() {
     assert_eq!(value("wrong_opinions_per_pair_day"), Some(3.0 / 200.0 * 86_400.0));
     assert_eq!(value("wrong_opinions_censored"), Some(1.0));
     let without_end = [run(3, 0, 0, 30), run(1, 0, 0, 10)];
-    assert_eq!(of(&without_end, "wrong_opinion_s_mean"), None, "none of them ended");
-    let never = of(&[run(0, 0, 0, 0)], "good_period_s_mean").expect("the pair was watched");
+    assert_eq!(estimate_of(&without_end, "wrong_opinion_s_mean"), None, "none of them ended");
+    let never =
+        estimate_of(&[run(0, 0, 0, 0)], "good_period_s_mean").expect("the pair was watched");
     let bound = never.interval.map(|interval| interval.low);
     assert!(
         never.value.is_infinite() && bound.is_some_and(|low| (low - 33.38).abs() < 0.01),
@@ -186,24 +196,24 @@ fn wrong_opinions_that_are_cut_off_count_with_their_time() {
 fn a_split_brain_is_measured_in_seconds() {
     let mut run = quiet_run();
     run.outcome.split_brain_nanos = Some(3 * SECOND / 2);
-    assert_eq!(of(&[run], "split_brain_s").map(|estimate| estimate.value), Some(1.5));
+    assert_eq!(estimate_of(&[run], "split_brain_s").map(|estimate| estimate.value), Some(1.5));
 }
 
 #[test]
 fn the_mean_for_all_observers_is_that_of_the_last_detections() {
     let crash = |first: Option<u64>, all: Option<u64>| {
-        let (first, all) = (first.map(at), all.map(at));
-        let (restarted, majority, acting) = (None, None, first);
+        let first = first.map(at);
+        let all = all.map(at);
         CrashRecord {
             node: NodeId(0),
             at: at(10),
-            restarted,
+            restarted: None,
             already_declared: false,
             was_unobserved: false,
             first_detected: first,
-            majority_detected: majority,
+            majority_detected: None,
             all_detected: all,
-            declared: acting,
+            declared: first,
         }
     };
     let mut run = quiet_run();
@@ -213,7 +223,7 @@ fn the_mean_for_all_observers_is_that_of_the_last_detections() {
         crash(None, None),
         crash(Some(15), Some(19)),
     ];
-    let mean = |name| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
+    let mean = |name| estimate_of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
     assert_eq!(mean("detection_all_s_mean"), Some(7.5));
 }
 
@@ -233,7 +243,7 @@ fn queue_waits_are_averaged_over_messages_and_the_maximum_is_over_all_runs() {
         run
     };
     let runs = [run(10, 2, 3), run(30, 6, 1)];
-    let known = |name| of(&runs, name).expect("there are queues");
+    let known = |name| estimate_of(&runs, name).expect("there are queues");
     assert_eq!((known("queue_wait_s_mean").value, known("queued_share").value), (0.2, 0.2));
     let longest = known("queue_wait_s_max");
     assert_eq!(longest.interval, Some(Interval { low: 3.0, high: f64::INFINITY }));
@@ -244,8 +254,12 @@ fn queue_waits_are_averaged_over_messages_and_the_maximum_is_over_all_runs() {
 fn the_time_without_a_leader_is_reported_once() {
     let mut run = quiet_run();
     run.outcome.unmonitored_nanos = Some(5 * SECOND);
-    assert_eq!(of(&[run.clone()], "unmonitored_s").map(|estimate| estimate.value), Some(5.0));
-    let (leaderless_nanos, two_leaders_nanos) = (3 * SECOND, SECOND);
+    assert_eq!(
+        estimate_of(&[run.clone()], "unmonitored_s").map(|estimate| estimate.value),
+        Some(5.0)
+    );
+    let leaderless_nanos = 3 * SECOND;
+    let two_leaders_nanos = SECOND;
     let found = Leadership {
         first_two_leaders: None,
         leaderless_nanos,
@@ -256,7 +270,7 @@ fn the_time_without_a_leader_is_reported_once() {
     };
     run.outcome.leadership = Some(found);
     let values = ["leaderless_s", "two_leaders_s", "elections", "unnecessary_elections"]
-        .map(|name| of(&[run.clone()], name).map(|estimate| estimate.value));
+        .map(|name| estimate_of(&[run.clone()], name).map(|estimate| estimate.value));
     assert_eq!(values, [Some(3.0), Some(1.0), Some(2.0), Some(1.0)]);
-    assert_eq!(of(&[run], "unmonitored_s"), None);
+    assert_eq!(estimate_of(&[run], "unmonitored_s"), None);
 }
