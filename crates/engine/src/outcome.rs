@@ -6,16 +6,22 @@
 //! If each topology counted its own false positives, two could differ only in how they count. A
 //! topology could also use the truth to decide, which no real node can. The scorer works during the
 //! run, and not on a log afterwards, because a log of thousands of nodes would not fit into memory.
+//!
+//! The usual way through this file has three steps:
+//!
+//! 1. `declare` receives the opinion of one observer that a subject is dead, and judges whether it
+//!    is wrong. Unless the protocol decides by itself, the opinion is also a vote.
+//! 2. With enough votes, `mark_down` records the verdict of the cluster. If the subject works, that
+//!    is a false positive.
+//! 3. When a crashed node restarts or the run ends, `close_crash` records the detection times.
 
-mod availability;
 mod crashes;
 pub(crate) mod digest;
 mod dissemination;
+mod evidence;
 pub(crate) mod history;
-mod in_bulk;
 mod leadership;
 pub(crate) mod load;
-mod membership;
 pub(crate) mod message_counts;
 mod opinions;
 pub(crate) mod peak_load;
@@ -25,7 +31,6 @@ pub(crate) mod run_outcome;
 mod split_brain;
 mod uptime;
 mod votes;
-mod wrong_opinions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -34,16 +39,19 @@ use std::rc::Rc;
 use hbsim_base::units::{Span, Time};
 
 use super::protocol::{
-    Authority, Cluster, ElectionRole, FaultEffect, FollowedMembers, NodeId, NodeMap, NodeRole,
-    Pair, Properties,
+    Authority, Cluster, ElectionRole, EntrySet, FaultEffect, FollowedMembers, NodeId, NodeMap,
+    NodeRole, Pair, Properties,
 };
-use crashes::OpenCrash;
+use crashes::{Detection, FailureKind, OpenCrash};
 pub use digest::Digest;
+use dissemination::{Dissemination, ObserverTimes};
+pub(crate) use evidence::SilenceEvidence;
+use evidence::{Details, Reason};
 pub use history::{History, Status, StopReason};
 pub(crate) use leadership::Leaders;
 pub use load::{Backlogs, Load};
 pub use message_counts::MessageCounts;
-use opinions::{LastOpinion, Opinions, RowOf};
+use opinions::{Belief, LastOpinion, Opinions, RowOf, column_of};
 use recent_faults::RecentFaults;
 use restarts::RestartLog;
 use run_outcome::SampleOfMembers;
@@ -52,9 +60,8 @@ pub use run_outcome::{
     MAX_WRONG_OPINIONS, MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd,
 };
 use split_brain::SplitBrain;
-use uptime::Uptime;
+use uptime::{Uptime, counted_span};
 use votes::Votes;
-use wrong_opinions::{Details, Reason};
 
 /// A node that is declared dead again within this time counts as flapping.
 pub const FLAP_WITHIN: Span = Span::from_secs(60);
@@ -63,29 +70,6 @@ pub const FLAP_WITHIN: Span = Span::from_secs(60);
 const MAX_EXAMPLES: usize = 10;
 /// A fault of many nodes must leave room for the other faults.
 const MAX_EXAMPLES_PER_FAULT: usize = 4;
-
-/// What an observer knew when it suspected a node or declared it dead.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct SilenceEvidence {
-    /// When the last heartbeat that it received had been sent.
-    pub last_heartbeat: Option<Time>,
-    /// Whether it has waited for the first heartbeat since the run began.
-    pub is_since_start: bool,
-    /// What prevented further heartbeats.
-    pub missing: MissingCounts,
-    /// Whether another node reported the death.
-    pub reported_by_other: bool,
-}
-
-impl SilenceEvidence {
-    /// The evidence of an observer that took over the opinion of another node.
-    pub(crate) const REPORTED_BY_OTHER: SilenceEvidence = SilenceEvidence {
-        last_heartbeat: None,
-        is_since_start: false,
-        missing: MissingCounts::NONE,
-        reported_by_other: true,
-    };
-}
 
 /// What the observers together think of a subject that one of them has found silent.
 #[derive(Clone, Debug, Default)]
@@ -145,9 +129,9 @@ pub struct Scorer {
     pub(crate) restarts: RestartLog,
     /// The nodes that have begun a planned leave, or have not joined yet.
     absent: BTreeSet<NodeId>,
-    /// Those whose application has not finished its start.
+    /// The nodes whose application has not finished its start.
     starting: BTreeSet<NodeId>,
-    /// Those that have joined but are still marked down, and since when.
+    /// The nodes that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
     /// See [`Properties::time_to_spread`].
     time_to_spread: Span,
@@ -156,13 +140,13 @@ pub struct Scorer {
     pub(crate) recent_faults: Option<RecentFaults>,
     /// Whether the outcome has a record of each wrong opinion.
     pub(crate) lists_wrong_opinions: bool,
-    /// Set if the run keeps it.
+    /// What has happened to each node, if the run keeps a history.
     pub(crate) history: Option<History>,
     /// What happens to a followed subject counts for all members that it stands for.
     followed: Rc<FollowedMembers>,
     /// When an observer last gave up on a subject of which it had not heard in the whole run.
     first_timeout_expired: Option<Time>,
-    /// A list that `in_bulk` reuses, to save an allocation for each message.
+    /// A list that `load_opinions` reuses, to save an allocation for each message.
     scratch: Vec<usize>,
     outcome: Outcome,
 }
@@ -188,8 +172,10 @@ impl Scorer {
             silent_regions: (cluster.globals > 0).then(Default::default),
             ..Outcome::default()
         };
-        let (mut subjects, mut votes, mut row_of) =
-            (NodeMap::table(), Votes::sparse(), RowOf::Subject);
+
+        let mut subjects = NodeMap::table();
+        let mut votes = Votes::sparse();
+        let mut row_of = RowOf::Subject;
         if has_tables {
             row_of = RowOf::Observer(Rc::clone(&followed));
             votes = Votes::dense(Rc::clone(&followed), cluster.members);
@@ -197,6 +183,7 @@ impl Scorer {
                 subjects.insert(followed.member_at(entry), Box::default());
             }
         }
+
         Scorer {
             counted_nodes,
             monitors: cluster.range(NodeRole::Monitor),
@@ -260,9 +247,9 @@ impl Scorer {
             return;
         }
         let hit = node.into_iter().chain(effect.named_nodes());
-        let known = hit
+        let followed = hit
             .filter(|node| node.0 >= self.counted_nodes || self.followed.entry_of(*node).is_some());
-        for node in known.take(MAX_EXAMPLES_PER_FAULT) {
+        for node in followed.take(MAX_EXAMPLES_PER_FAULT) {
             if !disturbed.contains(&node) {
                 disturbed.push(node);
             }
@@ -286,7 +273,7 @@ impl Scorer {
 
     /// An observer starts to watch a subject anew and knows nothing about it.
     pub(crate) fn reset_opinion(&mut self, pair: Pair, now: Time) {
-        self.keep_detection_by(pair, now);
+        self.finalize_detection_by(pair, now);
         self.trust(pair, now);
         self.end_verdict(pair, now);
         self.drop_opinion(pair, now);
@@ -321,7 +308,9 @@ impl Scorer {
     pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
             assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
-            self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
+            for crashed in self.open_crashes() {
+                self.finalize_detection(crashed, now);
+            }
             self.drop_verdicts_of_crashed(now);
             // If it leads already, a further term begins, to which clients return.
             self.record(node, Status::Leading, false, now);
@@ -341,6 +330,7 @@ impl Scorer {
             self.count_if_stuck_down(subject, end);
             self.cut_off_false_downtime(subject, end);
         }
+
         self.outcome.restarts = self.restarts.finish(end);
         self.outcome.split_brain_nanos = self.split_brain.finish(end);
         if self.followed.is_sample() {
@@ -348,40 +338,1123 @@ impl Scorer {
             let entries = 0..self.followed.count(self.counted_nodes).min(MAX_EXAMPLES);
             self.outcome.first_followed = entries.map(|one| self.followed.member_at(one)).collect();
         }
+
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;
         self.outcome.finish_digest();
         self.outcome
     }
 
-    /// Neighbouring entries have similar faults. So their differences show how much the members of
-    /// a group differ (K. M. Wolter, "Introduction to Variance Estimation", on systematic samples).
     fn sample_of_members(&self) -> SampleOfMembers {
-        let (followed, entries) = (&self.followed, self.followed.count(self.counted_nodes));
-        let variance = |of_subject: fn(&SubjectOpinions) -> u64| {
-            let count = |entry| {
-                self.subjects
-                    .get(followed.member_at(entry))
-                    .map_or(0, |opinions| of_subject(opinions))
-            };
-            let of_group = |entry: usize| {
-                let (weight, difference) = (
-                    followed.weight_at(entry) as f64,
-                    count(entry).abs_diff(count(entry - 1)) as f64,
-                );
-                weight * (weight - 1.0) * difference * difference / 2.0
-            };
-            (1..entries).map(of_group).fold(0.0, |sum, part| sum + part)
-        };
+        let entries = self.followed.count(self.counted_nodes);
+        let weights = (0..entries).map(|entry| self.followed.weight_at(entry) as u32);
         SampleOfMembers {
             followed: entries as u32,
-            largest_weight: (0..entries)
-                .map(|entry| followed.weight_at(entry) as u32)
-                .fold(1, u32::max),
-            false_positive_variance: variance(|subject| subject.false_positives),
-            wrong_opinion_variance: variance(|subject| subject.wrong_opinion_count),
+            largest_weight: weights.fold(1, u32::max),
+            false_positive_variance: self.sampling_variance(|subject| subject.false_positives),
+            wrong_opinion_variance: self.sampling_variance(|subject| subject.wrong_opinion_count),
         }
     }
+
+    /// The variance that the choice of followed members adds to the total of a count.
+    ///
+    /// Neighbouring entries have similar faults. So their differences show how much the members of
+    /// a group differ (K. M. Wolter, "Introduction to Variance Estimation", on systematic samples).
+    fn sampling_variance(&self, count_of: fn(&SubjectOpinions) -> u64) -> f64 {
+        let count_at = |entry| match self.subjects.get(self.followed.member_at(entry)) {
+            Some(subject) => count_of(subject),
+            None => 0,
+        };
+
+        let mut variance = 0.0;
+        for entry in 1..self.followed.count(self.counted_nodes) {
+            let weight = self.followed.weight_at(entry) as f64;
+            let difference = count_at(entry).abs_diff(count_at(entry - 1)) as f64;
+            variance += weight * (weight - 1.0) * difference * difference / 2.0;
+        }
+        variance
+    }
+}
+
+/// Opinions: what a single observer believes, whether that is wrong, and why.
+///
+/// Gossip with a short timeout has tens of millions of wrong opinions. So they are only counted,
+/// unless somebody has asked for a list.
+impl Scorer {
+    /// Whether observers must collect evidence for their opinions. Those with tables need it only
+    /// for the list of wrong opinions.
+    #[inline]
+    pub(crate) fn wants_evidence(&self) -> bool {
+        self.recent_faults.is_none() || self.has_room_in_list()
+    }
+
+    #[inline]
+    fn has_room_in_list(&self) -> bool {
+        self.lists_wrong_opinions && self.outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
+    }
+
+    /// An observer suspects a subject.
+    #[inline]
+    pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
+        self.assert_can_have_opinion(pair);
+        if !self.counts(pair.subject) || self.has_failed(pair.subject) {
+            return;
+        }
+
+        let weight = if now >= self.count_from { self.followed.weight_of(pair.subject) } else { 0 };
+        if self.recent_faults.is_some() {
+            self.outcome.false_suspicions_without_cause += weight;
+        } else {
+            let cause = self.cause(pair, evidence, now);
+            self.outcome.false_suspicions_by_cause[cause as usize] += weight;
+            self.note_cause_of_silence(pair.subject, cause, evidence);
+        }
+    }
+
+    #[inline]
+    fn assert_can_have_opinion(&self, pair: Pair) {
+        assert!(
+            !self.uptime.is_down(pair.observer),
+            "a node that is down has an opinion: {pair:?}"
+        );
+    }
+
+    /// An observer considers a subject dead. This is where the opinion is judged: it is wrong
+    /// unless the subject has failed.
+    pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
+        self.assert_can_have_opinion(pair);
+        if !self.counts(pair.subject) {
+            // An observer has lost another one. In a hierarchy, that is the coordinator of a
+            // region.
+            if let Some(silences) = &mut self.outcome.silent_regions
+                && let Some(last_report) = evidence.last_heartbeat
+                && now >= self.count_from
+            {
+                silences.add(now - last_report);
+            }
+            return;
+        }
+
+        self.note_evidence(evidence, now);
+        let is_wrong = !self.has_failed(pair.subject);
+        let belief = if is_wrong { Belief::WronglyDead } else { Belief::Dead };
+        let opinion = LastOpinion { belief, since: now };
+        match self.opinions.get_mut(pair) {
+            Some(last) if last.belief != Belief::Trusted => return,
+            Some(last) => {
+                if last.is_recent(now) && now >= self.count_from {
+                    self.outcome.flaps += self.followed.weight_of(pair.subject);
+                }
+                *last = opinion;
+            }
+            None => {
+                self.opinions.insert(pair, opinion);
+                self.declaring_observers.insert(pair.observer, ());
+                self.subjects.get_or_default(pair.subject);
+            }
+        }
+
+        if is_wrong {
+            self.begin_wrong_opinion(pair, evidence, now);
+            // Without a cause, all that is known of an opinion in a table is its first silence.
+            let is_at_start = match self.recent_faults {
+                Some(_) => evidence.is_since_start,
+                None => self.last_silence(pair.subject).is_at_start,
+            };
+            if is_at_start && now >= self.count_from {
+                self.outcome.wrong_opinions_at_start += self.followed.weight_of(pair.subject);
+            }
+        }
+        if self.authority.counts_opinions() {
+            self.add_vote(pair, now);
+        }
+    }
+
+    #[inline]
+    fn note_evidence(&mut self, evidence: &SilenceEvidence, now: Time) {
+        if evidence.is_since_start {
+            self.first_timeout_expired = Some(now);
+        }
+    }
+
+    fn begin_wrong_opinion(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
+        if *evidence == SilenceEvidence::REPORTED_BY_OTHER || !self.wants_evidence() {
+            return;
+        }
+        let cause = self.cause(pair, evidence, now);
+        let details = Box::new(Details { cause, evidence: *evidence, late: None });
+        self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
+        self.note_cause_of_silence(pair.subject, cause, evidence);
+    }
+
+    /// Remembers the cause, in case the cluster marks this subject down soon. A report from another
+    /// node is no cause of its own, so it leaves the original one in place.
+    #[inline]
+    fn note_cause_of_silence(&mut self, subject: NodeId, cause: Cause, evidence: &SilenceEvidence) {
+        if cause != Cause::ReportedByOther {
+            self.subjects.get_or_default(subject).last_silence = Some(Reason::new(cause, evidence));
+        }
+    }
+
+    fn last_silence(&self, subject: NodeId) -> Reason {
+        let reason = self.subjects.get(subject).and_then(|opinions| opinions.last_silence);
+        reason.unwrap_or(Reason { cause: Cause::ReportedByOther, is_at_start: false })
+    }
+
+    /// Why a living subject is marked down now.
+    fn reason_for_false_positive(&self, subject: NodeId, now: Time) -> Reason {
+        if self.recent_faults.is_none() {
+            return self.last_silence(subject);
+        }
+
+        // One voter stands for all. If most are beyond a partition, it probably is, too.
+        let voters = self.votes.voters(subject);
+        let observer = voters.get(voters.len() / 2).copied().unwrap_or(subject);
+        let is_since_start = self.first_timeout_expired == Some(now);
+        let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
+        Reason::new(self.cause(Pair { observer, subject }, &evidence, now), &evidence)
+    }
+
+    /// Why an observer finds a living subject silent.
+    fn cause(&self, pair: Pair, evidence: &SilenceEvidence, now: Time) -> Cause {
+        if evidence.reported_by_other {
+            return Cause::ReportedByOther;
+        }
+
+        let (fault, is_starting) = match &self.recent_faults {
+            None => {
+                // Heartbeats from before a restart do not count.
+                let has_received = evidence.last_heartbeat >= Some(self.last_started(pair.subject));
+                (evidence.missing.cause(), !has_received)
+            }
+            Some(recent_faults) => {
+                let from = self.spreading_since(now);
+                let has_restarted = |node| self.last_started(node) > from;
+                let is_starting = evidence.is_since_start
+                    || has_restarted(pair.subject)
+                    || has_restarted(pair.observer);
+                (recent_faults.cause(pair, from, now), is_starting)
+            }
+        };
+        fault.unwrap_or(if is_starting { Cause::StartUp } else { Cause::Latency })
+    }
+
+    /// News from this time on may not have reached most members yet.
+    pub(crate) fn spreading_since(&self, now: Time) -> Time {
+        Time::from_nanos(now.nanos().saturating_sub(self.time_to_spread.nanos()))
+    }
+
+    /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.
+    #[inline]
+    pub(crate) fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
+        if self.wants_evidence()
+            && let Some(LastOpinion { belief: Belief::WronglyDead, since }) =
+                self.opinions.get(pair)
+            && sent < since
+        {
+            let details = &mut self.subjects.get_or_default(pair.subject).details;
+            let mut known = details.remove(pair.observer).unwrap_or(Box::new(Details::REPORTED));
+            known.late.get_or_insert(now - since);
+            details.insert(pair.observer, known);
+        }
+    }
+
+    /// An observer trusts a subject again.
+    pub(crate) fn trust(&mut self, pair: Pair, now: Time) {
+        let Some(last) = self.opinions.get_mut(pair) else { return };
+        let Some(since) = last.dead_since() else { return }; // It only suspected the subject.
+        let before = std::mem::replace(last, LastOpinion { belief: Belief::Trusted, since: now });
+        if before.belief == Belief::WronglyDead {
+            self.count_wrong_opinion(pair, since, now, WrongOpinionEnd::Corrected);
+        } else {
+            self.withdraw_detection(pair, since);
+        }
+        if self.authority.counts_opinions() {
+            self.end_verdict(pair, now);
+        }
+    }
+
+    /// An opinion no longer counts as wrong, although the observer keeps it.
+    fn end_wrong_opinion(&mut self, pair: Pair, now: Time, ending: WrongOpinionEnd) {
+        if let Some(last) = self.opinions.get_mut(pair)
+            && last.belief == Belief::WronglyDead
+        {
+            last.belief = Belief::Dead;
+            let since = last.since;
+            self.count_wrong_opinion(pair, since, now, ending);
+        }
+    }
+
+    /// Counts a wrong opinion that has lasted from `start` to `end`.
+    #[inline(always)]
+    fn count_wrong_opinion(&mut self, pair: Pair, start: Time, end: Time, ending: WrongOpinionEnd) {
+        let is_from_warm_up = start < self.count_from;
+        let subject = self.subjects.get_or_default(pair.subject);
+        subject.wrong_opinion_count += u64::from(!is_from_warm_up);
+        let details =
+            if subject.details.is_empty() { None } else { subject.details.remove(pair.observer) };
+        if is_from_warm_up && end <= self.count_from {
+            return;
+        }
+
+        let weight = self.followed.weight_of(pair.subject);
+        let nanos =
+            u128::from(weight) * u128::from(counted_span(self.count_from, start, end).nanos());
+        if is_from_warm_up {
+            self.outcome.wrong_opinion_nanos += nanos;
+            self.outcome.wrong_opinion_ends += weight * u64::from(ending.is_known());
+            return;
+        }
+        self.outcome.add_wrong_opinions(weight, nanos, ending);
+
+        if self.recent_faults.is_some() {
+            self.outcome.wrong_opinions_without_cause += weight;
+        }
+        if self.wants_evidence() {
+            let Details { cause, evidence, late } = details.map_or(Details::REPORTED, |all| *all);
+            let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
+            self.record_wrong_opinion(
+                WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late },
+                weight,
+            );
+        }
+    }
+
+    fn record_wrong_opinion(&mut self, wrong_opinion: WrongOpinion, weight: u64) {
+        // Results must be the same with and without the list. So they only depend on the causes if
+        // these are always known.
+        if self.recent_faults.is_none() {
+            self.outcome.wrong_opinions_by_cause[wrong_opinion.cause as usize] += weight;
+            wrong_opinion.add_to(&mut self.outcome.digest);
+        }
+        if self.has_room_in_list() {
+            self.outcome.wrong_opinions.push(wrong_opinion);
+        }
+    }
+}
+
+/// Verdicts: which nodes the cluster has marked down, and whether that is a false positive.
+impl Scorer {
+    /// An observer declares a subject dead for the cluster. The subject is marked down until all
+    /// verdicts have been withdrawn, so a new leader continues the verdict of the previous one.
+    pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
+        self.declaring_observers.insert(pair.observer, ());
+        self.subjects.get_or_default(pair.subject);
+        self.add_vote(pair, now);
+    }
+
+    /// The verdict of one observer begins.
+    #[inline(always)]
+    fn add_vote(&mut self, pair: Pair, now: Time) {
+        if let Some(history) = &mut self.history
+            && self.monitors.contains(&pair.observer.0)
+        {
+            history.note_verdict(pair, now);
+        }
+        if self.votes.insert(pair) && self.is_mutual(pair) {
+            self.split_brain.set_pairs(self.split_brain.pairs() + 1, now);
+        }
+        self.update_verdict(pair.subject, now);
+    }
+
+    /// Marks a subject down if it has enough verdicts now, or up if it no longer has.
+    #[inline]
+    fn update_verdict(&mut self, subject: NodeId, now: Time) {
+        let Some(opinions) = self.subjects.get(subject) else { return };
+        match (self.has_enough_votes(subject), opinions.marked_down_since) {
+            (true, None) => self.mark_down(subject, now),
+            (false, Some(_)) => self.mark_up(subject, now),
+            _ => (),
+        }
+    }
+
+    #[inline]
+    fn has_enough_votes(&self, subject: NodeId) -> bool {
+        let mut votes = self.votes.count(subject);
+        if self.authority != Authority::Majority {
+            return votes > 0;
+        }
+
+        // Only the other members vote, and only while their protocol runs.
+        let is_down = self.uptime.is_down(subject);
+        let mut voters = self.uptime.subjects_up.saturating_sub(u32::from(!is_down));
+        for &observer in &self.frozen {
+            if observer != subject {
+                voters -= 1;
+                votes -= u32::from(self.votes.contains(Pair { observer, subject }));
+            }
+        }
+
+        if voters == 0 {
+            // Nobody is left who could change the verdict on a crashed node.
+            return is_down && self.is_marked_down(subject);
+        }
+        votes >= majority_of(voters)
+    }
+
+    /// How many votes it takes to mark down a subject that is up. `None` if that depends on the
+    /// subject, because some members hang.
+    #[inline]
+    fn votes_needed_by_all(&self) -> Option<u32> {
+        let needed = match self.authority {
+            Authority::Majority => majority_of(self.uptime.subjects_up - 1),
+            Authority::FirstObserver | Authority::Protocol => 1,
+        };
+        self.frozen.is_empty().then_some(needed)
+    }
+
+    /// The whole protocol of a node hangs, or works again.
+    pub(crate) fn set_frozen(&mut self, node: NodeId, is_frozen: bool, now: Time) {
+        let has_changed =
+            if is_frozen { self.frozen.insert(node) } else { self.frozen.remove(&node) };
+        if has_changed {
+            self.recount_majorities(now);
+        }
+    }
+
+    /// A member has failed or works again, which changes how many are a majority.
+    fn recount_majorities(&mut self, now: Time) {
+        if self.authority != Authority::Majority {
+            return;
+        }
+        for subject in self.subjects.nodes() {
+            // A detection stays valid if only the voters have changed.
+            if self.is_marked_down(subject) && !self.has_enough_votes(subject) {
+                self.finalize_detection(subject, now);
+            }
+            self.update_verdict(subject, now);
+        }
+    }
+
+    /// An observer withdraws its verdict. This also ends the verdicts of observers that have
+    /// crashed.
+    pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
+        self.drop_votes_of_crashed(pair.subject);
+        self.end_verdict(pair, now);
+    }
+
+    /// The verdict of one observer ends.
+    #[inline]
+    fn end_verdict(&mut self, pair: Pair, now: Time) {
+        let had_declared = self.votes.remove(pair);
+        self.update_verdict(pair.subject, now);
+        if had_declared && self.is_mutual(pair) {
+            self.split_brain.set_pairs(self.split_brain.pairs() - 1, now);
+        }
+    }
+
+    /// Whether both nodes are up and the subject has also marked the observer down.
+    #[inline(always)]
+    fn is_mutual(&self, pair: Pair) -> bool {
+        let both_up = !self.uptime.is_down(pair.observer) && !self.uptime.is_down(pair.subject);
+        both_up && pair.observer != pair.subject && self.votes.contains(pair.reversed())
+    }
+
+    /// A node crashes, which ends its part in a split brain.
+    fn leave_split_brain(&mut self, node: NodeId, now: Time) {
+        let is_mutual =
+            |observer: &NodeId| self.is_mutual(Pair { observer: *observer, subject: node });
+        let pairs = self.votes.voters(node).into_iter().filter(is_mutual).count() as u64;
+        self.split_brain.set_pairs(self.split_brain.pairs() - pairs, now);
+    }
+
+    /// Verdicts by crashed observers end.
+    fn drop_verdicts_of_crashed(&mut self, now: Time) {
+        for subject in self.subjects.nodes() {
+            self.drop_votes_of_crashed(subject);
+            self.update_verdict(subject, now);
+        }
+    }
+
+    fn drop_votes_of_crashed(&mut self, subject: NodeId) {
+        for observer in self.votes.voters(subject) {
+            if self.uptime.is_down(observer) {
+                self.votes.remove(Pair { observer, subject });
+            }
+        }
+    }
+
+    /// The cluster marks a node down. If the node is up, this is a false positive.
+    fn mark_down(&mut self, subject: NodeId, now: Time) {
+        self.record(subject, Status::MarkedDown, true, now);
+        self.request_restart(subject);
+        let is_new_event = !self.is_flicker(subject, now);
+        if is_new_event {
+            self.close_false_positive(subject);
+        } else if let Some(history) = &mut self.history {
+            history.flickers.insert((subject, now));
+        }
+
+        let is_alive = !self.has_failed(subject);
+        let reason =
+            (is_alive && is_new_event).then(|| self.reason_for_false_positive(subject, now));
+        let opinions = self.subjects.get_or_default(subject);
+        opinions.marked_down_since = Some(now);
+        if is_new_event {
+            opinions.last_verdict = Some(now);
+            opinions.last_false_positive = reason;
+        }
+        if is_alive {
+            opinions.falsely_down_since = Some(now);
+        } else if let Some(crash) = self.open_crashes.get_mut(subject) {
+            crash.marked_up.set_running(false, now);
+        }
+
+        if reason.is_some() && self.counts(subject) && now >= self.count_from {
+            self.count_false_positive(subject, now);
+        }
+    }
+
+    /// Whether a majority that forms now only continues the last one.
+    ///
+    /// The start and the end of a silence reach the observers one after the other. So some already
+    /// trust the subject again while others only begin to miss it, and the votes can cross one half
+    /// several times. It is the same event as long as votes for the last verdict still stand.
+    ///
+    /// An observer that is cut off never withdraws its vote, and would hide all later events. So a
+    /// single vote only counts until both the start and the end of a silence had time to spread.
+    /// Older ones count if they make up most of the majority, as at the end of a long partition.
+    fn is_flicker(&self, subject: NodeId, now: Time) -> bool {
+        let Some(opinions) = self.subjects.get(subject) else { return false };
+        if self.authority != Authority::Majority
+            || opinions.marked_up_at < Some(self.spreading_since(now))
+        {
+            return false;
+        }
+
+        let recent = self.spreading_since(self.spreading_since(now));
+        let mut old_votes = 0;
+        let has_recent_vote = self.votes.has_voter(subject, |observer| {
+            let voted = self.considered_dead_since(Pair { observer, subject });
+            let is_for_last_verdict = voted.is_some() && voted <= opinions.last_verdict;
+            old_votes += u32::from(is_for_last_verdict);
+            is_for_last_verdict && voted >= Some(recent)
+        });
+        has_recent_vote || 2 * old_votes > self.votes.count(subject)
+    }
+
+    fn count_false_positive(&mut self, subject: NodeId, now: Time) {
+        let opinions = self.subjects.get_or_default(subject);
+        opinions.false_positives += 1;
+        let case = (opinions.falsely_down_since.unwrap_or(now), subject);
+        let first = self.outcome.first_false_positive.get_or_insert(case);
+        *first = case.min(*first);
+
+        // A node that has stayed marked down after its restart has no reason yet.
+        let Reason { cause, is_at_start } = opinions
+            .last_false_positive
+            .unwrap_or_else(|| self.reason_for_false_positive(subject, now));
+
+        let weight = self.followed.weight_of(subject);
+        self.outcome.false_positives += weight;
+        self.outcome.false_positives_by_cause[cause as usize] += weight;
+        self.outcome.false_positives_at_start += weight * u64::from(is_at_start);
+        self.subjects.get_or_default(subject).open_false_positive = Some(cause);
+    }
+
+    /// Counts how long the last false positive of a subject has lasted.
+    fn close_false_positive(&mut self, subject: NodeId) {
+        let Some(opinions) = self.subjects.get_mut(subject) else { return };
+        let Some(cause) = opinions.open_false_positive.take() else { return };
+
+        let duration = match (opinions.last_verdict, opinions.marked_up_at) {
+            (Some(start), Some(end)) if opinions.marked_down_since.is_none() => {
+                DurationClass::of(end - start)
+            }
+            _ => DurationClass::NotCorrected,
+        };
+        let count = self.outcome.false_positives_by_duration.entry((duration, cause)).or_default();
+        *count += self.followed.weight_of(subject);
+    }
+
+    /// Whether the cluster has marked a node down.
+    pub(crate) fn is_marked_down(&self, node: NodeId) -> bool {
+        self.marked_down_since(node).is_some()
+    }
+
+    fn marked_down_since(&self, node: NodeId) -> Option<Time> {
+        self.subjects.get(node)?.marked_down_since
+    }
+
+    fn mark_up(&mut self, subject: NodeId, now: Time) {
+        let opinions = self.subjects.get_or_default(subject);
+        opinions.marked_down_since = None;
+        opinions.marked_up_at = Some(now);
+        opinions.last_silence = None;
+        self.record(subject, Status::MarkedDown, false, now);
+        self.count_if_joined(subject, now);
+        if let Some(crash) = self.open_crashes.get_mut(subject) {
+            crash.marked_up.set_running(true, now);
+        }
+        self.end_false_downtime(subject, now);
+    }
+
+    /// Since when a node whose crashes count has been marked down although it is up.
+    fn falsely_down_since(&self, subject: NodeId) -> Option<Time> {
+        if !self.counts(subject) {
+            return None;
+        }
+        self.subjects.get(subject)?.falsely_down_since
+    }
+
+    /// Counts a living node that has been marked down for the second half of the measured time, or
+    /// longer.
+    fn count_if_stuck_down(&mut self, subject: NodeId, end: Time) {
+        let Some(since) = self.falsely_down_since(subject) else { return };
+        let marked_down = counted_span(self.count_from, since, end);
+        let measured = counted_span(self.count_from, Time::ZERO, end);
+        if marked_down.times(2) > measured {
+            self.outcome.stuck_down += self.followed.weight_of(subject);
+        }
+    }
+
+    /// The node crashes or the run ends. A false positive from the warm-up counts if it has lasted
+    /// until now. Otherwise a node that is always marked down would have none.
+    fn cut_off_false_downtime(&mut self, subject: NodeId, now: Time) {
+        let is_from_warm_up =
+            self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
+        if is_from_warm_up && now > self.count_from {
+            self.count_false_positive(subject, now);
+        }
+        self.close_false_positive(subject);
+        self.end_false_downtime(subject, now);
+    }
+
+    fn end_false_downtime(&mut self, subject: NodeId, now: Time) {
+        let Some(opinions) = self.subjects.get_mut(subject) else { return };
+        let Some(since) = opinions.falsely_down_since.take() else { return };
+
+        let weight = u128::from(self.followed.weight_of(subject));
+        self.outcome.false_downtime_nanos +=
+            weight * u128::from(counted_span(self.count_from, since, now).nanos());
+    }
+}
+
+/// Crashes, hangs and restarts, and when observers have detected them.
+impl Scorer {
+    /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer
+    /// watches the node.
+    pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
+        self.leave_split_brain(node, now);
+        self.uptime.node_crashed(node, pairs, now);
+        self.frozen.remove(&node);
+        if let Some(recent_faults) = &mut self.recent_faults {
+            recent_faults.end_all_pauses(node, now);
+        }
+
+        for subject in self.subjects_of(node) {
+            let pair = Pair { observer: node, subject };
+            self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);
+            self.finalize_detection_by(pair, now);
+            // Its correct opinions stay. A wrong one also stays if no other observer is left to
+            // correct it. But a majority only consists of the living.
+            if !self.has_failed(subject) && !self.uptime.has_last_observer(subject) {
+                self.drop_opinion(pair, now);
+            } else if self.authority == Authority::Majority {
+                self.end_verdict(pair, now);
+            }
+        }
+
+        if self.counts(node) {
+            self.node_failed(node, now);
+            self.recount_majorities(now);
+        }
+        self.note_observers_after_change_of(node, now);
+    }
+
+    /// A node crashes or begins to hang. If it hangs already, that failure continues.
+    pub(crate) fn node_failed(&mut self, node: NodeId, now: Time) {
+        let kind = if self.restarts.is_killed(node) {
+            FailureKind::NotCounted
+        } else {
+            FailureKind::Crash
+        };
+        self.open_failure(node, kind, now);
+    }
+
+    /// Begins the record of a failure. From now on, it is right to consider the node dead.
+    fn open_failure(&mut self, node: NodeId, kind: FailureKind, now: Time) {
+        if !self.counts(node) || self.open_crashes.contains(node) {
+            return;
+        }
+
+        let already_declared = self.is_marked_down(node);
+        if already_declared {
+            self.request_restart(node);
+        }
+        for observer in self.opinions.observers_of(node) {
+            let pair = Pair { observer, subject: node };
+            self.end_wrong_opinion(pair, now, WrongOpinionEnd::SubjectCrashed);
+        }
+        self.cut_off_false_downtime(node, now);
+
+        let crash = OpenCrash::new(node, kind, already_declared, now);
+        self.open_crashes.insert(node, Box::new(crash));
+        self.note_observers_of(node, now);
+    }
+
+    /// An observer starts to watch a subject.
+    pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
+        self.uptime.watched(subject, now);
+        self.note_observers_of(subject, now);
+    }
+
+    /// An observer stops watching a subject.
+    pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
+        self.uptime.unwatched(subject, now);
+        self.note_observers_of(subject, now);
+    }
+
+    /// If a node has failed, records whether it has a living observer from now on.
+    fn note_observers_of(&mut self, node: NodeId, now: Time) {
+        if let Some(crash) = self.open_crashes.get_mut(node) {
+            // No observer could see a hang through which the heartbeats continue, dead or alive.
+            let is_visible = self.hangs_are_visible || self.uptime.is_down(node);
+            crash.unobserved.set_running(is_visible && !self.uptime.has_living_observer(node), now);
+        }
+    }
+
+    /// A node has crashed or restarted.
+    fn note_observers_after_change_of(&mut self, node: NodeId, now: Time) {
+        self.note_observers_of(node, now);
+        if self.uptime.may_be_last_observer(node) {
+            for failed in self.open_crashes() {
+                self.note_observers_of(failed, now);
+            }
+        }
+    }
+
+    /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are
+    /// those that count for this node.
+    pub(crate) fn node_restarted(
+        &mut self,
+        node: NodeId,
+        pairs: u64,
+        observers: &[NodeId],
+        now: Time,
+    ) {
+        self.reset_opinions_of(node, now);
+        self.uptime.node_restarted(node, pairs, now);
+        self.restarted.insert(node, now);
+        self.restarts.node_runs(node, now);
+
+        if self.counts(node) {
+            self.node_recovered(node, observers, now);
+            self.recount_majorities(now);
+        }
+        self.note_observers_after_change_of(node, now);
+    }
+
+    /// A node works again, after a crash or a hang, unless it is leaving or starting.
+    pub(crate) fn node_recovered(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        if self.absent.contains(&node) || self.starting.contains(&node) {
+            return;
+        }
+
+        let Some(mut crash) = self.open_crashes.remove(node) else { return };
+        crash.record.restarted = Some(now);
+        self.close_crash(&crash, observers, now);
+        if let Some(opinions) = self.subjects.get_mut(node) {
+            opinions.watched_since.clear();
+        }
+
+        // Observers that are down cannot withdraw their opinions, so these end here.
+        if !self.uptime.is_unwatched(node) {
+            for observer in self.opinions.observers_of(node) {
+                if self.uptime.is_down(observer) {
+                    self.drop_opinion(Pair { observer, subject: node }, now);
+                }
+            }
+        }
+        if let Some(opinions) = self.subjects.get_mut(node)
+            && opinions.marked_down_since.is_some()
+        {
+            opinions.falsely_down_since = Some(now);
+        }
+    }
+
+    /// The nodes that are down or hang.
+    pub(crate) fn open_crashes(&self) -> Vec<NodeId> {
+        self.open_crashes.nodes()
+    }
+
+    /// An observer is about to lose what it knows. If it has detected a crash of the subject, that
+    /// is final.
+    fn finalize_detection_by(&mut self, pair: Pair, now: Time) {
+        if self.votes.contains(pair) || self.considered_dead_since(pair).is_some() {
+            self.finalize_detection(pair.subject, now);
+        }
+    }
+
+    /// If the node is down, all detections so far are final.
+    fn finalize_detection(&mut self, node: NodeId, now: Time) {
+        let declared = self.marked_down_since(node);
+        if let Some(crash) = self.open_crashes.get_mut(node) {
+            crash.final_until = Some(now);
+            crash.record.declared = crash.record.declared.or(declared);
+        }
+    }
+
+    /// An observer trusts a subject that it has considered dead since `detected`.
+    fn withdraw_detection(&mut self, pair: Pair, detected: Time) {
+        let detection = Detection { watched_since: self.watched_since(pair), at: Some(detected) };
+        if let Some(crash) = self.open_crashes.get_mut(pair.subject)
+            && crash.final_until.is_some_and(|until| detected <= until)
+        {
+            crash.forgotten.entry(pair.observer).or_insert(detection);
+        }
+    }
+
+    fn considered_dead_since(&self, pair: Pair) -> Option<Time> {
+        self.opinions.get(pair)?.dead_since()
+    }
+
+    /// When an observer started, or started to watch a subject that is down.
+    fn watched_since(&self, Pair { observer, subject }: Pair) -> Time {
+        let since =
+            self.subjects.get(subject).and_then(|opinions| opinions.watched_since.get(&observer));
+        since.copied().unwrap_or_else(|| self.last_started(observer))
+    }
+
+    /// The observers that count for a crash: those that have detected it, even if they have crashed
+    /// since, and those of `observers` that are up.
+    fn detections(&self, crash: &OpenCrash, observers: &[NodeId]) -> BTreeMap<NodeId, Detection> {
+        let subject = crash.record.node;
+        let detection_by = |observer| {
+            let pair = Pair { observer, subject };
+            Detection {
+                watched_since: self.watched_since(pair),
+                at: self.considered_dead_since(pair),
+            }
+        };
+
+        let mut detections = Vec::new();
+        for observer in self.opinions.observers_of(subject) {
+            let detection = detection_by(observer);
+            if detection.at.is_some() {
+                detections.push((observer, detection));
+            }
+        }
+        for &observer in observers {
+            if !self.uptime.is_down(observer) && !self.frozen.contains(&observer) {
+                detections.push((observer, detection_by(observer)));
+            }
+        }
+
+        // If an observer has detected the crash twice, the first time counts.
+        let mut by_observer = BTreeMap::from_iter(detections);
+        by_observer.extend(&crash.forgotten);
+        by_observer
+    }
+
+    /// How the news of a crash spread among its observers.
+    fn dissemination(&self, crash: &OpenCrash, observers: &[NodeId]) -> Dissemination {
+        let mut times = ObserverTimes::default();
+        for (observer, detection) in self.detections(crash, observers) {
+            times.started.push(detection.watched_since);
+            let Some(detected) = detection.at else { continue };
+
+            let detected = detected.max(crash.record.at);
+            times.detected.push(detected);
+            if let Some(own_crash) = self.open_crashes.get(observer)
+                && self.uptime.is_down(observer)
+            {
+                times.crashed.push(own_crash.record.at.max(detected));
+            }
+        }
+        Dissemination::of(times)
+    }
+
+    /// Records the results of a failure that ends now.
+    fn close_crash(&mut self, open: &OpenCrash, observers: &[NodeId], now: Time) {
+        let mut crash = open.record;
+        if crash.at < self.count_from || open.kind == FailureKind::NotCounted {
+            return;
+        }
+
+        let Dissemination { first, majority, all } = self.dissemination(open, observers);
+        crash.first_detected = first;
+        crash.majority_detected = majority;
+        crash.all_detected = all;
+
+        let declared = crash.declared.or(self.marked_down_since(crash.node));
+        crash.declared = declared.map(|time| time.max(crash.at));
+        // If a late heartbeat has withdrawn that verdict, the crash had to be detected after all.
+        crash.already_declared &= crash.declared == Some(crash.at);
+        if open.kind == FailureKind::Leave {
+            return self.count_leave(&crash);
+        }
+
+        crash.was_unobserved = open.unobserved.total(now).times(2) > now - crash.at;
+        self.outcome.undetected_downtime_nanos += u128::from(open.marked_up.total(now).nanos());
+        self.outcome.crashes.push(crash);
+    }
+
+    /// The run ends. The failures stay open, because an observer's own crash matters to the others.
+    fn close_all_crashes(&mut self, observers_by_node: &[Vec<NodeId>], end: Time) {
+        for (node, observers) in self.open_crashes().into_iter().zip(observers_by_node) {
+            if let Some(crash) = self.open_crashes.remove(node) {
+                self.close_crash(&crash, observers, end);
+                self.open_crashes.insert(node, crash);
+            }
+        }
+    }
+}
+
+/// Planned leaves and joins, and the restarts that follow verdicts.
+///
+/// From its leave until its application works again, a node counts as failed. So an observer that
+/// considers it dead is right. But the results of crashes leave it out.
+impl Scorer {
+    pub(crate) fn count_leaves_and_joins(&mut self) {
+        self.outcome.leaves_and_joins = Some(LeavesAndJoins::default());
+    }
+
+    /// A node leaves, or the run begins without it.
+    pub(crate) fn absence_started(&mut self, node: NodeId, has_left: bool, now: Time) {
+        self.absent.insert(node);
+        self.joining.remove(&node);
+        self.restarts.set_too_slow(node, false);
+        self.open_failure(
+            node,
+            if has_left { FailureKind::Leave } else { FailureKind::NotCounted },
+            now,
+        );
+    }
+
+    pub(crate) fn absence_ended(&mut self, node: NodeId, now: Time) {
+        self.absent.remove(&node);
+        if self.is_marked_down(node) && now >= self.count_from {
+            self.joining.insert(node, now);
+        }
+    }
+
+    /// A node is down when its absence ends. From now on that is a crash, and actions follow its
+    /// verdict.
+    pub(crate) fn join_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        self.joining.remove(&node);
+        if self.open_crashes.get(node).is_some_and(|open| open.kind != FailureKind::Crash) {
+            self.start_failed(node, observers, now);
+        } else if self.is_marked_down(node) {
+            self.request_restart(node);
+        }
+    }
+
+    /// The process of a node is about to run. Its heartbeats withdraw no detection, although it
+    /// does not work yet.
+    pub(crate) fn startup_began(&mut self, node: NodeId, now: Time) {
+        self.starting.insert(node);
+        self.finalize_detection(node, now);
+    }
+
+    pub(crate) fn startup_ended(&mut self, node: NodeId, now: Time) {
+        self.starting.remove(&node);
+        self.record(node, Status::Starting, false, now);
+    }
+
+    /// Whether a crash that begins now hits a node that is starting, and is neither planned nor an
+    /// action.
+    pub(crate) fn crashes_while_starting(&self, node: NodeId) -> bool {
+        self.starting.contains(&node)
+            && !self.absent.contains(&node)
+            && !self.restarts.is_killed(node)
+    }
+
+    /// A node has crashed or begun to hang during its start. That is a failure of its own.
+    pub(crate) fn start_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        self.startup_ended(node, now);
+        self.node_recovered(node, observers, now);
+        self.node_failed(node, now);
+    }
+
+    /// An observer has waited in vain for a node that has started. That is no new verdict, but
+    /// actions follow it.
+    pub(crate) fn start_timed_out(&mut self, node: NodeId) {
+        if self.is_marked_down(node) {
+            self.restarts.set_too_slow(node, true);
+            self.request_restart(node);
+        }
+    }
+
+    /// A node is marked down, so an action may restart it. One that is away as planned is spared.
+    fn request_restart(&mut self, node: NodeId) {
+        if !self.absent.contains(&node) {
+            self.restarts.add_verdict(node, self.starting.contains(&node));
+        }
+    }
+
+    /// An action is about to kill a node. Killing one that is still starting repeats a restart.
+    pub(crate) fn node_killed(&mut self, node: NodeId, is_repeated: bool, now: Time) {
+        let is_repeated = is_repeated || self.starting.contains(&node);
+        self.restarts.node_killed(node, is_repeated, self.has_failed(node), now);
+    }
+
+    fn count_leave(&mut self, leave: &CrashRecord) {
+        let counts = self.outcome.leaves_and_joins.get_or_insert_default();
+        counts.leaves += 1;
+        if let Some(time) = leave.declared {
+            counts.known.add(time - leave.at);
+        }
+        if let Some(time) = leave.all_detected {
+            counts.known_to_all.add(time - leave.at);
+        }
+    }
+
+    /// Records how long a join has taken, if a node that is now marked up was joining.
+    fn count_if_joined(&mut self, node: NodeId, now: Time) {
+        if let Some(since) = self.joining.remove(&node) {
+            self.outcome.leaves_and_joins.get_or_insert_default().joins.add(now - since);
+        }
+    }
+}
+
+/// What `declare_all` and `trust_all` must still do for a subject after their loop.
+enum FollowUp {
+    /// The observer's vote has decided whether the subject is marked down.
+    UpdateVerdict,
+    /// The subject is a special case, for example because it has crashed.
+    SlowPath,
+}
+
+/// A shortcut for gossip: all opinions that one table of heartbeats changes, at once.
+///
+/// The result is the same as with `declare` and `trust` for each subject. But gossip with a short
+/// timeout changes hundreds of opinions with each message, and nearly all of them only add to a few
+/// sums. The rest still goes through those two methods.
+impl Scorer {
+    /// An observer suspects trusted subjects, and considers them dead at once. Nobody wants
+    /// evidence for that, except whether they have been silent since the run began.
+    pub(crate) fn declare_all(
+        &mut self,
+        observer: NodeId,
+        entries: &EntrySet,
+        is_since_start: bool,
+        now: Time,
+    ) {
+        let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
+        let entries = self.load_opinions(observer, entries);
+        let needed = self.votes_needed_by_all();
+        let mut wrong = 0;
+        let mut flaps = 0;
+        let mut split_pairs = self.split_brain.pairs();
+        let mut follow_ups = Vec::new();
+
+        let opinions = self.opinions.of_observer(observer);
+        for &entry in &entries {
+            let subject = self.followed.member_at(entry);
+            if needed.is_none() || self.open_crashes.contains(subject) {
+                follow_ups.push((subject, FollowUp::SlowPath));
+                continue;
+            }
+            let pair = Pair { observer, subject };
+            let weight = self.followed.weight_at(entry);
+            let opinion = LastOpinion { belief: Belief::WronglyDead, since: now };
+            match opinions.get_mut(column_of(entry)) {
+                Some(last) => {
+                    flaps += weight * u64::from(last.is_recent(now));
+                    *last = opinion;
+                }
+                None => _ = opinions.insert(column_of(entry), opinion),
+            }
+            wrong += weight;
+
+            self.votes.insert(pair);
+            split_pairs += u64::from(self.votes.contains(pair.reversed()));
+            if Some(self.votes.count(subject)) == needed {
+                follow_ups.push((subject, FollowUp::UpdateVerdict));
+            }
+        }
+
+        self.declaring_observers.get_or_default(observer);
+        self.note_evidence(&evidence, now);
+        self.split_brain.set_pairs(split_pairs, now);
+        if now >= self.count_from {
+            self.outcome.false_suspicions_without_cause += wrong;
+            self.outcome.flaps += flaps;
+            self.outcome.wrong_opinions_at_start += if is_since_start { wrong } else { 0 };
+        }
+
+        for (subject, follow_up) in follow_ups {
+            match follow_up {
+                FollowUp::UpdateVerdict => self.update_verdict(subject, now),
+                FollowUp::SlowPath => {
+                    self.suspect(Pair { observer, subject }, now, &evidence);
+                    self.declare(Pair { observer, subject }, now, &evidence);
+                }
+            }
+        }
+        self.scratch = entries;
+    }
+
+    /// An observer trusts subjects again that it has considered dead. This may only be called if no
+    /// evidence is wanted.
+    pub(crate) fn trust_all(&mut self, observer: NodeId, entries: &EntrySet, now: Time) {
+        let entries = self.load_opinions(observer, entries);
+        let needed = self.votes_needed_by_all();
+        let mut wrong = 0;
+        let mut nanos = 0;
+        let mut split_pairs = self.split_brain.pairs();
+        let mut follow_ups = Vec::new();
+
+        let opinions = self.opinions.of_observer(observer);
+        for &entry in &entries {
+            let subject = self.followed.member_at(entry);
+            let last = match opinions.get_mut(column_of(entry)) {
+                Some(last) if last.became_wrong_after(self.count_from) && needed.is_some() => last,
+                _ => {
+                    follow_ups.push((subject, FollowUp::SlowPath));
+                    continue;
+                }
+            };
+            let since = last.since;
+            *last = LastOpinion { belief: Belief::Trusted, since: now };
+
+            let pair = Pair { observer, subject };
+            let weight = self.followed.weight_at(entry);
+            wrong += weight;
+            nanos += u128::from(weight) * u128::from((now - since).nanos());
+            if self.followed.is_sample() {
+                self.subjects.get_or_default(subject).wrong_opinion_count += 1;
+            }
+
+            if Some(self.votes.count(subject)) == needed {
+                follow_ups.push((subject, FollowUp::UpdateVerdict));
+            }
+            self.votes.remove(pair);
+            split_pairs -= u64::from(self.votes.contains(pair.reversed()));
+        }
+
+        self.split_brain.set_pairs(split_pairs, now);
+        self.outcome.add_wrong_opinions(wrong, nanos, WrongOpinionEnd::Corrected);
+        self.outcome.wrong_opinions_without_cause += wrong;
+
+        for (subject, follow_up) in follow_ups {
+            match follow_up {
+                FollowUp::UpdateVerdict => self.update_verdict(subject, now),
+                FollowUp::SlowPath => self.trust(Pair { observer, subject }, now),
+            }
+        }
+        self.scratch = entries;
+    }
+
+    /// These entries as a list. Their opinions are all loaded into the processor's cache together,
+    /// which is much faster than one after the other.
+    #[inline(always)]
+    fn load_opinions(&mut self, observer: NodeId, entries: &EntrySet) -> Vec<usize> {
+        let mut list = std::mem::take(&mut self.scratch);
+        list.clear();
+        let opinions = self.opinions.of_observer(observer);
+        for entry in entries.iter() {
+            opinions.prefetch(column_of(entry));
+            list.push(entry);
+        }
+        list
+    }
+}
+
+#[inline]
+fn majority_of(voters: u32) -> u32 {
+    voters / 2 + 1
 }
 
 #[cfg(test)]

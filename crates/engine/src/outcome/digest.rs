@@ -45,10 +45,16 @@ impl Digest {
         ];
     }
 
+    /// Adds several numbers in order.
+    pub(crate) fn add_all(&mut self, words: &[u64]) {
+        for word in words {
+            self.add(*word);
+        }
+    }
+
     /// Adds another digest.
     pub fn add_digest(&mut self, other: Digest) {
-        self.add(other.lanes[0]);
-        self.add(other.lanes[1]);
+        self.add_all(&other.lanes);
     }
 
     /// Adds a 128-bit number.

@@ -33,7 +33,8 @@ impl Dissemination {
         detected.sort_unstable();
         crashed.sort_unstable();
 
-        let when = |enough: fn(usize, usize) -> bool| {
+        // `enough` gets the number of living observers that know, and of all living observers.
+        let first_time = |enough: fn(usize, usize) -> bool| {
             for (time, count) in detected.iter().zip(1..) {
                 let gone = crashed.partition_point(|crash| crash < time);
                 let observers = started.partition_point(|start| start <= time);
@@ -45,8 +46,8 @@ impl Dissemination {
         };
         Dissemination {
             first: detected.first().copied(),
-            majority: when(|count, alive| 2 * count > alive),
-            all: when(|count, alive| count == alive),
+            majority: first_time(|count, alive| 2 * count > alive),
+            all: first_time(|count, alive| count == alive),
         }
     }
 }
@@ -58,6 +59,7 @@ mod tests {
     #[test]
     fn only_observers_that_are_up_at_the_time_count() {
         let at = |seconds: &u64| Time::from_nanos(*seconds);
+        // When observers started; when they detected; the first, the majority and all.
         for (start_times, declared, expected) in [
             (&[0, 0, 0][..], &[17, 14, 21][..], [Some(14), Some(17), Some(21)]),
             (&[0, 0, 0, 0], &[14, 17, 21], [Some(14), Some(21), None]),

@@ -56,7 +56,7 @@ pub enum StopReason {
 #[derive(Clone, Debug, Default)]
 pub struct History {
     nodes: BTreeMap<NodeId, NodeHistory>,
-    /// The same in the order of time, for those who follow the run while it lasts.
+    /// All changes of status in the order of time. The backlogs follow them during the run.
     changes: Vec<StatusChange>,
     /// All partitions, also those that only break some links.
     partitions: BTreeMap<FaultId, PastPartition>,
@@ -98,14 +98,14 @@ pub(crate) struct StatusChange {
     pub statuses: SmallVec<[Status; USUAL_STATUSES]>,
 }
 
-/// Few nodes have more at once.
+/// Few nodes have more statuses at once.
 const USUAL_STATUSES: usize = 4;
 
 #[derive(Clone, Debug, Default)]
 struct NodeHistory {
     /// In the order in which they began.
     periods: Vec<(Status, Range<Time>)>,
-    /// The positions of those that have not ended.
+    /// The positions of the periods that have not ended.
     open: Vec<usize>,
     /// The number of partitions that cut the node off.
     partitions: u32,
@@ -199,6 +199,7 @@ impl History {
                 now,
             );
         }
+
         if history.open.iter().all(|position| history.periods[*position].0 != status) {
             history.open.push(history.periods.len());
             history.periods.push((status, now..Time::AFTER_ANY_RUN));
@@ -231,10 +232,13 @@ impl NodeHistory {
         }
     }
 
+    /// Ends the open periods for whose status `ends` is true.
     fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
         self.open.retain(|position| {
             let (status, period) = &mut self.periods[*position];
-            period.end = if ends(*status) { now } else { period.end };
+            if ends(*status) {
+                period.end = now;
+            }
             period.end != now
         });
     }

@@ -12,7 +12,7 @@ pub(crate) struct Leaders {
     count_from: Time,
     /// These nodes, and since when they lead.
     leaders: BTreeMap<NodeId, Time>,
-    /// Those that led when they began to hang.
+    /// The nodes that led when they began to hang.
     frozen: BTreeMap<NodeId, Time>,
     /// When a node last began or resumed to lead.
     last_joined: Time,
@@ -23,15 +23,14 @@ pub(crate) struct Leaders {
 
 impl Leaders {
     pub(crate) fn new(count_from: Time) -> Leaders {
-        let (leaders, outcome) = (BTreeMap::new(), Leadership::default());
         Leaders {
             count_from,
-            leaders,
+            leaders: BTreeMap::new(),
             frozen: BTreeMap::new(),
             last_joined: Time::ZERO,
             had_leader: false,
             counted_until: Time::ZERO,
-            outcome,
+            outcome: Leadership::default(),
         }
     }
 
@@ -45,11 +44,13 @@ impl Leaders {
             self.outcome.elections += 1;
             self.outcome.unnecessary_elections += u64::from(!self.leaders.is_empty());
         }
+
         let leads = self.leaders.contains_key(&node);
         match (leads, role == ElectionRole::Leader) {
             (false, true) => {
                 self.count_time(now);
-                if !std::mem::replace(&mut self.had_leader, true) {
+                if !self.had_leader {
+                    self.had_leader = true;
                     self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
                 }
                 self.leaders.insert(node, now);
@@ -83,12 +84,14 @@ impl Leaders {
         self.outcome
     }
 
+    /// Adds the time since the last change, if the cluster has had no leader or several.
     fn count_time(&mut self, now: Time) {
         let from = self.counted_until.max(self.count_from);
         self.counted_until = now;
         if now <= from {
             return;
         }
+
         let nanos = u128::from((now - from).nanos());
         match self.leaders.len() {
             0 => self.outcome.leaderless_nanos += nanos,

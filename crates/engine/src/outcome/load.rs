@@ -23,8 +23,8 @@ pub trait Backlogs {
 /// Requests, measured in the seconds that a node needs for them.
 #[derive(Clone, Copy, Debug)]
 pub struct Work {
-    /// Those that wait.
+    /// The requests that wait.
     pub waiting: f64,
-    /// Those that have left the backlog. Only the difference between two times has a meaning.
+    /// The requests that have left the backlog. Only the difference between two times matters.
     pub(crate) done: f64,
 }

@@ -66,16 +66,14 @@ impl MessageCounts {
     /// Adds all counts to a digest.
     pub(crate) fn add_to(&self, digest: &mut Digest) {
         for counts in [&self.sent, &self.delivered, &self.lost, &self.dropped, &self.blocked] {
-            counts.iter().for_each(|count| digest.add(*count));
+            digest.add_all(counts);
         }
-        for count in [
+        digest.add_all(&[
             self.bytes,
             self.busiest_node_messages,
             self.handled_messages,
             self.busiest_second_messages,
-        ] {
-            digest.add(count);
-        }
+        ]);
         if let Some(wait_times) = self.wait_times {
             digest.add(wait_times.handled);
             digest.add(wait_times.waited);
@@ -90,7 +88,9 @@ impl MessageCounts {
         self.sent[kind] += times.len() as u64;
         self.bytes += bytes * times.len() as u64;
         if !self.by_second.is_empty() {
-            times.iter().for_each(|time| self.by_second[time.second() as usize][kind] += 1);
+            for time in times {
+                self.by_second[time.second() as usize][kind] += 1;
+            }
         }
     }
 }

@@ -30,6 +30,12 @@ impl LastOpinion {
         (self.belief != Belief::Trusted).then_some(self.since)
     }
 
+    #[inline]
+    pub(super) fn became_wrong_after(self, time: Time) -> bool {
+        let LastOpinion { belief, since } = self;
+        belief == Belief::WronglyDead && since > time
+    }
+
     /// Whether it is a flap if an observer that trusts a subject declares it dead now.
     #[inline]
     pub(super) fn is_recent(self, now: Time) -> bool {
@@ -46,9 +52,9 @@ pub(super) struct Opinions {
 
 /// Whose opinions a row has.
 pub(super) enum RowOf {
-    /// Those of all observers about one subject, as when it crashes.
+    /// The opinions of all observers about one subject, as when it crashes.
     Subject,
-    /// Those of one observer about all subjects, as when it receives a table of heartbeats.
+    /// The opinions of one observer about all subjects, as when it receives a table of heartbeats.
     /// The columns are the entries of that table, so that those of a sample are close together.
     Observer(Rc<FollowedMembers>),
 }
@@ -114,13 +120,16 @@ impl Opinions {
     pub(super) fn wrong_pairs(&self) -> Vec<Pair> {
         let mut pairs = Vec::new();
         for (row, opinions) in self.rows.iter() {
-            let wrong = opinions.iter().filter(|(_, last)| last.belief == Belief::WronglyDead);
-            pairs.extend(wrong.map(|(column, _)| match &self.row_of {
-                RowOf::Subject => Pair { observer: column, subject: row },
-                RowOf::Observer(followed) => {
-                    Pair { observer: row, subject: followed.member_at(column.index()) }
+            for (column, last) in opinions.iter() {
+                if last.belief == Belief::WronglyDead {
+                    pairs.push(match &self.row_of {
+                        RowOf::Subject => Pair { observer: column, subject: row },
+                        RowOf::Observer(followed) => {
+                            Pair { observer: row, subject: followed.member_at(column.index()) }
+                        }
+                    });
                 }
-            }));
+            }
         }
         pairs
     }

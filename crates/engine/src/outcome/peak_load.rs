@@ -1,7 +1,7 @@
 //! Finds the busiest second of any monitor or coordinator. In a cluster without them, all nodes
 //! count.
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
 use crate::node_order::NodeIndex;
 use crate::protocol::Cluster;
@@ -11,6 +11,7 @@ use crate::protocol::Cluster;
 /// The fast path counts messages before they are due. So each node has a ring of counters for the
 /// coming seconds.
 pub(crate) struct PeakLoad {
+    /// Nodes with a lower index are not counted.
     first_node: u32,
     /// The length of each ring, a power of two.
     seconds: usize,
@@ -36,19 +37,21 @@ impl PeakLoad {
 
     /// Only messages before this time can be counted `now`.
     pub(crate) fn horizon(&self, now: Time) -> Time {
-        Time::from_nanos((now.second() + self.seconds as u64) * 1_000_000_000)
+        Time::from_nanos((now.second() + self.seconds as u64) * Span::SECOND.nanos())
     }
 
     /// A node sends or receives this many messages at each of these times.
     #[inline(always)]
     pub(crate) fn count(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
         let Some(number) = node.0.checked_sub(self.first_node) else { return };
+
         // The indices cannot overflow, and checking that would be a large part of the work.
-        let (start, mask) =
-            ((number as usize).wrapping_mul(self.seconds), self.seconds.wrapping_sub(1));
+        let ring_start = (number as usize).wrapping_mul(self.seconds);
+        let mask = self.seconds.wrapping_sub(1);
+
         let mut peak = self.peak;
         for time in times {
-            let counter = &mut self.counters[start | time.second() as usize & mask];
+            let counter = &mut self.counters[ring_start | (time.second() as usize & mask)];
             // A counter of an earlier second is smaller, and starts again at zero.
             *counter = (*counter).max(time.second() << 32).wrapping_add(u64::from(messages));
             peak = peak.max(*counter as u32);

@@ -23,7 +23,7 @@ pub(crate) struct RecentFaults {
     /// Shared with the event loop.
     pub partitions: Rc<RefCell<Partitions>>,
     members: Vec<FaultsOfMember>,
-    /// By member. It is apart from the rest, because large tables are lost very often.
+    /// The losses of each member. They are stored apart, because large tables are lost very often.
     losses: Vec<LossyRounds>,
     interval: Span,
     rounds_to_spread: u32,
@@ -50,7 +50,7 @@ struct LossyRounds {
 }
 
 impl LossyRounds {
-    /// The bits if the lowest stands for this round, which is not before the last.
+    /// The bits, shifted so that the lowest stands for `round`, which is not before `last`.
     #[inline]
     fn bits_at(self, round: u64) -> u64 {
         self.bits.unbounded_shl((round - self.last).min(u64::BITS.into()) as u32)
@@ -119,8 +119,8 @@ impl RecentFaults {
 
     /// The fault since `from` that has kept the heartbeats of a subject from an observer, if any.
     pub(super) fn cause(&self, pair: Pair, from: Time, now: Time) -> Option<Cause> {
-        let [observer, subject] =
-            [pair.observer, pair.subject].map(|node| &self.members[node.index()]);
+        let observer = &self.members[pair.observer.index()];
+        let subject = &self.members[pair.subject.index()];
         let shortest = self.interval.fraction(SHORTEST_PAUSE);
         let was_paused = |member: &FaultsOfMember| {
             member.resumed >= Some(from)

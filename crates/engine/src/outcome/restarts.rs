@@ -19,7 +19,7 @@ pub(crate) struct RestartLog {
     killed: BTreeMap<NodeId, Time>,
     /// Whether the last verdict that has killed a node was a false positive.
     false_verdicts: BTreeMap<NodeId, bool>,
-    /// Those for whose start an observer has waited in vain, until an action kills them.
+    /// The nodes for whose start an observer has waited in vain, until an action kills them.
     too_slow: BTreeSet<NodeId>,
 }
 
@@ -35,7 +35,7 @@ impl RestartLog {
         }
     }
 
-    /// From now on, it keeps new verdicts until they are taken.
+    /// From now on, new verdicts are kept until they are taken.
     pub(crate) fn enable(&mut self) {
         self.counts = Some(Restarts::default());
     }
@@ -70,7 +70,7 @@ impl RestartLog {
         !self.new_verdicts.is_empty()
     }
 
-    /// These nodes.
+    /// Returns the nodes that have been marked down since the last call.
     pub(crate) fn take_verdicts(&mut self) -> Vec<NodeId> {
         std::mem::take(&mut self.new_verdicts)
     }
@@ -89,9 +89,12 @@ impl RestartLog {
         if !is_repeated {
             self.false_verdicts.insert(node, !has_failed);
         }
+
         let is_unnecessary = !is_repeated && !has_failed;
         self.killed.entry(node).or_insert(now);
-        if let Some(restarts) = self.counts.as_mut().filter(|_| now >= self.count_from) {
+        if let Some(restarts) = &mut self.counts
+            && now >= self.count_from
+        {
             restarts.count += 1;
             restarts.unnecessary += u64::from(is_unnecessary);
             restarts.repeated += u64::from(is_repeated);

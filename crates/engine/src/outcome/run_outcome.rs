@@ -100,15 +100,19 @@ impl MissingCounts {
 
     /// The cause that comes first in [`Cause::ALL`].
     pub fn cause(&self) -> Option<Cause> {
-        [
-            (self.blocked > 0, Cause::Partition),
-            (self.not_sent > 0, Cause::Pause),
-            (self.observer_paused, Cause::ObserverPause),
-            (self.queued > 0, Cause::Overload),
-            (self.lost > 0, Cause::Loss),
-        ]
-        .into_iter()
-        .find_map(|(happened, cause)| happened.then_some(cause))
+        if self.blocked > 0 {
+            Some(Cause::Partition)
+        } else if self.not_sent > 0 {
+            Some(Cause::Pause)
+        } else if self.observer_paused {
+            Some(Cause::ObserverPause)
+        } else if self.queued > 0 {
+            Some(Cause::Overload)
+        } else if self.lost > 0 {
+            Some(Cause::Loss)
+        } else {
+            None
+        }
     }
 }
 
@@ -258,7 +262,7 @@ impl CrashRecord {
     }
 }
 
-/// Roughly how long a false positive lasted. A run can have millions, so they are counted in classes.
+/// Roughly how long a false positive lasted. A run can have millions, so only classes are counted.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
@@ -305,7 +309,7 @@ pub struct Outcome {
     pub wrong_opinions: Vec<WrongOpinion>,
     /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
     pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
-    /// The number of those in gossip, which are too many to find their causes.
+    /// The number of wrong opinions in gossip, which are too many to find their causes.
     pub wrong_opinions_without_cause: u64,
     /// How often the cluster marked a living node down.
     pub false_positives: u64,
@@ -313,17 +317,17 @@ pub struct Outcome {
     pub first_false_positive: Option<(Time, NodeId)>,
     /// The false positives by cause, in the order of [`Cause::ALL`].
     pub false_positives_by_cause: [u64; Cause::ALL.len()],
-    /// The same by duration and cause.
+    /// The false positives by duration and cause.
     pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
     /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
     pub false_positives_at_start: u64,
-    /// The same for wrong opinions.
+    /// How many wrong opinions happened only because the run had begun.
     pub wrong_opinions_at_start: u64,
     /// Living nodes that were marked down from the first half of the measured time until its end.
     pub stuck_down: u64,
     /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
     pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
-    /// The number of those in gossip.
+    /// The number of wrong suspicions in gossip, which have no known cause.
     pub false_suspicions_without_cause: u64,
     /// Wrong opinions that began after the warm-up and whose duration is known.
     pub wrong_opinions_ended: u64,
@@ -381,7 +385,7 @@ pub struct SampleOfMembers {
     pub largest_weight: u32,
     /// The variance that the choice of members adds to the number of false positives.
     pub false_positive_variance: f64,
-    /// The same for the number of wrong opinions.
+    /// The variance that the choice of members adds to the number of wrong opinions.
     pub wrong_opinion_variance: f64,
 }
 
@@ -407,9 +411,9 @@ pub struct Leadership {
 pub struct Restarts {
     /// Their number.
     pub count: u64,
-    /// Those of nodes that worked.
+    /// The restarts of nodes that worked.
     pub unnecessary: u64,
-    /// Those of nodes that had not returned from the previous one.
+    /// The restarts of nodes that had not returned from the previous one.
     pub repeated: u64,
     /// The time that they took, in nanoseconds.
     pub downtime_nanos: u128,
@@ -422,13 +426,13 @@ pub struct LeavesAndJoins {
     pub leaves: u64,
     /// The times from a leave until the node was marked down, if it was.
     pub known: Durations,
-    /// The same until all observers considered it dead.
+    /// The times from a leave until all observers considered the node dead.
     pub known_to_all: Durations,
     /// The times from a join until the node was marked up, if it was.
     pub joins: Durations,
 }
 
-/// Enough of some durations for their mean.
+/// The number and the sum of some durations, from which their mean follows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Durations {
     /// Their number.
@@ -437,16 +441,12 @@ pub struct Durations {
     pub(crate) nanos: u128,
 }
 
-impl Extend<Span> for Durations {
-    fn extend<I: IntoIterator<Item = Span>>(&mut self, durations: I) {
-        for duration in durations {
-            self.count += 1;
-            self.nanos += u128::from(duration.nanos());
-        }
-    }
-}
-
 impl Durations {
+    pub(super) fn add(&mut self, duration: Span) {
+        self.count += 1;
+        self.nanos += u128::from(duration.nanos());
+    }
+
     /// Their sum in seconds, and their number.
     pub fn seconds_and_count(self) -> (f64, f64) {
         (self.nanos as f64 / 1e9, self.count as f64)
@@ -495,18 +495,19 @@ impl Outcome {
     /// Completes the digest at the end of the run.
     pub(crate) fn finish_digest(&mut self) {
         let mut digest = self.digest;
-        self.crashes.iter().for_each(|crash| crash.add_to(&mut digest));
-        for counts in [self.wrong_opinions_by_cause, self.false_suspicions_by_cause] {
-            counts.into_iter().for_each(|count| digest.add(count));
+        for crash in &self.crashes {
+            crash.add_to(&mut digest);
         }
+
+        digest.add_all(&self.wrong_opinions_by_cause);
+        digest.add_all(&self.false_suspicions_by_cause);
         for count in [self.wrong_opinions_without_cause, self.false_suspicions_without_cause] {
             if count > 0 {
                 digest.add(count);
             }
         }
-        for count in [self.false_positives, self.wrong_opinions_ended, self.flaps] {
-            digest.add(count);
-        }
+        digest.add_all(&[self.false_positives, self.wrong_opinions_ended, self.flaps]);
+
         for nanos in [
             self.ended_wrong_opinion_nanos,
             self.wrong_opinion_nanos,
@@ -517,10 +518,10 @@ impl Outcome {
         ] {
             digest.add_wide(nanos);
         }
-        [self.unmonitored_nanos, self.split_brain_nanos]
-            .into_iter()
-            .flatten()
-            .for_each(|nanos| digest.add_wide(nanos));
+        for nanos in [self.unmonitored_nanos, self.split_brain_nanos].into_iter().flatten() {
+            digest.add_wide(nanos);
+        }
+
         if let Some(leadership) = self.leadership {
             digest.add_wide(leadership.leaderless_nanos);
             digest.add_wide(leadership.two_leaders_nanos);
@@ -528,7 +529,7 @@ impl Outcome {
             digest.add(leadership.unnecessary_elections);
         }
         if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
-            [count, unnecessary, repeated].into_iter().for_each(|count| digest.add(count));
+            digest.add_all(&[count, unnecessary, repeated]);
             digest.add_wide(downtime_nanos);
         }
         if let Some(LeavesAndJoins { leaves, known, known_to_all, joins }) = self.leaves_and_joins {

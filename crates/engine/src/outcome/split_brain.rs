@@ -5,7 +5,7 @@ use hbsim_base::units::Time;
 use super::uptime::counted_span;
 use crate::protocol::Cluster;
 
-/// How many such pairs there are, and for how long there have been any.
+/// How many pairs of nodes have marked each other down, and for how long there have been any.
 pub(super) struct SplitBrain {
     pairs: u64,
     /// When the present split brain began.

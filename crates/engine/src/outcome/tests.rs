@@ -1,6 +1,6 @@
 //! Short histories with known results.
 
-mod service;
+mod verdicts;
 
 use super::*;
 use crate::outcome::run_outcome::{Cause, CrashOutcome};

@@ -21,7 +21,7 @@ pub(crate) struct Uptime {
     pub(super) subjects_up: u32,
     /// The number of pairs of an observer and a subject that are both up.
     pairs_up: u64,
-    /// Whether these are the pairs in which the observer currently watches the subject.
+    /// Whether a pair only counts while its observer watches its subject.
     pairs_are_watched: bool,
     /// How many observers that are up watch each subject; empty if the topology does not use
     /// detectors.
@@ -42,7 +42,8 @@ pub(crate) struct Uptime {
 
 impl Uptime {
     pub(super) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Uptime {
-        let (subjects, pairs) = (properties.subjects(cluster), properties.counted_pairs(cluster));
+        let subjects = properties.subjects(cluster);
+        let pairs = properties.counted_pairs(cluster);
         // Only observers with a detector for individual nodes say whom they watch.
         let unwatched = match properties.watches {
             Watches::Groups(_) | Watches::Some(_) => subjects,
@@ -84,7 +85,7 @@ impl Uptime {
         self.pairs_up -= pairs + self.watched_pairs_of(node);
     }
 
-    /// The opposite.
+    /// A node restarts, which undoes [`Self::node_crashed`].
     pub(super) fn node_restarted(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.add_time_until(now);
         self.down[node.index()] = false;
@@ -152,8 +153,8 @@ impl Uptime {
         !self.is_unwatched(node)
     }
 
-    /// Whether the crash or the restart of `node` can have changed that for nodes that it does not
-    /// watch.
+    /// Whether the crash or the restart of `node` can have changed [`Self::has_living_observer`]
+    /// for nodes that it does not watch.
     pub(super) fn may_be_last_observer(&self, node: NodeId) -> bool {
         // A node that hangs is up, so its last observer is the second member.
         !self.cluster.is_member(node) || self.subjects_up <= 2
@@ -161,8 +162,10 @@ impl Uptime {
 
     /// How many observers watch `node`, if these pairs count.
     fn watched_pairs_of(&self, node: NodeId) -> u64 {
-        let observers = self.observer_counts.get(node.index()).filter(|_| self.pairs_are_watched);
-        observers.map_or(0, |observers| u64::from(*observers))
+        match self.observer_counts.get(node.index()) {
+            Some(&observers) if self.pairs_are_watched => u64::from(observers),
+            _ => 0,
+        }
     }
 
     /// Adds up the time until `now` during which nodes and pairs were up.

@@ -1,0 +1,60 @@
+//! What is known about why an observer has found a subject silent.
+
+use hbsim_base::units::{Span, Time};
+
+use super::run_outcome::{Cause, MissingCounts};
+
+/// What an observer knew when it suspected a node or declared it dead.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct SilenceEvidence {
+    /// When the last heartbeat that it received had been sent.
+    pub last_heartbeat: Option<Time>,
+    /// Whether it has waited for the first heartbeat since the run began.
+    pub is_since_start: bool,
+    /// What prevented further heartbeats.
+    pub missing: MissingCounts,
+    /// Whether another node reported the death.
+    pub reported_by_other: bool,
+}
+
+impl SilenceEvidence {
+    /// The evidence of an observer that took over the opinion of another node.
+    pub(crate) const REPORTED_BY_OTHER: SilenceEvidence = SilenceEvidence {
+        last_heartbeat: None,
+        is_since_start: false,
+        missing: MissingCounts::NONE,
+        reported_by_other: true,
+    };
+}
+
+/// What is kept of a wrong opinion while it lasts, for its record.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Details {
+    pub cause: Cause,
+    pub evidence: SilenceEvidence,
+    /// How much too late a heartbeat has arrived that would have prevented the opinion.
+    pub late: Option<Span>,
+}
+
+impl Details {
+    /// Most wrong opinions of SWIM have these details, so they are not stored.
+    pub(super) const REPORTED: Details = Details {
+        cause: Cause::ReportedByOther,
+        evidence: SilenceEvidence::REPORTED_BY_OTHER,
+        late: None,
+    };
+}
+
+/// Why a living subject was found silent, or was marked down.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Reason {
+    pub cause: Cause,
+    /// Whether the run had only just begun, and nothing else was wrong.
+    pub is_at_start: bool,
+}
+
+impl Reason {
+    pub(super) fn new(cause: Cause, evidence: &SilenceEvidence) -> Reason {
+        Reason { cause, is_at_start: cause == Cause::StartUp && evidence.is_since_start }
+    }
+}
