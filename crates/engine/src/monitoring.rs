@@ -12,43 +12,47 @@
 //!
 //! Where all members watch each other, a `WatchedSubject` per pair would need too much memory.
 //! There, each observer has a table: see `tables`.
+//!
+//! To follow one subject through this file, read `watch`, `heartbeat_received`, `check_deadline`,
+//! `suspect` and `declare_in_slot`. Methods that return an `Option<Time>` ask the event loop to
+//! call `check_deadline` at that time.
 
 mod channels;
 mod check_times;
 mod clocks;
 mod closed_connections;
-mod deadlines;
-mod evidence;
-mod membership;
 mod missing_messages;
 mod observers;
 mod pause_guard;
 mod policy;
-mod quiet_pairs;
 mod rate_limit;
 mod recovery;
+mod rejoins;
 mod tables;
 mod verdict_policy;
 mod watched_pairs;
 
+use std::collections::BTreeSet;
+
 use hbsim_base::units::{Span, Time};
 
-use super::event_log::Event;
+use super::event_log::{Event, Silence};
+use super::network::DropReason;
 use super::node_order::{IndexPair, NodeIndex, NodeOrder};
-use super::outcome::Scorer;
+use super::outcome::{Scorer, SilenceEvidence};
 use super::protocol::prefetch::prefetch;
 use super::protocol::{
-    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Properties, RandomStreams,
+    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Pair, Properties, RandomStreams,
+    SuspicionReason,
 };
 use super::run_facts::RunFacts;
 use channels::Channels;
 use closed_connections::ClosedConnections;
-pub(crate) use membership::Check;
+use missing_messages::{AffectedLog, MissingMessage};
 pub(crate) use observers::Notification;
 use observers::Observers;
 pub(crate) use policy::grid_at_or_after;
 pub use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy};
-pub(crate) use quiet_pairs::QuietPair;
 pub use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
 pub(crate) use tables::Tables;
@@ -79,6 +83,30 @@ struct WatchedSubject<M> {
     is_watched: bool,
 }
 
+impl<M> WatchedSubject<M> {
+    /// A trusted subject of which nothing has been heard since `start`.
+    fn new(detector: &impl Detector<History = M>, start: Time) -> Self {
+        WatchedSubject {
+            history: detector.start(start),
+            newest_sent: start,
+            next_check: Time::NEVER,
+            opinion: Opinion::Trusted,
+            has_heartbeat: false,
+            is_watched: true,
+        }
+    }
+
+    fn unwatched(detector: &impl Detector<History = M>) -> Self {
+        WatchedSubject { is_watched: false, ..WatchedSubject::new(detector, Time::ZERO) }
+    }
+}
+
+/// What an observer must check.
+pub(crate) enum Check {
+    Pair(IndexPair),
+    Table(NodeIndex),
+}
+
 /// All observers of a run: what they know, and whom they suspect. All follow the same
 /// [`MonitoringPolicy`].
 ///
@@ -91,7 +119,7 @@ pub(crate) struct FailureDetector<D: Detector> {
     /// The slot of each pair that can be watched, and what its observer knows.
     watched_pairs: WatchedPairs,
     subjects: Vec<WatchedSubject<D::History>>,
-    /// Used instead of these where all members watch each other.
+    /// Used instead of `watched_pairs` and `subjects` where all members watch each other.
     pub tables: Tables<D>,
     pub observers: Observers<D>,
 
@@ -114,7 +142,8 @@ impl<D: Detector> FailureDetector<D> {
         policy: &MonitoringPolicy<D>,
         facts: RunFacts,
         properties: &Properties,
-        channels: (u8, u32),
+        channel_count: u8,
+        required_channels: u32,
         random_streams: RandomStreams,
         scorer: Scorer,
     ) -> FailureDetector<D> {
@@ -142,7 +171,7 @@ impl<D: Detector> FailureDetector<D> {
                 scorer,
             ),
             recovery_progress: vec![NOT_RECOVERING; recovery_count],
-            channels: Channels::new(&policy.detector, channels, pair_count),
+            channels: Channels::new(&policy.detector, channel_count, required_channels, pair_count),
             closed_connections: ClosedConnections::default(),
             expiry_is_final: properties.heartbeats.expiry_is_final,
         }
@@ -156,16 +185,15 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The nodes that watch a subject now.
     pub(crate) fn current_observers_of(&self, subject: NodeIndex) -> Vec<NodeId> {
-        let is_watching = |observer: &NodeIndex| {
-            self.watched_pairs
-                .slot(&self.node_order, *observer, subject)
-                .is_some_and(|slot| self.subjects[slot].is_watched)
-        };
-        self.watched_pairs
-            .observers()
-            .filter(is_watching)
-            .map(|observer| self.node_order.node_at(observer))
-            .collect()
+        let mut observers = Vec::new();
+        for observer in self.watched_pairs.observers() {
+            if let Some(slot) = self.slot(IndexPair { observer, subject })
+                && self.subjects[slot].is_watched
+            {
+                observers.push(self.node_order.node_at(observer));
+            }
+        }
+        observers
     }
 
     /// An observer has crashed. It checks nothing any more; its last opinions remain.
@@ -219,8 +247,8 @@ impl<D: Detector> FailureDetector<D> {
 
         // The rate limit needs the old state of the pair, so it is updated first.
         let was_watched = self.subjects[slot].is_watched;
-        self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
-        self.subjects[slot] = WatchedSubject::watched_since(&self.observers.policy.detector, now);
+        self.update_verdict_queue(pair.observer, ids.subject, slot, true, now);
+        self.subjects[slot] = WatchedSubject::new(&self.observers.policy.detector, now);
         if let Some(channels) = &mut self.channels {
             channels.start(&self.observers.policy.detector, slot, now);
         }
@@ -241,7 +269,7 @@ impl<D: Detector> FailureDetector<D> {
         self.observers.scorer.reset_opinion(ids, now);
         self.observers.facts.log(now, Event::WatchingEnded(ids));
 
-        self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
+        self.update_verdict_queue(pair.observer, ids.subject, slot, false, now);
         if self.subjects[slot].is_watched {
             self.observers.scorer.unwatched(ids.subject, now);
         }
@@ -251,29 +279,30 @@ impl<D: Detector> FailureDetector<D> {
     /// Updates the counts of watched and untrusted subjects on which the rate limit depends.
     fn update_verdict_queue(
         &mut self,
-        (observer, subject): (NodeIndex, NodeId),
+        observer: NodeIndex,
+        subject: NodeId,
         slot: usize,
         will_watch: bool,
         now: Time,
     ) {
         let Some(queues) = &mut self.observers.verdict_queues else { return };
         let WatchedSubject { is_watched, opinion, .. } = self.subjects[slot];
-        queues.watch_changed(
-            (observer, subject),
-            (is_watched, will_watch),
-            is_watched && opinion != Opinion::Trusted,
-        );
+        queues.watch_changed(observer, is_watched, will_watch);
+        if is_watched && opinion != Opinion::Trusted {
+            queues.trusted(observer, subject);
+        }
         self.observers.schedule_verdicts(observer, now);
     }
 
-    /// An observer has received a heartbeat. Returns the time of the next check if it is earlier
-    /// than the pending one.
+    /// An observer has received a heartbeat. If that is a reply, `exchange_started` is when the
+    /// request was sent. Returns the time of the next check if it is earlier than the pending one.
     #[inline(always)]
     pub(crate) fn heartbeat_received(
         &mut self,
         pair: IndexPair,
         channel: u8,
-        (exchange_started, sent): (Time, Time),
+        exchange_started: Time,
+        sent: Time,
         now: Time,
     ) -> Option<Time> {
         let slot = self.slot(pair)?;
@@ -290,12 +319,14 @@ impl<D: Detector> FailureDetector<D> {
         if self.channels.is_some() {
             return self.heartbeat_received_on_channel(
                 pair,
-                (slot, channel),
-                (exchange_started, sent),
+                slot,
+                channel,
+                exchange_started,
+                sent,
                 now,
             );
         }
-        self.record_heartbeat(pair, slot, (exchange_started, sent), now)
+        self.record_heartbeat(pair, slot, exchange_started, sent, now)
     }
 
     /// Whether the deadline of a subject has passed, but it was not declared dead yet.
@@ -311,7 +342,8 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         pair: IndexPair,
         slot: usize,
-        (exchange_started, sent): (Time, Time),
+        exchange_started: Time,
+        sent: Time,
         now: Time,
     ) -> Option<Time> {
         let counts_from = self.observers.counts_from(pair.observer, sent, now);
@@ -344,7 +376,91 @@ impl<D: Detector> FailureDetector<D> {
         self.log_deadline(pair, slot, now);
         match opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
-            _ => self.heartbeat_from_untrusted(pair, slot, (sent, now)),
+            _ => self.heartbeat_from_untrusted(pair, slot, sent, now),
+        }
+    }
+
+    /// A heartbeat has arrived on one of several channels.
+    #[cold]
+    fn heartbeat_received_on_channel(
+        &mut self,
+        pair: IndexPair,
+        slot: usize,
+        channel: u8,
+        exchange_started: Time,
+        sent: Time,
+        now: Time,
+    ) -> Option<Time> {
+        let counts_from = self.observers.counts_from(pair.observer, sent, now);
+        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        let policy = &self.observers.policy;
+        let last_started =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
+        let channels = self.channels.as_mut()?;
+        if !channels.heartbeat_received(&policy.detector, slot, channel, last_started, arrival) {
+            return None;
+        }
+
+        // Another channel may have delivered a newer heartbeat already.
+        let subject = &mut self.subjects[slot];
+        subject.newest_sent =
+            if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
+        subject.has_heartbeat = true;
+
+        let opinion = subject.opinion;
+        self.log_deadline(pair, slot, now);
+        match opinion {
+            Opinion::Trusted => self.schedule_check(pair, slot, now),
+            _ => self.heartbeat_from_untrusted(pair, slot, sent, now),
+        }
+    }
+
+    /// A heartbeat from a suspected or dead subject has arrived. Returns the time of the next
+    /// check.
+    fn heartbeat_from_untrusted(
+        &mut self,
+        pair: IndexPair,
+        slot: usize,
+        sent: Time,
+        now: Time,
+    ) -> Option<Time> {
+        let opinion = self.subjects[slot].opinion;
+        let ids = pair.ids(&self.node_order);
+        if opinion == Opinion::Dead
+            && !self.observers.accepts_heartbeat_from_dead(pair, ids, sent, now)
+        {
+            return None;
+        }
+        if now > self.deadline(pair, slot, &self.subjects[slot].history) {
+            return None; // The heartbeat is so old that its deadline has passed.
+        }
+
+        self.observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        if opinion == Opinion::Dead
+            && let Some(recovery) = self.recovery_progress.get_mut(slot)
+            && !recovery.count_heartbeat(&self.observers.policy.verdict, now)
+        {
+            return self.schedule_check(pair, slot, now);
+        }
+
+        let subject = &mut self.subjects[slot];
+        subject.opinion = Opinion::Trusted;
+        self.observers.policy.detector.trusted_again(&mut subject.history);
+        // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a
+        // normal one.
+        subject.next_check = Time::NEVER;
+        self.reset_recovery(slot);
+        self.observers.report_trust(pair, ids, opinion, now);
+        self.schedule_check(pair, slot, now)
+    }
+
+    fn is_recovering(&self, slot: usize) -> bool {
+        self.recovery_progress.get(slot).is_some_and(|recovery| recovery.successes > 0)
+    }
+
+    fn reset_recovery(&mut self, slot: usize) {
+        if let Some(recovery) = self.recovery_progress.get_mut(slot) {
+            *recovery = NOT_RECOVERING;
         }
     }
 
@@ -379,7 +495,7 @@ impl<D: Detector> FailureDetector<D> {
                 // A recovery needs replies without a gap.
                 self.reset_recovery(slot);
                 // A dead subject only needs a check while the observer waits for its start.
-                if self.observers.returns.is_timed(pair) {
+                if self.observers.rejoins.has_startup_timeout(pair) {
                     self.schedule_check(pair, slot, now)
                 } else {
                     None
@@ -394,7 +510,8 @@ impl<D: Detector> FailureDetector<D> {
     pub(crate) fn next_heartbeat_announced(
         &mut self,
         pair: IndexPair,
-        (sent, period): (Time, Span),
+        sent: Time,
+        period: Span,
         now: Time,
     ) -> Option<Time> {
         let slot = self.slot(pair)?;
@@ -433,40 +550,567 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Since when too few of several channels have had a heartbeat. `None` if there is one channel.
-    fn channels_silent_from(&self, slot: usize) -> Option<Time> {
-        Some(self.channels.as_ref()?.silent_from(slot))
+    /// Messages sent from this time on could have ended the silence of a subject.
+    #[inline]
+    fn silent_from(&self, slot: usize) -> Time {
+        if let Some(channels) = &self.channels {
+            return channels.silent_from(slot);
+        }
+        let subject = &self.subjects[slot];
+        if subject.has_heartbeat { subject.newest_sent.just_after() } else { subject.newest_sent }
     }
 }
 
-impl<M> WatchedSubject<M> {
-    /// Messages sent from this time on could have ended the silence.
-    fn silent_from(&self) -> Time {
-        if self.has_heartbeat { self.newest_sent.just_after() } else { self.newest_sent }
-    }
+/// Checks: a subject whose deadline has passed is suspected, and then declared dead.
+impl<D: Detector> FailureDetector<D> {
+    /// Runs a check that was scheduled for now. Returns the time of the next one.
+    pub(crate) fn check_deadline(&mut self, pair: IndexPair, now: Time) -> Option<Time> {
+        let slot = self.slot(pair)?;
+        let subject = &mut self.subjects[slot];
+        if subject.next_check > now {
+            // Checks are never removed from the queue. This one is outdated.
+            return None;
+        }
+        subject.next_check = Time::NEVER;
 
-    fn unwatched(detector: &impl Detector<History = M>) -> WatchedSubject<M> {
-        WatchedSubject::with_history(detector.start(Time::ZERO))
-    }
+        let subject = &self.subjects[slot];
+        let opinion = subject.opinion;
+        let deadline = self.deadline(pair, slot, &subject.history);
+        let is_closed = opinion == Opinion::Trusted
+            && self.closed_connections.is_closed(pair, subject.newest_sent);
+        let is_overdue = match self.observers.policy.check {
+            CheckSchedule::Grid(_) => {
+                now >= self.observers.check_times.first_check_after(pair.observer, deadline)
+            }
+            CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
+        };
+        // The only check of a suspected subject is the one that confirms the suspicion.
+        let is_due = opinion == Opinion::Suspected || is_overdue || is_closed;
 
-    fn watched_since(detector: &impl Detector<History = M>, now: Time) -> WatchedSubject<M> {
-        WatchedSubject {
-            is_watched: true,
-            newest_sent: now,
-            ..WatchedSubject::with_history(detector.start(now))
+        // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
+        if is_due
+            && opinion != Opinion::Dead
+            && let Some(until) = self.observers.pause_guards.active_until(pair.observer, now)
+        {
+            self.subjects[slot].next_check = until;
+            return Some(until);
+        }
+
+        match opinion {
+            Opinion::Suspected => {
+                self.declare_or_enqueue(pair, slot, now);
+                None
+            }
+            // A heartbeat has moved the deadline since this check was scheduled.
+            _ if !is_due => self.schedule_check(pair, slot, now),
+            Opinion::Trusted => self.suspect(pair, slot, now),
+            Opinion::Dead => {
+                // It has fallen silent during its recovery, or has not started in time.
+                self.reset_recovery(slot);
+                self.observers.dead_subject_expired(pair, pair.ids(&self.node_order));
+                None
+            }
         }
     }
 
-    fn with_history(history: M) -> WatchedSubject<M> {
-        let (newest_sent, next_check, opinion) = (Time::ZERO, Time::NEVER, Opinion::Trusted);
-        WatchedSubject {
-            history,
-            newest_sent,
-            next_check,
-            opinion,
-            has_heartbeat: false,
-            is_watched: false,
+    /// The subjects that an observer must check after a pause, in the order of their ids. If it has
+    /// missed a scan, that scan runs now and finds all deadlines that have passed, also in its
+    /// table.
+    pub(crate) fn missed_checks(
+        &mut self,
+        observer: NodeIndex,
+        paused_since: Time,
+        now: Time,
+    ) -> Vec<NodeIndex> {
+        let missed_scan = matches!(self.observers.policy.check, CheckSchedule::Scan { .. })
+            && self.observers.check_times.scan_at_or_after(observer, paused_since) <= now;
+        if missed_scan {
+            self.tables.make_check_due(observer, now);
         }
+
+        let mut due = Vec::new();
+        for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
+            let pair = IndexPair { observer, subject };
+            let watched = &self.subjects[slot];
+            // A suspicion is confirmed by a timer, not by a scan.
+            let is_scanned =
+                missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
+            let is_overdue = is_scanned && now > self.deadline(pair, slot, &watched.history);
+            let watched = &mut self.subjects[slot];
+            if is_overdue {
+                watched.next_check = now;
+            }
+            if watched.next_check <= now {
+                due.push(subject);
+            }
+        }
+
+        due.sort_by_key(|subject| self.node_order.node_at(*subject));
+        due
+    }
+
+    /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
+    fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
+        let evidence = self.evidence_of_silence(pair, slot);
+        self.observers.report_suspicion(pair.observer, pair.ids(&self.node_order), &evidence, now);
+        self.log_reason_for_suspicion(pair, slot, now);
+        self.subjects[slot].opinion = Opinion::Suspected;
+
+        let Some(check) = self.observers.confirmed_at(pair.ids(&self.node_order), now) else {
+            self.declare_or_enqueue(pair, slot, now);
+            return None;
+        };
+        self.subjects[slot].next_check = check;
+        Some(check)
+    }
+
+    /// Records a suspicion and its reason, if this run records events: a long silence or a closed
+    /// connection.
+    #[inline]
+    fn log_reason_for_suspicion(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if !self.observers.facts.records_events() {
+            return;
+        }
+
+        let ids = pair.ids(&self.node_order);
+        let newest_sent = self.subjects[slot].newest_sent;
+        let silence = if self.closed_connections.is_closed(pair, newest_sent) {
+            self.observers.facts.log(now, Event::ConnectionClosed(ids));
+            None
+        } else {
+            Some(self.silence(pair, slot))
+        };
+        self.observers.log_suspicion(ids, silence, now);
+    }
+
+    /// Records the deadline after a heartbeat, if this run records events.
+    #[inline(always)]
+    fn log_deadline(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if self.observers.facts.records_events() {
+            let silence = self.silence(pair, slot);
+            self.observers
+                .facts
+                .log(now, Event::DeadlineSet { pair: pair.ids(&self.node_order), silence });
+        }
+    }
+
+    /// The present silence of a subject.
+    #[cold]
+    fn silence(&self, pair: IndexPair, slot: usize) -> Silence {
+        let WatchedSubject { history, .. } = &self.subjects[slot];
+        let since = match &self.channels {
+            Some(channels) => channels.silent_from(slot),
+            None => self.observers.policy.detector.silent_since(history),
+        };
+        Silence { since, deadline: self.deadline(pair, slot, history) }
+    }
+
+    /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected
+    /// before its deadline. Returns when to check it again.
+    pub(crate) fn connection_closed(
+        &mut self,
+        pair: IndexPair,
+        crashed: Time,
+        now: Time,
+    ) -> Option<Time> {
+        let slot = self.slot(pair)?;
+        // After a restart, the closed connection belongs to an earlier process of the observer.
+        let observer_restarted =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
+        let subject = &mut self.subjects[slot];
+        // Also true if watching began after the crash.
+        let subject_restarted = subject.newest_sent >= crashed;
+        if observer_restarted
+            || !subject.is_watched
+            || subject.opinion != Opinion::Trusted
+            || subject_restarted
+        {
+            return None;
+        }
+
+        // Heartbeats from before the crash may still arrive. They do not count any more.
+        let guarded_until = self.observers.pause_guards.active_until(pair.observer, now);
+        subject.newest_sent = crashed;
+        subject.has_heartbeat = true;
+        subject.next_check = guarded_until.unwrap_or(Time::NEVER);
+        self.closed_connections.insert(pair, crashed);
+
+        if guarded_until.is_some() {
+            // The check at the end of the guard will find the closed connection.
+            return guarded_until;
+        }
+        self.suspect(pair, slot, now)
+    }
+
+    /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
+    fn declare_or_enqueue(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if self.observers.verdict_queues.is_some() {
+            self.observers.enqueue_death(pair.observer, pair.ids(&self.node_order), now);
+        } else {
+            self.declare_in_slot(pair, slot, now);
+        }
+    }
+
+    /// Declares as many queued deaths as the rate limit permits now. The call was requested by a
+    /// [`Notification`].
+    pub(crate) fn declare_deaths(&mut self, observer: NodeIndex, now: Time) {
+        let Some(queues) = &self.observers.verdict_queues else { return };
+        if queues.next_verdict(observer) > now {
+            return; // Replaced by another call.
+        }
+
+        let is_guarded = self.observers.pause_guards.active_until(observer, now).is_some();
+        while let Some(queues) = &mut self.observers.verdict_queues
+            && let Some(subject) = queues.take_next(observer, is_guarded, now)
+        {
+            self.declare(IndexPair { observer, subject: self.node_order.index_of(subject) }, now);
+        }
+
+        if let Some(queues) = &self.observers.verdict_queues
+            && self.observers.facts.records_events()
+        {
+            for subject in queues.queued_since(observer, now) {
+                let pair = Pair { observer: self.node_order.node_at(observer), subject };
+                self.observers.facts.log(now, Event::VerdictDelayed(pair));
+            }
+        }
+        self.observers.schedule_verdicts(observer, now);
+    }
+
+    /// An observer declares a subject dead, whether that has a slot or is in a table.
+    fn declare(&mut self, pair: IndexPair, now: Time) {
+        if let Some(slot) = self.slot(pair) {
+            self.declare_in_slot(pair, slot, now);
+        } else if let Some(entry) = self.tables.entry_of(&self.observers, pair) {
+            self.tables.declare(&mut self.observers, entry, now);
+        }
+    }
+
+    fn declare_in_slot(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        self.subjects[slot].opinion = Opinion::Dead;
+        self.reset_recovery(slot);
+        let evidence = self.evidence_of_silence(pair, slot);
+        self.observers.report_death(pair.ids(&self.node_order), &evidence, now);
+    }
+
+    /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
+    /// the pending one.
+    #[inline(always)]
+    fn schedule_check(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
+        let subject = &self.subjects[slot];
+        let deadline = self.deadline(pair, slot, &subject.history);
+        if deadline.just_after() >= subject.next_check {
+            return None; // The usual case after a heartbeat.
+        }
+        self.schedule_check_after(deadline, pair, slot, now)
+    }
+
+    /// Schedules a check for when `deadline` has passed, which is before the pending check.
+    fn schedule_check_after(
+        &mut self,
+        deadline: Time,
+        pair: IndexPair,
+        slot: usize,
+        now: Time,
+    ) -> Option<Time> {
+        let check = self.observers.check_times.first_check_after(pair.observer, deadline).max(now);
+        let subject = &mut self.subjects[slot];
+        if check >= subject.next_check {
+            // With scans, an earlier deadline can still fall on the pending check.
+            return None;
+        }
+        subject.next_check = check;
+        Some(check)
+    }
+
+    /// Changes the speed of an observer's clock. Returns new check times for its subjects.
+    pub(crate) fn set_clock_rate(
+        &mut self,
+        observer: NodeIndex,
+        rate: f64,
+        now: Time,
+    ) -> Vec<(IndexPair, Time)> {
+        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes());
+
+        let slots: Vec<(usize, NodeIndex)> =
+            self.watched_pairs.slots_of(&self.node_order, observer).collect();
+        let mut checks = Vec::new();
+        for (slot, subject) in slots {
+            let pair = IndexPair { observer, subject };
+            // The confirmation time of a suspicion does not depend on the clock.
+            if !self.subjects[slot].is_watched || self.subjects[slot].opinion == Opinion::Suspected
+            {
+                continue;
+            }
+            if let Some(check) = self.schedule_check(pair, slot, now) {
+                checks.push((pair, check));
+            }
+        }
+        checks
+    }
+}
+
+/// Subjects that leave as planned, or start again.
+impl<D: Detector> FailureDetector<D> {
+    /// An observer learns of a planned leave. It needs no confirmation, and no limit delays it.
+    pub(crate) fn subject_left(&mut self, pair: IndexPair, now: Time) {
+        let Some(opinion) = self.opinion(pair) else { return };
+        if opinion == Opinion::Dead {
+            return;
+        }
+
+        if let Some(slot) = self.slot(pair) {
+            self.subjects[slot].next_check = Time::NEVER;
+        }
+
+        // For the rate limit, the subject must count as untrusted exactly once, and must not wait
+        // in the queue. So an earlier suspicion is withdrawn first.
+        if let Some(queues) = &mut self.observers.verdict_queues {
+            if opinion == Opinion::Suspected {
+                queues.trusted(pair.observer, self.node_order.node_at(pair.subject));
+            }
+            queues.suspected(pair.observer);
+        }
+
+        self.declare(pair, now);
+    }
+
+    /// What an observer thinks of a subject, if it watches it.
+    fn opinion(&self, pair: IndexPair) -> Option<Opinion> {
+        if let Some(slot) = self.slot(pair) {
+            let subject = &self.subjects[slot];
+            return subject.is_watched.then_some(subject.opinion);
+        }
+        let entry = self.tables.entry_of(&self.observers, pair)?;
+        Some(self.tables.opinion(entry))
+    }
+
+    /// The initial delay is over. Observers that consider the subject dead give it one timeout to
+    /// answer. Returns their checks.
+    pub(crate) fn restart_timeouts(&mut self, subject: NodeIndex, now: Time) -> Vec<(Check, Time)> {
+        if self.observers.rejoins.is_awaited(subject, now) {
+            return Vec::new(); // It has left or started again in the meantime.
+        }
+
+        let mut waiting_observers = BTreeSet::new();
+        let mut checks = Vec::new();
+        for observer in (0..self.observers.cluster.nodes()).map(NodeIndex) {
+            let pair = IndexPair { observer, subject };
+            if self.opinion(pair) != Some(Opinion::Dead)
+                || self.observers.scorer.uptime.is_down(self.node_order.node_at(observer))
+            {
+                continue;
+            }
+            waiting_observers.insert(observer);
+
+            if let Some(slot) = self.slot(pair) {
+                // With an empty history, the deadline is one timeout from now.
+                let detector = &self.observers.policy.detector;
+                self.subjects[slot].history = detector.start(now);
+                if let Some(channels) = &mut self.channels {
+                    channels.start(detector, slot, now);
+                }
+                if let Some(time) = self.schedule_check(pair, slot, now) {
+                    checks.push((Check::Pair(pair), time));
+                }
+            } else if let Some(entry) = self.tables.entry_of(&self.observers, pair)
+                && let Some(time) = self.tables.restart_timeout(&self.observers, entry, now)
+            {
+                checks.push((Check::Table(observer), time));
+            }
+        }
+
+        self.observers.rejoins.begin_startup_timeouts(subject, waiting_observers);
+        checks
+    }
+}
+
+/// Evidence: the last heartbeat, and the messages that have gone missing since. The scorer derives
+/// the cause of a wrong opinion from it.
+impl<D: Detector> FailureDetector<D> {
+    /// The topology's protocol suspects a subject or considers it dead, instead of the detector.
+    pub(crate) fn opinion_of_protocol(
+        &mut self,
+        pair: IndexPair,
+        opinion: Opinion,
+        reason: SuspicionReason,
+        now: Time,
+    ) {
+        let evidence = match reason {
+            // Includes the request sent at `since`, which may be the message that went missing.
+            SuspicionReason::Silence(since) => {
+                self.observers.evidence_from(pair, self.slot(pair), Some(since), since)
+            }
+            SuspicionReason::ReportedByOther => SilenceEvidence::REPORTED_BY_OTHER,
+        };
+        let scorer = &mut self.observers.scorer;
+        let pair = pair.ids(&self.node_order);
+        if opinion == Opinion::Dead {
+            scorer.declare(pair, now, &evidence);
+        } else {
+            scorer.suspect(pair, now, &evidence);
+        }
+    }
+
+    /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a
+    /// subject.
+    pub(crate) fn message_missing(
+        &mut self,
+        from: NodeIndex,
+        to: NodeIndex,
+        reason: DropReason,
+        sent: Time,
+    ) {
+        if let Some(recent_faults) = &mut self.observers.scorer.recent_faults {
+            let [from, to] = [from, to].map(|node| self.node_order.node_at(node));
+            match reason {
+                DropReason::Lost => recent_faults.message_lost([from, to], sent),
+                DropReason::Queued => recent_faults.message_queued(to, sent),
+                // Pauses and partitions are known as such.
+                DropReason::ReceiverPaused | DropReason::Blocked => (),
+            }
+        }
+        if !self.observers.scorer.wants_evidence() {
+            return;
+        }
+
+        let log_of = |observer, subject| {
+            let slot = self.slot(IndexPair { observer, subject })?;
+            Some(AffectedLog { index: slot, relevant_from: self.silent_from(slot) })
+        };
+        // A message from the observer matters only if the subject answers requests.
+        let of_sender =
+            if self.observers.missing_messages.polls_subjects() { log_of(from, to) } else { None };
+        let of_receiver = log_of(to, from);
+
+        let message = MissingMessage { sent, from, to };
+        self.observers.missing_messages.record(message, reason, [of_receiver, of_sender]);
+    }
+
+    /// A node is paused and could not act at `due`.
+    pub(crate) fn action_delayed(&mut self, node: NodeIndex, due: Time) {
+        if self.observers.scorer.wants_evidence() {
+            self.observers.missing_messages.action_delayed(node, due);
+        }
+    }
+
+    /// A node is busy with requests, and could not send at `due`.
+    pub(crate) fn action_queued(&mut self, node: NodeIndex, due: Time) {
+        if let Some(recent_faults) = &mut self.observers.scorer.recent_faults {
+            recent_faults.message_queued(self.node_order.node_at(node), due);
+        }
+        self.observers.missing_messages.action_queued(node, due);
+    }
+
+    /// The evidence for a decision of the detector.
+    fn evidence_of_silence(&self, pair: IndexPair, slot: usize) -> SilenceEvidence {
+        let subject = &self.subjects[slot];
+        let last_heartbeat = subject.has_heartbeat.then_some(subject.newest_sent);
+        self.observers.evidence_from(pair, Some(slot), last_heartbeat, self.silent_from(slot))
+    }
+}
+
+/// A pair and its slot, which is the same for all detectors.
+#[derive(Clone, Copy)]
+pub(crate) struct QuietPair {
+    /// The observer and the subject.
+    pub pair: IndexPair,
+    slot: usize,
+}
+
+/// The fast path reports heartbeats before they are due, as long as they cannot change an opinion.
+impl<D: Detector> FailureDetector<D> {
+    /// The pair, if the opinion of the observer is settled. Either the subject is up and trusted,
+    /// and a heartbeat only moves its deadline. Or it is down, and the observer no longer waits for
+    /// it.
+    pub(crate) fn quiet_pair(&self, pair: IndexPair, is_up: bool, now: Time) -> Option<QuietPair> {
+        let slot = self.slot(pair)?;
+        let subject = &self.subjects[slot];
+        let last_started =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
+
+        let is_settled = match subject.opinion {
+            _ if !subject.is_watched => !is_up,
+            Opinion::Dead => !is_up,
+            Opinion::Suspected => false,
+            Opinion::Trusted => {
+                is_up
+                    && subject.has_heartbeat
+                    && (last_started..now).contains(&subject.newest_sent)
+                    && !self.closed_connections.is_closed(pair, subject.newest_sent)
+                    && self.observers.pause_guards.active_until(pair.observer, now).is_none()
+            }
+        };
+        is_settled.then_some(QuietPair { pair, slot })
+    }
+
+    /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
+    pub(crate) fn fixed_timeout(&self) -> Option<Span> {
+        let MonitoringPolicy { detector, at_deadline, .. } = &self.observers.policy;
+        if !detector.has_fixed_timeout() {
+            return None;
+        }
+        let deadline = at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
+        Some(deadline.since_start().min(Span::LONGEST))
+    }
+
+    /// Heartbeats that travel longer than this are ignored.
+    pub(crate) fn max_latency(&self) -> Span {
+        self.observers.policy.max_latency
+    }
+
+    /// The last moment at which the next heartbeat is in time.
+    #[inline]
+    pub(crate) fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
+        let policy = &self.observers.policy;
+        policy.at_deadline.deadline(policy.detector.deadline(&self.subjects[slot].history))
+    }
+
+    /// A heartbeat will arrive in time. It may announce when the next one follows.
+    #[inline]
+    pub(crate) fn heartbeat_counted(
+        &mut self,
+        QuietPair { pair, slot }: QuietPair,
+        arrival: HeartbeatArrival,
+        announced: Option<Span>,
+    ) {
+        let counts_from = self.observers.counts_from(pair.observer, arrival.sent, arrival.arrived);
+        let detector = &self.observers.policy.detector;
+        let subject = &mut self.subjects[slot];
+        subject.newest_sent = arrival.sent;
+        detector
+            .heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
+        if let Some(period) = announced
+            && detector.silent_since(&subject.history) == counts_from
+        {
+            detector.next_heartbeat_announced(&mut subject.history, period);
+        }
+    }
+
+    /// A dead subject will not reply to these probes.
+    pub(crate) fn misses_counted(
+        &mut self,
+        QuietPair { slot, .. }: QuietPair,
+        probes: impl Iterator<Item = MissedReply>,
+    ) {
+        let history = &mut self.subjects[slot].history;
+        for missed in probes {
+            self.observers.policy.detector.reply_missed(history, missed);
+        }
+        self.reset_recovery(slot);
+    }
+
+    /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new
+    /// check, if one is needed.
+    pub(crate) fn check_after_counting(
+        &mut self,
+        QuietPair { pair, slot }: QuietPair,
+        arrived: Time,
+    ) -> Option<Time> {
+        if self.subjects[slot].next_check <= arrived {
+            self.subjects[slot].next_check = Time::NEVER;
+        }
+        self.schedule_check(pair, slot, arrived)
     }
 }
 

@@ -6,10 +6,8 @@
 
 use hbsim_base::units::Time;
 
-use super::FailureDetector;
 use crate::network::Network;
-use crate::node_order::IndexPair;
-use crate::protocol::{Detector, HeartbeatArrival, Opinion};
+use crate::protocol::{Detector, HeartbeatArrival};
 
 /// The history of each channel of each pair.
 pub(super) struct Channels<M> {
@@ -29,31 +27,33 @@ struct ChannelHistory<M> {
     newest_sent: Option<Time>,
 }
 
+impl<M> ChannelHistory<M> {
+    fn new(detector: &impl Detector<History = M>, now: Time) -> Self {
+        ChannelHistory { history: detector.start(now), started: now, newest_sent: None }
+    }
+}
+
 impl<M> Channels<M> {
     /// `None` if there is only one channel.
     pub(super) fn new(
         detector: &impl Detector<History = M>,
-        (count, required): (u8, u32),
+        count: u8,
+        required: u32,
         pair_count: usize,
     ) -> Option<Channels<M>> {
         let count = usize::from(count);
-        let new_history = || ChannelHistory {
-            history: detector.start(Time::ZERO),
-            started: Time::ZERO,
-            newest_sent: None,
-        };
-        (count > 1).then(|| Channels {
-            count,
-            required: required as usize,
-            histories: (0..pair_count * count).map(|_| new_history()).collect(),
-        })
+        if count <= 1 {
+            return None;
+        }
+        let histories =
+            (0..pair_count * count).map(|_| ChannelHistory::new(detector, Time::ZERO)).collect();
+        Some(Channels { count, required: required as usize, histories })
     }
 
     /// An observer starts to watch the subject in this slot.
     pub(super) fn start(&mut self, detector: &impl Detector<History = M>, slot: usize, now: Time) {
         for channel in &mut self.histories[slot * self.count..][..self.count] {
-            *channel =
-                ChannelHistory { history: detector.start(now), started: now, newest_sent: None };
+            *channel = ChannelHistory::new(detector, now);
         }
     }
 
@@ -61,21 +61,26 @@ impl<M> Channels<M> {
     pub(super) fn heartbeat_received<D: Detector<History = M>>(
         &mut self,
         detector: &D,
-        (slot, channel): (usize, u8),
+        slot: usize,
+        channel: u8,
         last_started: Time,
         arrival: HeartbeatArrival,
     ) -> bool {
         let channel = &mut self.histories[slot * self.count + usize::from(channel)];
-        let is_late = channel.newest_sent.is_some_and(|newest| arrival.sent <= newest);
-        if is_late {
-            return false;
+        if let Some(newest) = channel.newest_sent {
+            if arrival.sent <= newest {
+                // A newer heartbeat has overtaken this one.
+                return false;
+            }
+            if detector.resets_after_restart()
+                && newest < last_started
+                && arrival.sent >= last_started
+            {
+                // The first heartbeat after a restart. The downtime must not count as an interval.
+                channel.history = detector.start(arrival.counts_from);
+            }
         }
-        let is_first_after_restart =
-            channel.newest_sent.is_some_and(|newest| newest < last_started)
-                && arrival.sent >= last_started;
-        if detector.resets_after_restart() && is_first_after_restart {
-            channel.history = detector.start(arrival.counts_from);
-        }
+
         channel.newest_sent = Some(arrival.sent);
         detector.heartbeat_received(&mut channel.history, arrival);
         true
@@ -93,7 +98,8 @@ impl<M> Channels<M> {
         self.deciding_time(slot, |channel| detector.deadline(&channel.history))
     }
 
-    /// The latest time that the required number of channels reach.
+    /// The latest time that the required number of channels reach. For example, if two channels are
+    /// required, this is the second latest of their times.
     fn deciding_time(&self, slot: usize, time_of: impl Fn(&ChannelHistory<M>) -> Time) -> Time {
         let mut times = [Time::ZERO; Network::MAX_CHANNELS];
         let times = &mut times[..self.count];
@@ -102,45 +108,6 @@ impl<M> Channels<M> {
         }
         times.sort_unstable();
         times[self.count - self.required]
-    }
-}
-
-impl<D: Detector> FailureDetector<D> {
-    /// A heartbeat has arrived on one of several channels.
-    #[cold]
-    pub(super) fn heartbeat_received_on_channel(
-        &mut self,
-        pair: IndexPair,
-        (slot, channel): (usize, u8),
-        (exchange_started, sent): (Time, Time),
-        now: Time,
-    ) -> Option<Time> {
-        let counts_from = self.observers.counts_from(pair.observer, sent, now);
-        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
-        let policy = &self.observers.policy;
-        let last_started =
-            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
-        if !self.channels.as_mut()?.heartbeat_received(
-            &policy.detector,
-            (slot, channel),
-            last_started,
-            arrival,
-        ) {
-            return None;
-        }
-
-        // Another channel may have delivered a newer heartbeat already.
-        let subject = &mut self.subjects[slot];
-        subject.newest_sent =
-            if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
-        subject.has_heartbeat = true;
-
-        let opinion = subject.opinion;
-        self.log_deadline(pair, slot, now);
-        match opinion {
-            Opinion::Trusted => self.schedule_check(pair, slot, now),
-            _ => self.heartbeat_from_untrusted(pair, slot, (sent, now)),
-        }
     }
 }
 
@@ -166,7 +133,7 @@ mod tests {
         let detector = Timeout { timeout: Span::from_secs(1) };
         let detector = &detector;
         let mut channels =
-            Channels::new(detector, (last_heartbeats.len() as u8, required), 1).expect("several");
+            Channels::new(detector, last_heartbeats.len() as u8, required, 1).expect("several");
         channels.start(detector, 0, Time::ZERO);
         for (channel, seconds) in (0..).zip(last_heartbeats) {
             let arrived = Time::from_nanos((seconds * 1e9) as u64);
@@ -176,7 +143,7 @@ mod tests {
                 counts_from: arrived,
                 exchange_started: arrived,
             };
-            assert!(channels.heartbeat_received(detector, (0, channel), Time::ZERO, arrival));
+            assert!(channels.heartbeat_received(detector, 0, channel, Time::ZERO, arrival));
         }
         channels.deadline(&Clocks::new(at_deadline).adjusted(detector, OBSERVER), 0)
     }

@@ -7,16 +7,16 @@
 
 use hbsim_base::units::{Span, Time};
 
-use super::FailureDetector;
 use super::policy::AtDeadline;
-use crate::node_order::{IndexPair, NodeIndex};
-use crate::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
+use crate::node_order::NodeIndex;
+use crate::protocol::{Detector, HeartbeatArrival, MissedReply};
 
 /// The clocks of all nodes.
 pub(super) struct Clocks {
     at_deadline: AtDeadline,
     /// The speed of each node's clock; 1 is exact. Empty until a clock drifts.
     rates: Vec<f64>,
+    /// How many of the rates are not 1.
     drifting: u32,
     /// Whether no deadline needs an adjustment. It is stored, because each heartbeat asks.
     are_plain: bool,
@@ -60,7 +60,7 @@ impl Clocks {
         self.rates.get(node.as_usize()).copied().unwrap_or(1.0)
     }
 
-    fn set_rate(&mut self, node: NodeIndex, rate: f64, nodes: u32) {
+    pub(super) fn set_rate(&mut self, node: NodeIndex, rate: f64, nodes: u32) {
         if self.rates.is_empty() {
             self.rates.resize(nodes as usize, 1.0);
         }
@@ -68,31 +68,6 @@ impl Clocks {
         self.drifting += u32::from(rate != 1.0);
         self.drifting -= u32::from(previous_rate != 1.0);
         self.are_plain = self.at_deadline == AtDeadline::InTime && self.drifting == 0;
-    }
-}
-
-impl<D: Detector> FailureDetector<D> {
-    /// Changes the speed of an observer's clock. Returns new check times for its subjects.
-    pub(crate) fn set_clock_rate(
-        &mut self,
-        observer: NodeIndex,
-        rate: f64,
-        now: Time,
-    ) -> Vec<(IndexPair, Time)> {
-        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes());
-        let slots: Vec<(usize, NodeIndex)> =
-            self.watched_pairs.slots_of(&self.node_order, observer).collect();
-        let mut checks = Vec::new();
-        for (slot, subject) in slots {
-            let pair = IndexPair { observer, subject };
-            // The confirmation time of a suspicion does not depend on the clock.
-            if !self.subjects[slot].is_watched || self.subjects[slot].opinion == Opinion::Suspected
-            {
-                continue;
-            }
-            checks.extend(self.schedule_check(pair, slot, now).map(|check| (pair, check)));
-        }
-        checks
     }
 }
 
@@ -158,12 +133,13 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         if self.is_plain || deadline >= Time::AFTER_ANY_RUN {
             return deadline;
         }
+
+        // A fast clock shortens the tolerated silence, and a slow one lengthens it.
         let silent_since = self.detector.silent_since(history);
-        let deadline = match deadline <= silent_since {
-            true => deadline,
-            false => {
-                silent_since.saturating_add((deadline - silent_since).at_rate(self.clock_rate))
-            }
+        let deadline = if deadline <= silent_since {
+            deadline
+        } else {
+            silent_since.saturating_add((deadline - silent_since).at_rate(self.clock_rate))
         };
         self.at_deadline.deadline(deadline)
     }

@@ -37,10 +37,19 @@ struct Log {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct MissingMessage {
-    sent: Time,
-    from: NodeIndex,
-    to: NodeIndex,
+pub(super) struct MissingMessage {
+    pub sent: Time,
+    pub from: NodeIndex,
+    pub to: NodeIndex,
+}
+
+/// The log of a pair or a node to which a missing message matters.
+#[derive(Clone, Copy)]
+pub(super) struct AffectedLog {
+    /// The slot of the pair, or the index of the node.
+    pub index: usize,
+    /// The log may forget messages that were sent earlier.
+    pub relevant_from: Time,
 }
 
 impl MissingMessageLog {
@@ -73,27 +82,28 @@ impl MissingMessageLog {
         self.polls_subjects
     }
 
-    /// Records a missing message. `affected` are the pairs that it matters to: the one observed by
-    /// the receiver, and the one observed by the sender. Each is given by its slot and the time
-    /// from which messages matter to it.
+    /// Records a missing message. It can matter to two `pairs`: the one in which the receiver is
+    /// the observer, and the one in which the sender is.
     pub(super) fn record(
         &mut self,
-        (from, to): (NodeIndex, NodeIndex),
-        affected: [Option<(usize, Time)>; 2],
+        message: MissingMessage,
         reason: DropReason,
-        sent: Time,
+        pairs: [Option<AffectedLog>; 2],
     ) {
         let logs = &mut self.logs[reason as usize];
         if logs.is_empty() {
             logs.resize_with(if self.by_node { self.nodes } else { self.pairs }, Log::default);
         }
-        let of_node = |node_index: NodeIndex| Some((node_index.as_usize(), Time::ZERO));
-        let affected = if self.by_node { [of_node(to), of_node(from)] } else { affected };
-        for (index, relevant_from) in affected.into_iter().flatten() {
-            logs[index].latest = logs[index].latest.max(sent);
-            push_limited(&mut logs[index].messages, MissingMessage { sent, from, to }, |message| {
-                message.sent >= relevant_from
-            });
+
+        let of_node = |node: NodeIndex| {
+            Some(AffectedLog { index: node.as_usize(), relevant_from: Time::ZERO })
+        };
+        let affected =
+            if self.by_node { [of_node(message.to), of_node(message.from)] } else { pairs };
+        for AffectedLog { index, relevant_from } in affected.into_iter().flatten() {
+            let log = &mut logs[index];
+            log.latest = log.latest.max(message.sent);
+            push_limited(&mut log.messages, message, |old| old.sent >= relevant_from);
         }
     }
 
@@ -117,12 +127,18 @@ impl MissingMessageLog {
         let waiting_for = |node| {
             self.count(DropReason::ReceiverPaused, pair, slot, from, |message| message.to == node)
         };
+
+        // A paused subject neither sends its heartbeats nor answers requests.
         let delayed =
             self.delayed_actions_of(pair.subject).filter(|due| *due >= from).count() as u32;
         let unanswered = if self.polls_subjects { waiting_for(pair.subject) } else { 0 };
         let receiver_paused = waiting_for(pair.observer);
+
+        // A message that waits behind the requests of clients counts as queued, too.
         let sender = if self.polls_subjects { pair.observer } else { pair.subject };
-        let was_busy = self.last_queued_actions.get(sender.as_usize()) >= Some(&Some(from));
+        let last_queued = self.last_queued_actions.get(sender.as_usize());
+        let was_busy = matches!(last_queued, Some(&Some(due)) if due >= from);
+
         MissingCounts {
             lost: count(DropReason::Lost),
             blocked: count(DropReason::Blocked),
@@ -163,26 +179,28 @@ impl MissingMessageLog {
         includes: impl Fn(&MissingMessage) -> bool,
     ) -> u32 {
         let logs = &self.logs[reason as usize];
-        // A message between the two is in the logs of both.
-        let count = |index: usize, counted: Option<NodeIndex>| {
-            let Some(log) = logs.get(index).filter(|log| log.latest >= from) else { return 0 };
-            let is_new = |message: &MissingMessage| {
-                counted != Some(message.from) && counted != Some(message.to)
-            };
-            let matters = |message: &&MissingMessage| {
-                message.sent >= from && includes(message) && is_new(message)
-            };
-            log.messages.iter().filter(matters).count() as u32
-        };
-        match (self.by_node, slot) {
-            (false, None) => 0,
-            (false, Some(slot)) => count(slot, None),
-            (true, _) => {
-                count(pair.observer.as_usize(), None)
-                    + count(pair.subject.as_usize(), Some(pair.observer))
-            }
+        if !self.by_node {
+            let Some(slot) = slot else { return 0 };
+            return count_in(logs.get(slot), from, includes);
         }
+
+        // A message between the two nodes is in the logs of both, and must only count once.
+        let of_observer = count_in(logs.get(pair.observer.as_usize()), from, &includes);
+        let of_subject = count_in(logs.get(pair.subject.as_usize()), from, |message| {
+            includes(message) && message.from != pair.observer && message.to != pair.observer
+        });
+        of_observer + of_subject
     }
+}
+
+/// Counts the messages in a log that were sent at `from` or later, and match `includes`.
+#[inline]
+fn count_in(log: Option<&Log>, from: Time, includes: impl Fn(&MissingMessage) -> bool) -> u32 {
+    let Some(log) = log else { return 0 };
+    if log.latest < from {
+        return 0;
+    }
+    log.messages.iter().filter(|message| message.sent >= from && includes(message)).count() as u32
 }
 
 /// Appends to a list of at most [`MAX_REMEMBERED`] items. Drops irrelevant items before the list
@@ -210,6 +228,10 @@ mod tests {
         Time::from_nanos(second)
     }
 
+    fn message(from: u32, to: u32, sent: u64) -> MissingMessage {
+        MissingMessage { sent: at(sent), from: NodeIndex(from), to: NodeIndex(to) }
+    }
+
     #[test]
     fn an_empty_log_allocates_nothing() {
         let log = MissingMessageLog::new(false, true, 1000, 1000);
@@ -224,8 +246,9 @@ mod tests {
     fn irrelevant_messages_are_forgotten_before_the_log_grows() {
         let mut log = MissingMessageLog::new(false, false, 2, 1);
         for second in 1..1000 {
-            let affected = [Some((0, at(second))), None]; // All earlier messages are irrelevant.
-            log.record((NodeIndex(0), NodeIndex(1)), affected, DropReason::Lost, at(second));
+            // All earlier messages are irrelevant.
+            let affected = [Some(AffectedLog { index: 0, relevant_from: at(second) }), None];
+            log.record(message(0, 1, second), DropReason::Lost, affected);
         }
         assert!(log.logs[DropReason::Lost as usize][0].messages.capacity() <= 4);
         assert_eq!(log.since(PAIR, Some(0), at(999)).lost, 1);
@@ -234,9 +257,9 @@ mod tests {
     #[test]
     fn only_the_last_messages_of_each_reason_are_remembered() {
         let mut log = MissingMessageLog::new(true, false, 2, 0);
-        log.record((NodeIndex(0), NodeIndex(1)), [None; 2], DropReason::Blocked, at(10));
+        log.record(message(0, 1, 10), DropReason::Blocked, [None; 2]);
         for second in 11..1000 {
-            log.record((NodeIndex(0), NodeIndex(1)), [None; 2], DropReason::Lost, at(second));
+            log.record(message(0, 1, second), DropReason::Lost, [None; 2]);
             log.action_delayed(NodeIndex(0), at(second));
         }
         let missing = log.since(PAIR, None, at(10));
@@ -251,13 +274,8 @@ mod tests {
     fn relayed_messages_of_either_node_count_once() {
         let mut log = MissingMessageLog::new(true, false, 4, 0);
         for (from, to) in [(0, 1), (1, 0), (0, 2), (3, 1), (2, 3)] {
-            log.record((NodeIndex(from), NodeIndex(to)), [None; 2], DropReason::Lost, at(5));
-            log.record(
-                (NodeIndex(from), NodeIndex(to)),
-                [None; 2],
-                DropReason::ReceiverPaused,
-                at(5),
-            );
+            log.record(message(from, to, 5), DropReason::Lost, [None; 2]);
+            log.record(message(from, to, 5), DropReason::ReceiverPaused, [None; 2]);
         }
         let missing = log.since(PAIR, None, at(1));
         assert_eq!(

@@ -1,15 +1,21 @@
-//! What is the same for pairs and for tables: the rules, the clocks, and the way of a new opinion
-//! to the scorer, the event log, the rate limit and the topology.
+//! The part of a failure detector that single pairs and tables share.
+//!
+//! Both decide by themselves when an opinion changes. They then call `report_suspicion`,
+//! `report_death` or `report_trust`, which pass the opinion on to the scorer, the event log, the
+//! rate limit and the topology.
+//!
+//! Some methods get the same two nodes twice, because their callers have both forms at hand: an
+//! [`IndexPair`] for the engine's own vectors, and a [`Pair`] of ids for the scorer and the log.
 
 use hbsim_base::units::{Span, Time};
 
 use super::check_times::CheckTimes;
 use super::clocks::Clocks;
-use super::membership::Returns;
 use super::missing_messages::MissingMessageLog;
 use super::pause_guard::PauseGuards;
 use super::policy::{HeartbeatTimestamp, MonitoringPolicy};
 use super::rate_limit::VerdictQueues;
+use super::rejoins::Rejoins;
 use crate::event_log::{Event, OpinionChange, Silence};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::outcome::{Scorer, SilenceEvidence};
@@ -19,7 +25,7 @@ use crate::protocol::{
 };
 use crate::run_facts::RunFacts;
 
-/// All observers, apart from what they know of their subjects.
+/// The rules, the clocks and the outputs of all observers.
 pub(crate) struct Observers<D: Detector> {
     pub(super) policy: MonitoringPolicy<D>,
     pub(super) cluster: Cluster,
@@ -37,7 +43,7 @@ pub(crate) struct Observers<D: Detector> {
     pub(super) check_times: CheckTimes,
     pub(super) clocks: Clocks,
     pub pause_guards: PauseGuards,
-    pub returns: Returns,
+    pub rejoins: Rejoins,
     /// Deaths that wait because of the rate limit, if there is one.
     pub(super) verdict_queues: Option<Box<VerdictQueues>>,
     pub(super) missing_messages: MissingMessageLog,
@@ -66,7 +72,8 @@ impl<D: Detector> Observers<D> {
         random_streams: RandomStreams,
         scorer: Scorer,
     ) -> Observers<D> {
-        let (cluster, verdict) = (facts.node_order.cluster(), &policy.verdict);
+        let cluster = facts.node_order.cluster();
+        let verdict = &policy.verdict;
         Observers {
             policy: policy.clone(),
             cluster,
@@ -78,7 +85,7 @@ impl<D: Detector> Observers<D> {
             check_times: CheckTimes::new(policy.check, cluster.nodes(), random_streams),
             clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::new(verdict.local_pause_guard),
-            returns: Returns::new(verdict.initial_delay),
+            rejoins: Rejoins::new(verdict.initial_delay),
             verdict_queues: verdict
                 .limit
                 .map(|limit| Box::new(VerdictQueues::new(limit, cluster.nodes()))),
@@ -107,8 +114,10 @@ impl<D: Detector> Observers<D> {
         if verdict.longest_confirmation() == Span::ZERO {
             return None;
         }
-        let [observer, subject] =
-            [pair.observer, pair.subject].map(|node| self.cluster.random_stream_id(node));
+
+        // The jitter depends only on the pair and the time, and not on the order of events.
+        let observer = self.cluster.random_stream_id(pair.observer);
+        let subject = self.cluster.random_stream_id(pair.subject);
         let mut random = self.confirmation_jitter.at(observer << 32 | subject, now.nanos());
         Some(now + verdict.confirm_after + verdict.confirm_jitter.fraction(random.fraction()))
     }
@@ -118,17 +127,20 @@ impl<D: Detector> Observers<D> {
         self.notifies_observers || self.verdict_queues.is_some()
     }
 
-    /// Whether a deadline that has passed means death and a heartbeat means trust, and only the
-    /// scorer needs to know. Then all subjects of a message can be handled at once.
+    /// Whether all subjects of a message can be handled at once. That requires that a missed
+    /// deadline means "dead" at once, that one heartbeat restores trust, and that only the scorer
+    /// needs to know.
     #[inline]
-    pub(super) fn has_plain_opinions(&self) -> bool {
+    pub(super) fn can_report_in_bulk(&self) -> bool {
         self.policy.verdict.longest_confirmation() == Span::ZERO
             && !self.policy.verdict.requires_recovery()
-            && self.returns.is_empty()
+            && self.rejoins.is_empty()
             && !self.can_notify()
             && !self.wants_silences()
     }
 
+    /// Whether the scorer or the event log needs to know how long each suspected subject was
+    /// silent.
     #[inline]
     pub(super) fn wants_silences(&self) -> bool {
         self.scorer.wants_evidence() || self.facts.records_events()
@@ -166,11 +178,12 @@ impl<D: Detector> Observers<D> {
         before: Opinion,
         now: Time,
     ) {
-        self.returns.stop_timeout(indices);
+        self.rejoins.end_startup_timeout(indices);
         if let Some(queues) = &mut self.verdict_queues {
             queues.trusted(indices.observer, pair.subject);
             self.schedule_verdicts(indices.observer, now);
         }
+
         self.scorer.trust(pair, now);
         self.log_opinion(pair, Opinion::Trusted, None, now);
         if before == Opinion::Dead {
@@ -183,6 +196,7 @@ impl<D: Detector> Observers<D> {
         let Some(queues) = &mut self.verdict_queues else { return };
         queues.enqueue(observer, pair.subject, now);
         self.schedule_verdicts(observer, now);
+
         if self.verdict_queues.as_ref().is_some_and(|queues| queues.next_verdict(observer) > now) {
             self.facts.log(now, Event::VerdictDelayed(pair));
         }
@@ -209,13 +223,13 @@ impl<D: Detector> Observers<D> {
         now: Time,
     ) -> bool {
         self.scorer.heartbeat_from_dead(pair, sent, now);
-        !self.returns.is_awaited(indices.subject, sent)
+        !self.rejoins.is_awaited(indices.subject, sent)
     }
 
     /// The deadline of a dead subject has passed. That matters if the observer waited for its
     /// start.
     pub(super) fn dead_subject_expired(&mut self, indices: IndexPair, pair: Pair) {
-        if self.returns.stop_timeout(indices) {
+        if self.rejoins.end_startup_timeout(indices) {
             self.scorer.start_timed_out(pair.subject);
         }
     }
@@ -226,11 +240,13 @@ impl<D: Detector> Observers<D> {
         &self,
         pair: IndexPair,
         slot: Option<usize>,
-        (last_heartbeat, silent_from): (Option<Time>, Time),
+        last_heartbeat: Option<Time>,
+        silent_from: Time,
     ) -> SilenceEvidence {
         let Pair { observer, subject } = pair.ids(&self.facts.node_order);
         let silent_from = silent_from.max(self.scorer.last_started(subject));
         let mut missing = self.missing_messages.since(pair, slot, silent_from);
+
         // Where other nodes relay heartbeats, most blocked messages have nothing to do with this
         // pair.
         if self.missing_messages.is_by_node()
@@ -238,6 +254,7 @@ impl<D: Detector> Observers<D> {
         {
             missing.blocked = 0;
         }
+
         let is_since_start = last_heartbeat.is_none() && silent_from == Time::ZERO;
         SilenceEvidence { last_heartbeat, is_since_start, missing, reported_by_other: false }
     }

@@ -52,19 +52,16 @@ impl VerdictQueues {
         self.by_observer[observer] = VerdictQueue::new(watched);
     }
 
-    /// An observer starts or stops watching a subject, which may have been suspected or dead.
+    /// An observer starts or stops watching a subject.
     pub(super) fn watch_changed(
         &mut self,
-        (observer, subject): (NodeIndex, NodeId),
-        (was_watched, is_watched): (bool, bool),
-        was_untrusted: bool,
+        observer: NodeIndex,
+        was_watched: bool,
+        is_watched: bool,
     ) {
         let queue = &mut self.by_observer[observer];
         queue.watched += u32::from(is_watched);
         queue.watched -= u32::from(was_watched);
-        if was_untrusted {
-            queue.trusted(subject);
-        }
     }
 
     /// A suspicion is confirmed, and the death waits for the limit.
@@ -120,7 +117,11 @@ impl VerdictQueues {
 
     /// An observer trusts a subject again.
     pub(super) fn trusted(&mut self, observer: NodeIndex, subject: NodeId) {
-        self.by_observer[observer].trusted(subject);
+        let queue = &mut self.by_observer[observer];
+        queue.untrusted -= 1;
+        if let Some(since) = queue.waiting_since.remove(&subject) {
+            queue.waiting.remove(&(since, subject));
+        }
     }
 }
 
@@ -137,30 +138,19 @@ impl VerdictQueue {
         }
     }
 
-    fn trusted(&mut self, subject: NodeId) {
-        self.untrusted -= 1;
-        if let Some(since) = self.waiting_since.remove(&subject) {
-            self.waiting.remove(&(since, subject));
-        }
-    }
-
     /// When the limit permits the next death.
     fn earliest_verdict(&self, limit: &VerdictLimit) -> Time {
-        match (&limit.alarm, &limit.steady_rate) {
-            (Some(alarm), _) if alarm.is_raised(self.untrusted, self.watched) => {
-                match alarm.rate.interval() {
-                    None => Time::NEVER,
-                    Some(interval) => {
-                        self.last_declared.map_or(Time::ZERO, |last| last.saturating_add(interval))
-                    }
-                }
-            }
-            (_, None) => Time::ZERO,
-            (_, Some(steady)) => {
-                let burst_time = steady.interval().times(u64::from(steady.burst - 1));
-                Time::from_nanos(self.allowance_full_at.nanos().saturating_sub(burst_time.nanos()))
-            }
+        if let Some(alarm) = &limit.alarm
+            && alarm.is_raised(self.untrusted, self.watched)
+        {
+            let Some(interval) = alarm.rate.interval() else { return Time::NEVER };
+            return self.last_declared.map_or(Time::ZERO, |last| last.saturating_add(interval));
         }
+
+        // The token bucket has its first token `burst - 1` intervals before it is full.
+        let Some(steady) = &limit.steady_rate else { return Time::ZERO };
+        let burst_time = steady.interval().times(u64::from(steady.burst - 1));
+        Time::from_nanos(self.allowance_full_at.nanos().saturating_sub(burst_time.nanos()))
     }
 
     /// Removes and returns the next subject to declare dead, if the limit permits it now.
@@ -168,6 +158,7 @@ impl VerdictQueue {
         if self.earliest_verdict(limit) > now {
             return None;
         }
+
         let (_, subject) = self.waiting.pop_first()?;
         self.waiting_since.remove(&subject);
         self.last_declared = Some(now);

@@ -39,7 +39,7 @@ pub(crate) struct Tables<D: Detector> {
 
 /// What one observer thinks of all other members. Each followed member has an entry.
 struct Table {
-    /// The other subjects are dead, unless they wait for that.
+    /// A subject that is not in this set is dead, unless `waiting` says that it is only suspected.
     trusted: EntrySet,
     waiting: BTreeMap<usize, Waiting>,
     /// The subjects of which no heartbeat had arrived in the whole run when they last expired,
@@ -98,18 +98,22 @@ impl Table {
         }
     }
 
-    /// The deadline of the subjects in these words has passed.
+    /// Updates `never_heard` for subjects whose deadline has passed. `words` are the bits of their
+    /// [`EntrySet`].
     #[cold]
     fn update_never_heard(&mut self, words: &[u64], silence: Silence) {
-        let subjects = &mut EntrySet::with_words(words.len());
+        let mut subjects = EntrySet::with_words(words.len());
         subjects.insert_words(words);
-        match (&mut self.never_heard, silence.since == Time::ZERO) {
-            (None, false) => (),
-            (None, true) => self.never_heard = Some(Box::new(subjects.clone())),
-            (Some(never_heard), true) => never_heard.insert_all(subjects),
-            (Some(never_heard), false) => {
-                never_heard.remove_all(subjects);
-                self.never_heard.take_if(|never_heard| never_heard.is_empty());
+
+        if silence.since == Time::ZERO {
+            match &mut self.never_heard {
+                Some(never_heard) => never_heard.insert_all(&subjects),
+                None => self.never_heard = Some(Box::new(subjects)),
+            }
+        } else if let Some(never_heard) = &mut self.never_heard {
+            never_heard.remove_all(&subjects);
+            if never_heard.is_empty() {
+                self.never_heard = None;
             }
         }
     }
@@ -124,6 +128,11 @@ impl<D: Detector> Tables<D> {
         }
     }
 
+    #[inline(always)]
+    fn has_table(&self, observer: NodeIndex) -> bool {
+        observer.as_usize() < self.by_observer.len()
+    }
+
     /// An observer has missed a scan, which runs now.
     pub(super) fn make_check_due(&mut self, observer: NodeIndex, now: Time) {
         if let Some(table) = self.by_observer.get_mut(observer.as_usize()) {
@@ -134,7 +143,8 @@ impl<D: Detector> Tables<D> {
     /// An observer has crashed.
     pub(super) fn cancel_checks(&mut self, observer: NodeIndex) {
         if let Some(table) = self.by_observer.get_mut(observer.as_usize()) {
-            (table.next_check, table.next_confirmation) = (Time::NEVER, Time::NEVER);
+            table.next_check = Time::NEVER;
+            table.next_confirmation = Time::NEVER;
         }
     }
 
@@ -159,6 +169,7 @@ impl<D: Detector> Tables<D> {
         }
     }
 
+    /// Loads the table of an observer into the processor's cache.
     #[inline(always)]
     pub(crate) fn prefetch(&self, observer: NodeIndex) {
         if let Some(table) = self.by_observer.get(observer.as_usize()) {
@@ -170,11 +181,11 @@ impl<D: Detector> Tables<D> {
         }
     }
 
-    /// The second step, when what the first has loaded is there.
+    /// Loads the memory that the table points to. Call this a while after [`Self::prefetch`].
     #[inline(always)]
     pub(crate) fn prefetch_deadlines(&self, observer: NodeIndex) {
         if let Deadlines::ByMessage(messages) = &self.deadlines
-            && observer.as_usize() < self.by_observer.len()
+            && self.has_table(observer)
         {
             messages.prefetch_next(observer);
         }
@@ -187,21 +198,16 @@ impl<D: Detector> Tables<D> {
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let (members, followed) = (observers.cluster.members, &observers.facts.followed);
-        let (entries, me) = (
-            followed.count(members),
-            followed.entry_of(observers.facts.node_order.node_at(observer)),
-        );
+        let members = observers.cluster.members;
+        let followed = &observers.facts.followed;
+        let entries = followed.count(members);
+        let me = followed.entry_of(observers.facts.node_order.node_at(observer));
         let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
 
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let table = self.by_observer.get_mut(observer.as_usize())?;
-        let earliest = self.deadlines.start(
-            (observer, &detector),
-            (&others, entries),
-            self.max_heartbeats,
-            now,
-        );
+        let earliest =
+            self.deadlines.start(observer, &detector, &others, entries, self.max_heartbeats, now);
         *table = Table { trusted: others, started: now, ..Table::empty() };
 
         if let Some(queues) = &mut observers.verdict_queues {
@@ -218,7 +224,8 @@ impl<D: Detector> Tables<D> {
         observers: &mut Observers<D>,
         observer: NodeIndex,
         subjects: &EntrySet,
-        (sent, now): (Time, Time),
+        sent: Time,
+        now: Time,
     ) -> Option<Time> {
         if now > sent.saturating_add(observers.policy.max_latency) {
             return None;
@@ -232,8 +239,11 @@ impl<D: Detector> Tables<D> {
         {
             // The downtime before the first heartbeat of a new process is no interval.
             for (node, restarted) in observers.scorer.restarted_nodes() {
-                let entry = observers.facts.followed.entry_of(node);
-                row.update(&detector, entry.filter(|entry| subjects.contains(*entry)), |history| {
+                let Some(entry) = observers.facts.followed.entry_of(node) else { continue };
+                if !subjects.contains(entry) {
+                    continue;
+                }
+                row.update(&detector, [entry], |history| {
                     if detector.silent_since(history) < restarted {
                         *history = detector.start(counts_from);
                     }
@@ -242,7 +252,7 @@ impl<D: Detector> Tables<D> {
         }
 
         let mut earliest =
-            self.deadlines.heartbeats_received((observer, &detector), subjects, arrival);
+            self.deadlines.heartbeats_received(observer, &detector, subjects, arrival);
         let trusted = &self.by_observer[observer].trusted;
         if !trusted.contains_all(subjects) {
             let untrusted = &mut subjects.without(trusted);
@@ -263,18 +273,14 @@ impl<D: Detector> Tables<D> {
         HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
         earliest: Time,
     ) -> Time {
-        if observers.has_plain_opinions() && earliest >= now {
+        if observers.can_report_in_bulk() && earliest >= now {
             observers.scorer.trust_all(observers.facts.node_order.node_at(observer), subjects, now);
         } else {
             for number in Vec::from_iter(subjects.iter()) {
                 let entry = self.entry(observers, observer, number);
-                let deadline = self.deadlines.row(observer).map(|row| row.deadline(number));
-                if !self.trust_if_recovered(
-                    observers,
-                    entry,
-                    (sent, now),
-                    deadline.unwrap_or(earliest),
-                ) {
+                let deadline =
+                    self.deadlines.row(observer).map_or(earliest, |row| row.deadline(number));
+                if !self.trust_if_recovered(observers, entry, sent, now, deadline) {
                     subjects.remove(number);
                 }
             }
@@ -283,16 +289,18 @@ impl<D: Detector> Tables<D> {
 
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let Some(row) = self.deadlines.row(observer) else { return earliest };
-        earliest.min(row.update(&detector, subjects.iter(), |one| detector.trusted_again(one)))
+        earliest
+            .min(row.update(&detector, subjects.iter(), |history| detector.trusted_again(history)))
     }
 
     /// A heartbeat with this deadline has come from a subject that is not trusted. Returns whether
-    /// that has changed.
+    /// the subject is trusted again.
     fn trust_if_recovered(
         &mut self,
         observers: &mut Observers<D>,
         TableEntry { indices, ids, number }: TableEntry,
-        (sent, now): (Time, Time),
+        sent: Time,
+        now: Time,
         deadline: Time,
     ) -> bool {
         let opinion = self.by_observer[indices.observer].opinion(number);
@@ -365,9 +373,13 @@ impl<D: Detector> Tables<D> {
                 }
             }
         };
-        let earliest =
-            self.deadlines.find_overdue((observer, &detector), now, guarded_until.is_none(), found);
-        table.next_check = guarded_until.filter(|_| !overdue.is_empty()).unwrap_or(Time::NEVER);
+        // Under a guard, the deadlines stay pending, so that the check at its end finds them again.
+        let ends_deadlines = guarded_until.is_none();
+        let earliest = self.deadlines.find_overdue(observer, &detector, now, ends_deadlines, found);
+        table.next_check = match guarded_until {
+            Some(until) if !overdue.is_empty() => until,
+            _ => Time::NEVER,
+        };
 
         if !table.trusted.contains_all(&overdue) {
             let untrusted = overdue.without(&table.trusted);
@@ -405,16 +417,18 @@ impl<D: Detector> Tables<D> {
         silent: &EntrySet,
         now: Time,
     ) {
-        let has_plain_opinions = observers.has_plain_opinions();
+        let can_report_in_bulk = observers.can_report_in_bulk();
         let table = &mut self.by_observer[observer];
         table.trusted.remove_all(silent);
 
-        if has_plain_opinions {
+        if can_report_in_bulk {
             let observer = observers.facts.node_order.node_at(observer);
             let Some(never_heard) = &table.never_heard else {
                 return observers.scorer.declare_all(observer, silent, false, now);
             };
-            // The two kinds only mix if the detector learns, or the observer was paused.
+
+            // The shortcut needs subjects that were all heard before, or all never heard. They only
+            // mix if the detector learns, or the observer was paused.
             let heard = silent.without(never_heard);
             if heard.is_empty() || heard == *silent {
                 return observers.scorer.declare_all(observer, silent, heard != *silent, now);
@@ -507,7 +521,9 @@ impl<D: Detector> Tables<D> {
         let observer = entry.indices.observer;
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let deadline = match self.deadlines.row(observer) {
-            Some(row) => row.update(&detector, [entry.number], |one| *one = detector.start(now)),
+            Some(row) => {
+                row.update(&detector, [entry.number], |history| *history = detector.start(now))
+            }
             // For a fixed timeout, that is the same as a heartbeat. No other detector sees it,
             // because a run with restarts has only one.
             None => {
@@ -519,7 +535,7 @@ impl<D: Detector> Tables<D> {
                     counts_from: now,
                     exchange_started: now,
                 };
-                self.deadlines.heartbeats_received((observer, &detector), &subject, arrival)
+                self.deadlines.heartbeats_received(observer, &detector, &subject, arrival)
             }
         };
         self.schedule_check(observers, observer, deadline, now)
@@ -531,7 +547,9 @@ impl<D: Detector> Tables<D> {
 
     /// The entry of a pair, if the observer has a table and the subject is in it.
     pub(super) fn entry_of(&self, observers: &Observers<D>, pair: IndexPair) -> Option<TableEntry> {
-        self.by_observer.get(pair.observer.as_usize()).filter(|_| pair.observer != pair.subject)?;
+        if !self.has_table(pair.observer) || pair.observer == pair.subject {
+            return None;
+        }
         let number =
             observers.facts.followed.entry_of(observers.facts.node_order.node_at(pair.subject))?;
         Some(self.entry(observers, pair.observer, number))
@@ -557,15 +575,15 @@ impl<D: Detector> Tables<D> {
     ) -> SilenceEvidence {
         let table = &self.by_observer[indices.observer];
         let is_since_start = table.never_heard.as_ref().is_some_and(|all| all.contains(number));
-        let silence = table.silences.get(ids.subject).filter(|_| observers.scorer.wants_evidence());
-        let Some(&Silence { since, .. }) = silence else {
-            return SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
+        let since = match table.silences.get(ids.subject) {
+            Some(silence) if observers.scorer.wants_evidence() => silence.since,
+            _ => return SilenceEvidence { is_since_start, ..SilenceEvidence::default() },
         };
 
         // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
         let matters_from = since.min(observers.scorer.spreading_since(now));
         let last_heartbeat = (since > table.started).then_some(since);
-        let evidence = observers.evidence_from(indices, None, (last_heartbeat, matters_from));
+        let evidence = observers.evidence_from(indices, None, last_heartbeat, matters_from);
         SilenceEvidence { is_since_start, ..evidence }
     }
 
@@ -578,13 +596,18 @@ impl<D: Detector> Tables<D> {
         now: Time,
     ) -> Option<Time> {
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
-        self.by_observer.get(observer.as_usize())?;
+        if !self.has_table(observer) {
+            return None;
+        }
+
+        // Stored deadlines must be calculated again with the new speed.
         if let Some(row) = self.deadlines.row(observer) {
             row.update(&detector, row.pending(), |_| ());
         }
-        // No deadline lies before the start of the run.
+
+        // Nothing is overdue at the start of the run, so this only finds the earliest deadline.
         let earliest =
-            self.deadlines.find_overdue((observer, &detector), Time::ZERO, false, |_, _| ());
+            self.deadlines.find_overdue(observer, &detector, Time::ZERO, false, |_, _| ());
         self.schedule_check(observers, observer, earliest, now)
     }
 

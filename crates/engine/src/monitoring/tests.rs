@@ -1,5 +1,7 @@
 //! Tests a detector with one observer and one subject.
 
+mod causes;
+
 use super::*;
 use crate::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
 use crate::protocol::{Cluster, EntrySet, Watches};
@@ -44,16 +46,20 @@ fn at(seconds: u64) -> Time {
 const ONE: Cluster = Cluster::monitored(1, 1);
 const PAIR: IndexPair = IndexPair { observer: NodeIndex(1), subject: NodeIndex(0) };
 
-fn policy() -> MonitoringPolicy<RequestedDeadline> {
-    let verdict = VerdictPolicy::IMMEDIATE;
+/// The simplest policy with this detector.
+pub(super) fn policy_with<D>(detector: D) -> MonitoringPolicy<D> {
     MonitoringPolicy {
-        detector: RequestedDeadline,
+        detector,
         check: CheckSchedule::Timer,
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
         max_latency: Span::LONGEST,
-        verdict,
+        verdict: VerdictPolicy::IMMEDIATE,
     }
+}
+
+fn policy() -> MonitoringPolicy<RequestedDeadline> {
+    policy_with(RequestedDeadline)
 }
 
 fn failure_detector<D: Detector>(
@@ -68,7 +74,8 @@ fn failure_detector<D: Detector>(
         policy,
         RunFacts::new(NodeOrder::new(cluster, |_| 0)),
         &properties,
-        (channels, 1),
+        channels,
+        1,
         RandomStreams::new(1, 0),
         scorer,
     )
@@ -107,7 +114,7 @@ impl DetectorTest {
     /// At `now`, a heartbeat arrives that moves the deadline to `deadline`.
     fn heartbeat_received(&mut self, now: u64, deadline: u64) {
         self.run_until(at(now));
-        let check = self.detector.heartbeat_received(PAIR, 0, (at(deadline), at(now)), at(now));
+        let check = self.detector.heartbeat_received(PAIR, 0, at(deadline), at(now), at(now));
         self.pending.extend(check);
     }
 
@@ -164,14 +171,7 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         (false, Watches::AllMembers, 1),
         (true, Watches::AllMembers, 1),
     ] {
-        let policy = MonitoringPolicy {
-            detector: GrowingTimeout { resets },
-            check: CheckSchedule::Timer,
-            at_deadline: AtDeadline::InTime,
-            timestamp: HeartbeatTimestamp::Arrival,
-            max_latency: Span::LONGEST,
-            verdict: VerdictPolicy::IMMEDIATE,
-        };
+        let policy = policy_with(GrowingTimeout { resets });
         let cluster = Cluster::of_peers(3);
         let mut detector = failure_detector(&policy, cluster, watches.clone(), channels);
         let is_table = watches == Watches::AllMembers;
@@ -180,6 +180,7 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         } else {
             detector.watch(PAIR, at(0))
         };
+
         for (sent, now) in [(1, 1), (2, 2), (3, 3), (4, 4), (5, 8), (9, 9), (10, 10)] {
             if now == 8 {
                 detector.observers.scorer.node_crashed(NodeId(0), 0, at(6));
@@ -191,13 +192,15 @@ fn a_detector_can_reset_its_history_after_a_restart() {
                     &mut detector.observers,
                     PAIR.observer,
                     &n0,
-                    (at(sent), at(now)),
+                    at(sent),
+                    at(now),
                 )
             } else {
-                detector.heartbeat_received(PAIR, 0, (at(sent), at(sent)), at(now))
+                detector.heartbeat_received(PAIR, 0, at(sent), at(sent), at(now))
             };
             check = again.or(check);
         }
+
         // Tables know only when a heartbeat arrived, so the late one from before the restart counts
         // too.
         let silence_timeout = if !resets {
@@ -207,22 +210,23 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         } else {
             2
         };
+
         let mut suspected = None;
-        while let (Some(now), None) = (check, suspected) {
+        while suspected.is_none()
+            && let Some(now) = check
+        {
             check = if is_table {
                 detector.tables.check(&mut detector.observers, PAIR.observer, now)
             } else {
                 detector.check_deadline(PAIR, now)
             };
-            suspected = detector
-                .observers
-                .notifications
-                .iter()
-                .any(|notification| match notification {
-                    Notification::OpinionChanged(pair, _) => pair.subject.0 == 0,
-                    _ => false,
-                })
-                .then_some(now);
+            for notification in &detector.observers.notifications {
+                if let Notification::OpinionChanged(pair, _) = notification
+                    && pair.subject == NodeId(0)
+                {
+                    suspected = Some(now);
+                }
+            }
         }
         assert_eq!(
             suspected,
@@ -307,13 +311,20 @@ fn after_a_suspicion_deadlines_are_checked_by_scans_again() {
 
 #[test]
 fn recovery_takes_enough_heartbeats_and_enough_time() {
-    for (successes, probation, heartbeats, back_at) in [
-        (1, 0, vec![30], Some(30)),
-        (3, 0, vec![30, 31, 32], Some(32)),
-        (3, 0, vec![30, 31], None),
-        (1, 10, vec![30, 35, 39, 40], Some(40)),
+    struct Case {
+        successes: u32,
+        probation: u64,
+        heartbeats: Vec<u64>,
+        back_at: Option<u64>,
+    }
+
+    for Case { successes, probation, heartbeats, back_at } in [
+        Case { successes: 1, probation: 0, heartbeats: vec![30], back_at: Some(30) },
+        Case { successes: 3, probation: 0, heartbeats: vec![30, 31, 32], back_at: Some(32) },
+        Case { successes: 3, probation: 0, heartbeats: vec![30, 31], back_at: None },
+        Case { successes: 1, probation: 10, heartbeats: vec![30, 35, 39, 40], back_at: Some(40) },
         // Recovery starts again after the silence until 50 s.
-        (2, 10, vec![30, 50, 51, 61], Some(61)),
+        Case { successes: 2, probation: 10, heartbeats: vec![30, 50, 51, 61], back_at: Some(61) },
     ] {
         let mut policy = policy();
         policy.verdict = VerdictPolicy { successes, probation: s(probation), ..policy.verdict };
@@ -402,6 +413,7 @@ fn an_exclusive_deadline_is_one_nanosecond_earlier() {
         let outcome = DetectorTest::new(&policy).finish(40);
         assert_eq!(outcome.wrong_opinions[0].start, expected, "{check:?}");
     }
+
     // Heartbeats still move the deadline, and one whose deadline is now is too old.
     let policy = MonitoringPolicy { at_deadline: AtDeadline::Late, ..policy() };
     let mut test = DetectorTest::new(&policy);
@@ -422,21 +434,19 @@ fn an_exclusive_deadline_works_with_clock_drift() {
     for (at_deadline, expected) in
         [(AtDeadline::InTime, at(6).just_after()), (AtDeadline::Late, at(6))]
     {
-        let MonitoringPolicy { check, timestamp, max_latency, verdict, .. } = policy();
-        let detector = GrowingTimeout { resets: false };
         let policy =
-            MonitoringPolicy { detector, check, at_deadline, timestamp, max_latency, verdict };
+            MonitoringPolicy { at_deadline, ..policy_with(GrowingTimeout { resets: false }) };
         let mut detector = failure_detector(&policy, ONE, Watches::group(1..2, 0..1), 1);
         detector.set_clock_rate(PAIR.observer, 2.0, at(0));
         let mut check = detector.watch(PAIR, at(0));
         for second in 1..=4 {
-            check = detector
-                .heartbeat_received(PAIR, 0, (at(second), at(second)), at(second))
-                .or(check);
+            check =
+                detector.heartbeat_received(PAIR, 0, at(second), at(second), at(second)).or(check);
         }
         let mut last = None;
         while let Some(now) = check {
-            (last, check) = (Some(now), detector.check_deadline(PAIR, now));
+            last = Some(now);
+            check = detector.check_deadline(PAIR, now);
         }
         assert_eq!(last, Some(expected), "{at_deadline:?}");
     }
@@ -444,13 +454,20 @@ fn an_exclusive_deadline_works_with_clock_drift() {
 
 #[test]
 fn the_pause_guard_delays_suspicion_after_a_long_pause() {
+    struct Case {
+        over: u64,
+        hold: u64,
+        paused: u64,
+        expected: Time,
+    }
+
     // The observer resumes at 12 s, after the deadline at 10 s.
-    for (over, hold, paused, expected) in [
-        (2, 30, 3, at(42)),
-        (2, 30, 2, at(12)),
-        (4, 30, 3, at(12)),
-        (4, 1, 5, at(13)),
-        (5, 5, 6, at(17)),
+    for Case { over, hold, paused, expected } in [
+        Case { over: 2, hold: 30, paused: 3, expected: at(42) },
+        Case { over: 2, hold: 30, paused: 2, expected: at(12) },
+        Case { over: 4, hold: 30, paused: 3, expected: at(12) },
+        Case { over: 4, hold: 1, paused: 5, expected: at(13) },
+        Case { over: 5, hold: 5, paused: 6, expected: at(17) },
     ] {
         let mut policy = policy();
         policy.verdict.local_pause_guard = Some(PauseGuard { over: s(over), hold: s(hold) });
@@ -487,8 +504,9 @@ fn a_heartbeat_can_count_from_the_next_scan() {
 fn a_heartbeat_that_was_overtaken_is_ignored() {
     let mut test = DetectorTest::new(&policy());
     test.heartbeat_received(2, 100);
-    let (sent, deadline) = (at(1), at(50));
-    let check = test.detector.heartbeat_received(PAIR, 0, (deadline, sent), at(3));
+    let sent = at(1);
+    let deadline = at(50);
+    let check = test.detector.heartbeat_received(PAIR, 0, deadline, sent, at(3));
     test.pending.extend(check);
     test.run_until(at(60));
     assert_eq!(test.opinion(), Opinion::Trusted);

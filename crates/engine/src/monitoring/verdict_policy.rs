@@ -112,12 +112,10 @@ impl VerdictLimit {
     /// least `watched` subjects.
     pub fn max_burst(&self, watched: u32) -> u32 {
         let burst = self.steady_rate.map_or(u32::MAX, |steady| steady.burst);
-        let raised_from = |alarm: MassFailureAlarm| {
-            (1..=watched).find(|untrusted| alarm.is_raised(*untrusted, watched))
-        };
-        self.alarm.map_or(burst, |alarm| {
-            burst.min(raised_from(alarm).map_or(alarm.min_count, |count| count) - 1)
-        })
+        let Some(alarm) = self.alarm else { return burst };
+
+        let raised_from = (1..=watched).find(|untrusted| alarm.is_raised(*untrusted, watched));
+        burst.min(raised_from.unwrap_or(alarm.min_count) - 1)
     }
 }
 

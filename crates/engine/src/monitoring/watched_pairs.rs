@@ -24,52 +24,76 @@ pub(crate) struct WatchedPairs {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum MemberWatches {
     Nobody,
-    /// All nodes in a range: the first node and the number of nodes.
-    All(u32, u32),
+    /// All nodes in a range of ids.
+    All {
+        first: u32,
+        count: u32,
+    },
     /// At most this many nodes.
     Some(u32),
+    /// All other members, which need no slots because they are in a table.
     Table,
+}
+
+impl MemberWatches {
+    fn slots_per_member(self) -> u32 {
+        match self {
+            MemberWatches::Nobody | MemberWatches::Table => 0,
+            MemberWatches::All { count, .. } | MemberWatches::Some(count) => count,
+        }
+    }
 }
 
 /// Which nodes a node that is not a member watches.
 #[derive(Clone, Copy)]
 struct SubjectRange {
+    /// The observer's first slot.
     offset: usize,
+    /// The id of its first subject.
     first: u32,
     count: u32,
     /// Whether the range is exactly all members. Their slots follow the order of [`NodeIndex`].
     all_members: bool,
 }
 
+/// Marks a slot for which no subject has been chosen yet.
 const FREE: NodeId = NodeId(u32::MAX);
 
 impl WatchedPairs {
     pub(crate) fn new(cluster: Cluster, watches: &Watches) -> WatchedPairs {
-        let members = cluster.members as usize;
-        let (by_members, mut pair_count) = match watches {
-            Watches::Nobody => (MemberWatches::Nobody, 0),
-            Watches::Some(max) => (MemberWatches::Some(*max), members * *max as usize),
-            Watches::AllMembers => (MemberWatches::Table, 0),
-            Watches::Groups(_) => match watches.subjects_in_group(NodeId(0)) {
-                Range { start, end } if start < end => {
-                    (MemberWatches::All(start, end - start), members * (end - start) as usize)
+        let by_members = match watches {
+            Watches::Nobody => MemberWatches::Nobody,
+            Watches::Some(max) => MemberWatches::Some(*max),
+            Watches::AllMembers => MemberWatches::Table,
+            Watches::Groups(_) => {
+                let Range { start, end } = watches.subjects_in_group(NodeId(0));
+                if start < end {
+                    MemberWatches::All { first: start, count: end - start }
+                } else {
+                    MemberWatches::Nobody
                 }
-                _ => (MemberWatches::Nobody, 0),
-            },
+            }
         };
-        let chosen_subjects = if let MemberWatches::Some(_) = by_members {
-            vec![FREE; pair_count]
-        } else {
-            Vec::new()
+
+        // The slots of the members come first.
+        let mut pair_count = cluster.members as usize * by_members.slots_per_member() as usize;
+        let chosen_subjects = match by_members {
+            MemberWatches::Some(_) => vec![FREE; pair_count],
+            _ => Vec::new(),
         };
+
         let mut by_others = Vec::new();
         for other in cluster.members..cluster.nodes() {
             let range = watches.subjects_in_group(NodeId(other));
-            let all_members = range == (0..cluster.members);
-            let (offset, first, count) = (pair_count, range.start, range.end - range.start);
-            by_others.push(SubjectRange { offset, first, count, all_members });
+            by_others.push(SubjectRange {
+                offset: pair_count,
+                first: range.start,
+                count: range.end - range.start,
+                all_members: range == (0..cluster.members),
+            });
             pair_count += range.len();
         }
+
         WatchedPairs { cluster, by_members, by_others, chosen_subjects, pair_count }
     }
 
@@ -97,12 +121,15 @@ impl WatchedPairs {
             if row.all_members {
                 return (subject.0 < row.count).then(|| row.offset + subject.as_usize());
             }
+
+            // An id below the range wraps around, so one comparison checks both ends.
             let number = node_order.node_at(subject).0.wrapping_sub(row.first);
             return (number < row.count).then(|| row.offset + number as usize);
         }
+
         match self.by_members {
             MemberWatches::Nobody | MemberWatches::Table => None,
-            MemberWatches::All(first, count) => {
+            MemberWatches::All { first, count } => {
                 let number = node_order.node_at(subject).0.wrapping_sub(first);
                 (number < count).then(|| observer.as_usize() * count as usize + number as usize)
             }
@@ -145,21 +172,22 @@ impl WatchedPairs {
     ) -> impl Iterator<Item = (usize, NodeIndex)> + 'a {
         let (offset, count) = match observer.0.checked_sub(self.cluster.members) {
             Some(other) => {
-                (self.by_others[other as usize].offset, self.by_others[other as usize].count)
+                let row = self.by_others[other as usize];
+                (row.offset, row.count)
             }
-            None => match self.by_members {
-                MemberWatches::Nobody | MemberWatches::Table => (0, 0),
-                MemberWatches::All(_, count) | MemberWatches::Some(count) => {
-                    (observer.as_usize() * count as usize, count)
-                }
-            },
+            None => {
+                let count = self.by_members.slots_per_member();
+                (observer.as_usize() * count as usize, count)
+            }
         };
+
         (0..count).filter_map(move |number| {
             let slot = offset + number as usize;
             Some((slot, self.subject_at(node_order, observer, number, slot)?))
         })
     }
 
+    /// The subject in `slot`, which is at position `number` among the observer's slots.
     fn subject_at(
         &self,
         node_order: &NodeOrder,
@@ -167,24 +195,22 @@ impl WatchedPairs {
         number: u32,
         slot: usize,
     ) -> Option<NodeIndex> {
-        let first = match observer.0.checked_sub(self.cluster.members) {
-            Some(other) => {
-                let row = self.by_others[other as usize];
-                if row.all_members {
-                    return Some(NodeIndex(number));
-                }
-                row.first
+        if let Some(other) = observer.0.checked_sub(self.cluster.members) {
+            let row = self.by_others[other as usize];
+            if row.all_members {
+                return Some(NodeIndex(number));
             }
-            None => match self.by_members {
-                MemberWatches::Some(_) => {
-                    let node = self.chosen_subjects[slot];
-                    return (node != FREE).then(|| node_order.index_of(node));
-                }
-                MemberWatches::All(first, _) => first,
-                MemberWatches::Nobody | MemberWatches::Table => return None,
-            },
+            return Some(node_order.index_of(NodeId(row.first + number)));
+        }
+
+        let subject = match self.by_members {
+            MemberWatches::All { first, .. } => NodeId(first + number),
+            MemberWatches::Some(_) if self.chosen_subjects[slot] != FREE => {
+                self.chosen_subjects[slot]
+            }
+            _ => return None,
         };
-        Some(node_order.index_of(NodeId(first + number)))
+        Some(node_order.index_of(subject))
     }
 }
 

@@ -29,7 +29,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
         for detector in &mut state.detectors {
             detector.observers.scorer.absence_started(node, has_left, state.now);
-            detector.observers.returns.await_return(node_index);
+            detector.observers.rejoins.await_return(node_index);
         }
         if has_left {
             self.announce_leave(node, node_index);
@@ -59,7 +59,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         if !state.node_states[node_index].is_up() {
             let observers = state.observers_of(node);
             for detector in &mut state.detectors {
-                detector.observers.returns.stop_awaiting(node_index);
+                detector.observers.rejoins.stop_awaiting(node_index);
                 detector.observers.scorer.join_failed(node, &observers, state.now);
             }
             self.notify_observers();
@@ -84,10 +84,10 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         for number in 0..state.detectors.len() {
             let detector = &mut state.detectors[number];
             let step = MembershipStep::FirstCheck(detector.id);
-            let first_check = detector.observers.returns.subject_started(node_index, state.now);
+            let first_check = detector.observers.rejoins.subject_started(node_index, state.now);
             if state.faults.absences.contains(node) {
                 // It has crashed and restarted while it was draining.
-                detector.observers.returns.await_return(node_index);
+                detector.observers.rejoins.await_return(node_index);
             }
             let starts_slowly = startup > Span::ZERO || first_check > state.now;
             if state.setup.restart.as_ref().is_some_and(|policy| policy.repeats || starts_slowly) {

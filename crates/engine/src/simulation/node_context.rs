@@ -62,7 +62,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
     }
 
     #[inline(always)]
-    fn report_reply(&mut self, subject: NodeId, times: (Time, Time), is_late: bool) {
+    fn report_reply(&mut self, subject: NodeId, requested_at: Time, sent: Time, is_late: bool) {
         let channel = self.channel;
         self.state.tell_detectors(
             self.index_pair(subject),
@@ -71,7 +71,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
                 if is_late && !detector.counts_late_replies() {
                     return None;
                 }
-                detector.heartbeat_received(pair, channel, times, now)
+                detector.heartbeat_received(pair, channel, requested_at, sent, now)
             },
         );
     }
@@ -254,18 +254,18 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
         self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
-            detector.next_heartbeat_announced(pair, (sent, period), now)
+            detector.next_heartbeat_announced(pair, sent, period, now)
         });
     }
 
     #[inline(always)]
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
-        self.report_reply(subject, (requested_at, sent), false);
+        self.report_reply(subject, requested_at, sent, false);
     }
 
     #[cold]
     fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
-        self.report_reply(subject, (requested_at, sent), true);
+        self.report_reply(subject, requested_at, sent, true);
     }
 
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
@@ -299,7 +299,8 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
                 &mut detector.observers,
                 node_index,
                 entries,
-                (sent, now),
+                sent,
+                now,
             );
             scheduler.check_table(detector.id, node_index, check);
         }

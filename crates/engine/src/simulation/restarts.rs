@@ -102,6 +102,6 @@ fn is_spared(
 ) -> bool {
     only(&mut state.detectors)
         .observers
-        .returns
+        .rejoins
         .is_awaited(state.node_order.index_of(node), state.now)
 }

@@ -164,9 +164,15 @@ pub(super) fn failure_detector<D: Detector>(
         scorer.count_leaves_and_joins();
     }
 
-    let channels = (network.channel_count(), network.required_channels);
-    let mut detector =
-        FailureDetector::new(settings, facts.clone(), properties, channels, random_streams, scorer);
+    let mut detector = FailureDetector::new(
+        settings,
+        facts.clone(),
+        properties,
+        network.channel_count(),
+        network.required_channels,
+        random_streams,
+        scorer,
+    );
     detector.id = id;
     detector.tables.max_heartbeats = max_heartbeats(setup, properties);
     detector

@@ -206,7 +206,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             && allows_fast_path
             && setup.event_filter.is_none()
             && !setup.has_unplanned_changes()
-            && !detectors.iter().any(|detector| detector.observers.returns.has_initial_delay());
+            && !detectors.iter().any(|detector| detector.observers.rejoins.has_initial_delay());
 
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {

@@ -57,7 +57,8 @@ impl RateLimitTest {
             &policy,
             RunFacts::new(NodeOrder::new(CLUSTER, |_| 0)),
             &properties,
-            (1, 1),
+            1,
+            1,
             random_streams,
             scorer,
         );
@@ -93,7 +94,7 @@ impl RateLimitTest {
 
     fn heartbeat_received(&mut self, subject: u32, now: Time) {
         self.run_until(now);
-        let check = self.detector.heartbeat_received(index_pair(subject), 0, (now, now), now);
+        let check = self.detector.heartbeat_received(index_pair(subject), 0, now, now, now);
         self.schedule_check(check, index_pair(subject), now);
     }
 
@@ -130,63 +131,85 @@ fn limited(steady_rate: Option<VerdictRate>, alarm: Option<MassFailureAlarm>) ->
 /// Pairs of a subject and the second at which it sends a heartbeat or is declared dead.
 type Seconds = &'static [(u32, u64)];
 
+struct Case {
+    name: &'static str,
+    verdict: VerdictPolicy,
+    heartbeats: Seconds,
+    deaths: Seconds,
+}
+
 #[test]
 fn deaths_are_declared_in_order_and_within_the_limits() {
     let in_alarm = |rate| limited(None, alarm(0.55, 3, rate));
-    let table: &[(&str, VerdictPolicy, Seconds, Seconds)] = &[
-        ("no limit", VerdictPolicy::IMMEDIATE, &[], &[(0, 10), (1, 10), (2, 10), (3, 10), (4, 10)]),
-        (
-            "one by one",
-            limited(steady("6/m", 1), None),
-            &[(1, 1)],
-            &[(0, 10), (2, 20), (3, 30), (4, 40), (1, 50)],
-        ),
-        (
-            "a few at once",
-            limited(steady("6/m", 3), None),
-            &[],
-            &[(0, 10), (1, 10), (2, 10), (3, 20), (4, 30)],
-        ),
-        (
-            "the allowance refills up to the burst",
-            limited(steady("6/m", 2), None),
-            &[(4, 80), (3, 80), (2, 80)],
-            &[(0, 10), (1, 10), (2, 20), (3, 30), (4, 40), (2, 90), (3, 90), (4, 100)],
-        ),
-        (
-            "a heartbeat removes a subject from the queue",
-            limited(steady("6/m", 1), None),
-            &[(1, 15), (1, 24), (1, 33), (1, 42)],
-            &[(0, 10), (2, 20), (3, 30), (4, 40), (1, 52)],
-        ),
-        ("mass failure: no death is declared", in_alarm("0/s"), &[], &[]),
-        ("too few for the alarm", in_alarm("0/s"), &[(2, 9), (3, 9), (4, 9)], &[(0, 10), (1, 10)]),
-        (
-            "the alarm ends when enough subjects are trusted again",
-            in_alarm("0/s"),
-            &[(0, 17), (1, 18), (2, 18), (0, 25), (1, 25), (2, 25)],
-            &[(3, 18), (4, 18)],
-        ),
-        (
-            "slower during an alarm",
-            in_alarm("1/m"),
-            &[],
-            &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
-        ),
-        (
-            "from the steady rate to the alarm rate",
-            limited(steady("12/m", 1), alarm(0.6, 3, "1/m")),
-            &[(2, 1), (3, 8), (4, 12)],
+    let table: &[Case] = &[
+        Case {
+            name: "no limit",
+            verdict: VerdictPolicy::IMMEDIATE,
+            heartbeats: &[],
+            deaths: &[(0, 10), (1, 10), (2, 10), (3, 10), (4, 10)],
+        },
+        Case {
+            name: "one by one",
+            verdict: limited(steady("6/m", 1), None),
+            heartbeats: &[(1, 1)],
+            deaths: &[(0, 10), (2, 20), (3, 30), (4, 40), (1, 50)],
+        },
+        Case {
+            name: "a few at once",
+            verdict: limited(steady("6/m", 3), None),
+            heartbeats: &[],
+            deaths: &[(0, 10), (1, 10), (2, 10), (3, 20), (4, 30)],
+        },
+        Case {
+            name: "the allowance refills up to the burst",
+            verdict: limited(steady("6/m", 2), None),
+            heartbeats: &[(4, 80), (3, 80), (2, 80)],
+            deaths: &[(0, 10), (1, 10), (2, 20), (3, 30), (4, 40), (2, 90), (3, 90), (4, 100)],
+        },
+        Case {
+            name: "a heartbeat removes a subject from the queue",
+            verdict: limited(steady("6/m", 1), None),
+            heartbeats: &[(1, 15), (1, 24), (1, 33), (1, 42)],
+            deaths: &[(0, 10), (2, 20), (3, 30), (4, 40), (1, 52)],
+        },
+        Case {
+            name: "mass failure: no death is declared",
+            verdict: in_alarm("0/s"),
+            heartbeats: &[],
+            deaths: &[],
+        },
+        Case {
+            name: "too few for the alarm",
+            verdict: in_alarm("0/s"),
+            heartbeats: &[(2, 9), (3, 9), (4, 9)],
+            deaths: &[(0, 10), (1, 10)],
+        },
+        Case {
+            name: "the alarm ends when enough subjects are trusted again",
+            verdict: in_alarm("0/s"),
+            heartbeats: &[(0, 17), (1, 18), (2, 18), (0, 25), (1, 25), (2, 25)],
+            deaths: &[(3, 18), (4, 18)],
+        },
+        Case {
+            name: "slower during an alarm",
+            verdict: in_alarm("1/m"),
+            heartbeats: &[],
+            deaths: &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
+        },
+        Case {
+            name: "from the steady rate to the alarm rate",
+            verdict: limited(steady("12/m", 1), alarm(0.6, 3, "1/m")),
+            heartbeats: &[(2, 1), (3, 8), (4, 12)],
             // Two subjects are silent at first. The third one raises the alarm before the second is
             // declared.
-            &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
-        ),
+            deaths: &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
+        },
     ];
-    for (name, verdict, heartbeats, deaths) in table {
+    for Case { name, verdict, heartbeats, deaths } in table {
         let mut test = RateLimitTest::new(*verdict, 5);
-        heartbeats
-            .iter()
-            .for_each(|(subject, second)| test.heartbeat_received(*subject, at(*second)));
+        for &(subject, second) in *heartbeats {
+            test.heartbeat_received(subject, at(second));
+        }
         test.run_until(at(300));
         assert_eq!(test.deaths, *deaths, "{name}");
     }
@@ -225,7 +248,8 @@ fn a_restarted_observer_has_its_full_burst_and_an_empty_queue() {
 
 #[test]
 fn an_observer_declares_no_deaths_while_its_pause_guard_is_active() {
-    let (over, hold) = (Span::from_secs(1), Span::from_secs(20));
+    let over = Span::from_secs(1);
+    let hold = Span::from_secs(20);
     let guarded = VerdictPolicy {
         local_pause_guard: Some(PauseGuard { over, hold }),
         ..limited(steady("6/m", 1), None)

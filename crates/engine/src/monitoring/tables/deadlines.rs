@@ -41,8 +41,10 @@ impl<M> Deadlines<M> {
     /// will have more than `max_heartbeats`. Returns their deadline.
     pub(super) fn start<D: Detector<History = M>>(
         &mut self,
-        (observer, detector): (NodeIndex, &D),
-        (subjects, entries): (&EntrySet, usize),
+        observer: NodeIndex,
+        detector: &D,
+        subjects: &EntrySet,
+        entries: usize,
         max_heartbeats: Option<u64>,
         now: Time,
     ) -> Time {
@@ -52,10 +54,15 @@ impl<M> Deadlines<M> {
             Deadlines::BySubject(rows) => {
                 let mut histories = Vec::from_iter((0..entries).map(|_| detector.start(now)));
                 if let Some(count) = max_heartbeats {
-                    histories.iter_mut().for_each(|one| detector.limit_heartbeats(one, count));
+                    for history in &mut histories {
+                        detector.limit_heartbeats(history, count);
+                    }
                 }
+
                 let mut deadlines = vec![Time::NEVER; entries];
-                subjects.iter().for_each(|entry| deadlines[entry] = deadline);
+                for entry in subjects.iter() {
+                    deadlines[entry] = deadline;
+                }
                 rows[observer] = Row { histories, deadlines };
             }
         }
@@ -66,7 +73,8 @@ impl<M> Deadlines<M> {
     #[inline(always)]
     pub(super) fn heartbeats_received<D: Detector<History = M>>(
         &mut self,
-        (observer, detector): (NodeIndex, &D),
+        observer: NodeIndex,
+        detector: &D,
         subjects: &EntrySet,
         arrival: HeartbeatArrival,
     ) -> Time {
@@ -92,13 +100,16 @@ impl<M> Deadlines<M> {
         }
     }
 
-    /// Calls `found` with the words of each set of subjects whose deadline has passed. If
-    /// `ends_deadlines`, they are not found again. Returns the earliest deadline that has not
-    /// passed.
+    /// Finds the subjects whose deadline has passed, and returns the earliest deadline that has
+    /// not.
+    ///
+    /// `found` is called for each group of subjects with the same silence, and gets the words of
+    /// their [`EntrySet`]. If `ends_deadlines`, later calls do not find these subjects again.
     #[inline]
     pub(super) fn find_overdue<D: Detector<History = M>>(
         &mut self,
-        (observer, detector): (NodeIndex, &D),
+        observer: NodeIndex,
+        detector: &D,
         now: Time,
         ends_deadlines: bool,
         mut found: impl FnMut(&[u64], Silence),
@@ -124,6 +135,7 @@ impl<M> Deadlines<M> {
                         earliest = earliest.min(deadline);
                         continue;
                     }
+
                     let since = detector.silent_since(&histories[entry]);
                     found(
                         EntrySet::of(histories.len(), [entry]).words(),

@@ -3,6 +3,10 @@
 //! All subjects whose last heartbeat came in the same message have the same deadline. So an
 //! observer only remembers its last messages, each with a bit for every subject that it had news
 //! of. These are the same for all timeouts, and the detectors of a sweep share them.
+//!
+//! For example, a message at 1 s has news of n0 and n1, and one at 2 s has news of n1. With a
+//! timeout of 3 s, the first message expires at 4 s. Only n0 is overdue then, because n1 belongs to
+//! the newer message.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -22,14 +26,14 @@ pub(super) const BYTES_PER_ENTRY: usize = 6;
 /// One detector's view of the last messages of all observers.
 pub(super) struct LastMessages {
     by_observer: Rc<RefCell<Vec<Messages>>>,
-    me: Detectors,
-    all: Detectors,
+    own_bit: DetectorMask,
+    all: DetectorMask,
 }
 
 /// A bit for each of the detectors that share the messages.
-type Detectors = u64;
-/// It adds the messages for all, because it is the first to learn of them.
-const FIRST_DETECTOR: Detectors = 1;
+type DetectorMask = u64;
+/// This detector adds the messages for all, because it is the first to learn of them.
+const FIRST_DETECTOR: DetectorMask = 1;
 
 /// The last messages of one observer, the oldest first. A subject belongs to the newest one that
 /// has its bit.
@@ -48,26 +52,27 @@ struct Header {
     /// When it arrived.
     time: Time,
     /// The detectors for which its deadline has not ended.
-    pending_for: Detectors,
+    pending_for: DetectorMask,
     /// False once all of its subjects have been found in newer messages.
     has_subjects: bool,
 }
 
 impl LastMessages {
     /// The most detectors that can share them.
-    pub(super) const MAX_DETECTORS: usize = Detectors::BITS as usize;
+    pub(super) const MAX_DETECTORS: usize = DetectorMask::BITS as usize;
 
     /// The views of this many detectors, which must learn of each message in this order.
     pub(super) fn shared_by(detectors: usize, observers: usize) -> Vec<LastMessages> {
         let by_observer = Rc::new(RefCell::new(vec![Messages::default(); observers]));
         let bits = (0..detectors).map(|number| FIRST_DETECTOR << number);
         let all = bits.clone().sum();
-        bits.map(|me| LastMessages { by_observer: Rc::clone(&by_observer), me, all }).collect()
+        bits.map(|own_bit| LastMessages { by_observer: Rc::clone(&by_observer), own_bit, all })
+            .collect()
     }
 
     #[inline(always)]
     pub(super) fn prefetch(&self, observer: NodeIndex) {
-        if self.me == FIRST_DETECTOR {
+        if self.own_bit == FIRST_DETECTOR {
             prefetch(&self.by_observer.borrow()[observer]);
         }
     }
@@ -75,7 +80,7 @@ impl LastMessages {
     /// Loads the memory into which the next message of an observer will go.
     #[inline(always)]
     pub(super) fn prefetch_next(&self, observer: NodeIndex) {
-        if self.me == FIRST_DETECTOR {
+        if self.own_bit == FIRST_DETECTOR {
             let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
             if let (Some(header), Some(word)) = (headers.last(), words.last()) {
                 prefetch(header);
@@ -86,7 +91,7 @@ impl LastMessages {
 
     /// An observer starts to watch these subjects, and forgets all earlier messages.
     pub(super) fn start(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
-        if self.me == FIRST_DETECTOR {
+        if self.own_bit == FIRST_DETECTOR {
             self.by_observer.borrow_mut()[observer] =
                 Messages { words_per_message: subjects.words().len(), ..Messages::default() };
         }
@@ -96,7 +101,7 @@ impl LastMessages {
     /// An observer has received heartbeats of these subjects.
     #[inline]
     pub(super) fn add(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
-        if self.me != FIRST_DETECTOR {
+        if self.own_bit != FIRST_DETECTOR {
             return;
         }
         let messages = &mut self.by_observer.borrow_mut()[observer];
@@ -105,6 +110,7 @@ impl LastMessages {
         for word in subjects.words() {
             messages.words.push(*word);
         }
+
         messages.added += 1;
         if messages.added == MESSAGES_BETWEEN_CLEANUPS {
             messages.remove_outdated();
@@ -123,14 +129,15 @@ impl LastMessages {
     ) {
         let messages = &mut self.by_observer.borrow_mut()[observer];
         let length = messages.words_per_message;
-        for number in messages.keep_newest_of_each_subject(self.me)..messages.headers.len() {
-            let (header, words) =
-                (&mut messages.headers[number], &messages.words[number * length..][..length]);
+        let oldest = messages.keep_newest_of_each_subject(self.own_bit);
+        for number in oldest..messages.headers.len() {
+            let header = &mut messages.headers[number];
+            let words = &messages.words[number * length..][..length];
             if header.has_subjects && !is_overdue(header.time, words) {
                 return;
             }
             if ends_deadlines {
-                header.pending_for &= !self.me;
+                header.pending_for &= !self.own_bit;
             }
         }
     }
@@ -140,19 +147,20 @@ impl Messages {
     /// Removes each subject from all but its newest message, as far back as one of these detectors
     /// waits for them. Returns the number of the oldest such message.
     #[inline]
-    fn keep_newest_of_each_subject(&mut self, detectors: Detectors) -> usize {
+    fn keep_newest_of_each_subject(&mut self, detectors: DetectorMask) -> usize {
         let length = self.words_per_message;
-        let mut found = EntrySet::with_words(length);
-        let found = &mut found.words_mut()[..length];
+        let mut in_newer = EntrySet::with_words(length);
+        let in_newer = &mut in_newer.words_mut()[..length];
 
         // Deadlines end in the order of their messages.
         let mut oldest = self.headers.len();
         while oldest > 0 && self.headers[oldest - 1].pending_for & detectors != 0 {
             oldest -= 1;
-            let (words, mut any_left) = (&mut self.words[oldest * length..][..length], 0);
+            let words = &mut self.words[oldest * length..][..length];
+            let mut any_left = 0;
             for_each_word(length, |word| {
-                words[word] &= !found[word];
-                found[word] |= words[word];
+                words[word] &= !in_newer[word];
+                in_newer[word] |= words[word];
                 any_left |= words[word];
             });
             self.headers[oldest].has_subjects = any_left != 0;
@@ -163,8 +171,10 @@ impl Messages {
     /// Removes the messages for which no detector waits, or whose subjects are all in newer ones.
     #[inline(never)]
     fn remove_outdated(&mut self) {
-        let (length, mut kept) = (self.words_per_message, 0);
-        for number in self.keep_newest_of_each_subject(Detectors::MAX)..self.headers.len() {
+        let length = self.words_per_message;
+        let mut kept = 0;
+        let oldest = self.keep_newest_of_each_subject(DetectorMask::MAX);
+        for number in oldest..self.headers.len() {
             if !self.headers[number].has_subjects {
                 continue;
             }
@@ -174,6 +184,7 @@ impl Messages {
             });
             kept += 1;
         }
+
         self.headers.truncate(kept);
         self.words.truncate(kept * length);
         self.added = 0;

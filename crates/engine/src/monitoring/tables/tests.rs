@@ -1,10 +1,9 @@
 //! Compares a table with a detector that stores each pair separately. Both must find the same.
 
 use super::*;
+use crate::monitoring::tests::policy_with;
 use crate::monitoring::verdict_policy::{MassFailureAlarm, VerdictLimit, VerdictRate};
-use crate::monitoring::{
-    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictPolicy,
-};
+use crate::monitoring::{AtDeadline, CheckSchedule, MonitoringPolicy, Notification, VerdictPolicy};
 use crate::node_order::NodeOrder;
 use crate::outcome::Scorer;
 use crate::outcome::run_outcome::Outcome;
@@ -14,7 +13,7 @@ use crate::run_facts::RunFacts;
 
 /// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that
 /// deadlines can move earlier.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 struct VariableTimeout {
     can_shorten: bool,
 }
@@ -68,7 +67,8 @@ impl TableTest {
             policy,
             RunFacts::new(NodeOrder::new(CLUSTER, |_| 0)),
             &properties,
-            (1, 1),
+            1,
+            1,
             random_streams,
             scorer,
         );
@@ -78,33 +78,34 @@ impl TableTest {
     /// Runs all events that are due until `now`.
     fn run_until(&mut self, now: Time) {
         loop {
-            self.verdicts.extend(self.detector.observers.notifications.drain(..).filter_map(
-                |notification| match notification {
-                    Notification::DeclareDeaths { observer, time, .. } => Some((time, observer)),
-                    Notification::OpinionChanged(..) => None,
-                },
-            ));
-            let check = (0..self.checks.len()).min_by_key(|i| self.checks[*i].0);
-            let table_check = (0..self.table_checks.len()).min_by_key(|i| self.table_checks[*i].0);
-            let check_at = check.map_or(Time::NEVER, |i| self.checks[i].0);
-            let table_check_at = table_check.map_or(Time::NEVER, |i| self.table_checks[i].0);
-            let verdict = (0..self.verdicts.len()).min_by_key(|i| self.verdicts[*i].0);
-            let verdict_at = verdict.map_or(Time::NEVER, |i| self.verdicts[i].0);
-            if check_at.min(table_check_at).min(verdict_at) > now {
+            for notification in self.detector.observers.notifications.drain(..) {
+                if let Notification::DeclareDeaths { observer, time } = notification {
+                    self.verdicts.push((time, observer));
+                }
+            }
+
+            let (check, check_at) = earliest(&self.checks);
+            let (table_check, table_check_at) = earliest(&self.table_checks);
+            let (verdict, verdict_at) = earliest(&self.verdicts);
+            let due = check_at.min(table_check_at).min(verdict_at);
+            if due > now {
                 return;
             }
-            if let Some(slot) = verdict.filter(|_| verdict_at < check_at.min(table_check_at)) {
-                let (due, node_index) = self.verdicts.remove(slot);
-                self.detector.declare_deaths(node_index, due);
-            } else if let Some(slot) = check.filter(|_| check_at <= table_check_at) {
-                let (due, pair) = self.checks.swap_remove(slot);
-                let again = self.detector.check_deadline(pair, due);
-                self.checks.extend(again.map(|time| (time, pair)));
-            } else if let Some(slot) = table_check {
-                let (due, node_index) = self.table_checks.swap_remove(slot);
-                let again =
-                    self.detector.tables.check(&mut self.detector.observers, node_index, due);
-                self.table_checks.extend(again.map(|time| (time, node_index)));
+
+            if check_at == due {
+                let (_, pair) = self.checks.swap_remove(check);
+                if let Some(again) = self.detector.check_deadline(pair, due) {
+                    self.checks.push((again, pair));
+                }
+            } else if table_check_at == due {
+                let (_, observer) = self.table_checks.swap_remove(table_check);
+                let FailureDetector { tables, observers, .. } = &mut self.detector;
+                if let Some(again) = tables.check(observers, observer, due) {
+                    self.table_checks.push((again, observer));
+                }
+            } else {
+                let (_, observer) = self.verdicts.remove(verdict);
+                self.detector.declare_deaths(observer, due);
             }
         }
     }
@@ -123,6 +124,12 @@ impl TableTest {
     }
 }
 
+/// The position and the time of the earliest event. The time is `NEVER` if there is none.
+fn earliest<T>(events: &[(Time, T)]) -> (usize, Time) {
+    let times = events.iter().map(|(time, _)| *time);
+    times.enumerate().min_by_key(|(_, time)| *time).unwrap_or((0, Time::NEVER))
+}
+
 /// Simulates two minutes, in which each observer receives random heartbeats every few seconds.
 fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 2] {
     let mut table = TableTest::new(policy, Watches::AllMembers);
@@ -138,6 +145,7 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
             pairwise.checks.extend(check.map(|time| (time, pair)));
         }
     }
+
     let mut random: Random = RandomStreams::new(seed, 0).of(RandomPurpose::PeerChoice).at(0, 0);
     let mut now = Time::ZERO;
     while now < Time::ZERO + Span::from_secs(120) {
@@ -148,29 +156,34 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         let is_included = |entry: &usize| *entry != observer.as_usize() && random.chance(0.15);
         let subjects = EntrySet::of(members, (0..members).filter(is_included));
         let sent = Time::from_nanos(now.nanos() - u64::from(random.below(8)).min(now.nanos()));
+
         table.run_until(now);
         let TableTest { detector, table_checks, .. } = &mut table;
         let again = detector.tables.heartbeats_received(
             &mut detector.observers,
             observer,
             &subjects,
-            (sent, now),
+            sent,
+            now,
         );
         table_checks.extend(again.map(|time| (time, observer)));
+
         pairwise.run_until(now);
         for subject in subjects.iter().map(|entry| NodeIndex(entry as u32)) {
             let pair = IndexPair { observer, subject };
-            let check = pairwise.detector.heartbeat_received(pair, 0, (sent, sent), now);
+            let check = pairwise.detector.heartbeat_received(pair, 0, sent, sent, now);
             pairwise.checks.extend(check.map(|time| (time, pair)));
         }
     }
+
     let end = now + Span::SECOND;
     [table.finish(end), pairwise.finish(end)]
 }
 
 #[test]
 fn a_table_finds_the_same_as_watching_each_pair() {
-    let (s, verdict) = (Span::from_secs, VerdictPolicy::IMMEDIATE);
+    let s = Span::from_secs;
+    let verdict = VerdictPolicy::IMMEDIATE;
     let scan = CheckSchedule::Scan { interval: s(2), phase: Some(Span::from_millis(700)) };
     let mut wrong_opinions = 0;
     let rate = |text: &str| text.parse().expect("a rate");
@@ -180,51 +193,37 @@ fn a_table_finds_the_same_as_watching_each_pair() {
         limit: Some(VerdictLimit { steady_rate, alarm }),
         ..verdict
     };
-    for (can_shorten, check, at_deadline, verdict) in [
-        (false, CheckSchedule::Timer, AtDeadline::Late, verdict),
-        (true, scan, AtDeadline::Late, verdict),
-    ]
-    .into_iter()
-    .chain(
-        [
-            (false, CheckSchedule::Timer, verdict),
-            (true, CheckSchedule::Timer, verdict),
-            (false, scan, verdict),
-            (true, CheckSchedule::Grid(s(3)), verdict),
-            (true, CheckSchedule::Timer, VerdictPolicy { confirm_after: s(2), ..verdict }),
-            (false, CheckSchedule::Timer, VerdictPolicy { successes: 2, ..verdict }),
-            (false, CheckSchedule::Timer, VerdictPolicy { probation: s(12), ..verdict }),
-            (false, scan, VerdictPolicy { confirm_after: s(3), ..verdict }),
-            (false, CheckSchedule::Timer, limited(steady_rate, None)),
-            (
-                true,
-                CheckSchedule::Timer,
-                VerdictPolicy { successes: 2, ..limited(steady_rate, alarm) },
-            ),
-            (
-                true,
-                CheckSchedule::Timer,
-                limited(None, alarm.map(|alarm| MassFailureAlarm { rate: rate("0/s"), ..alarm })),
-            ),
-            (true, scan, VerdictPolicy { probation: s(4), confirm_after: s(1), ..verdict }),
-        ]
-        .map(|(can_shorten, check, verdict)| (can_shorten, check, AtDeadline::InTime, verdict)),
-    ) {
-        let detector = VariableTimeout { can_shorten };
-        let policy = MonitoringPolicy {
-            detector,
-            check,
-            at_deadline,
-            timestamp: HeartbeatTimestamp::Arrival,
-            max_latency: Span::LONGEST,
-            verdict,
-        };
+    let confirm = |seconds| VerdictPolicy { confirm_after: s(seconds), ..verdict };
+    let stopping_alarm = alarm.map(|alarm| MassFailureAlarm { rate: rate("0/s"), ..alarm });
+    let fixed = || policy_with(VariableTimeout { can_shorten: false });
+    let variable = || policy_with(VariableTimeout { can_shorten: true });
+
+    for policy in [
+        fixed(),
+        variable(),
+        MonitoringPolicy { at_deadline: AtDeadline::Late, ..fixed() },
+        MonitoringPolicy { check: scan, at_deadline: AtDeadline::Late, ..variable() },
+        MonitoringPolicy { check: scan, ..fixed() },
+        MonitoringPolicy { check: CheckSchedule::Grid(s(3)), ..variable() },
+        MonitoringPolicy { verdict: confirm(2), ..variable() },
+        MonitoringPolicy { verdict: VerdictPolicy { successes: 2, ..verdict }, ..fixed() },
+        MonitoringPolicy { verdict: VerdictPolicy { probation: s(12), ..verdict }, ..fixed() },
+        MonitoringPolicy { check: scan, verdict: confirm(3), ..fixed() },
+        MonitoringPolicy { verdict: limited(steady_rate, None), ..fixed() },
+        MonitoringPolicy {
+            verdict: VerdictPolicy { successes: 2, ..limited(steady_rate, alarm) },
+            ..variable()
+        },
+        MonitoringPolicy { verdict: limited(None, stopping_alarm), ..variable() },
+        MonitoringPolicy {
+            check: scan,
+            verdict: VerdictPolicy { probation: s(4), ..confirm(1) },
+            ..variable()
+        },
+    ] {
         for seed in 0..30 {
             let [table, pairwise] = run_both(&policy, seed);
-            assert_eq!(
-                table.wrong_opinions, pairwise.wrong_opinions,
-                "{can_shorten} {check:?} {at_deadline:?} {verdict:?} seed {seed}"
-            );
+            assert_eq!(table.wrong_opinions, pairwise.wrong_opinions, "{policy:?} seed {seed}");
             assert_eq!(table.false_suspicions_total(), pairwise.false_suspicions_total());
             assert_eq!(
                 (table.flaps, table.wrong_opinion_nanos),

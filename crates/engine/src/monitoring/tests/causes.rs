@@ -3,21 +3,10 @@
 
 use std::sync::Arc;
 
-use hbsim_base::units::Span;
-
 use super::*;
-use crate::monitoring::{
-    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, VerdictPolicy,
-};
-use crate::node_order::NodeOrder;
-use crate::outcome::Scorer;
-use crate::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
+use crate::outcome::{MissingCounts, WrongOpinion};
 use crate::protocol::properties::Heartbeats;
-use crate::protocol::{
-    BlockedDirection, Cluster, FaultId, HeartbeatArrival, NetworkPartition, NodeId, Properties,
-    RandomStreams, Watches,
-};
-use crate::run_facts::RunFacts;
+use crate::protocol::{BlockedDirection, FaultId, NetworkPartition};
 
 #[derive(Clone)]
 struct TenSeconds;
@@ -42,12 +31,12 @@ impl Detector for TenSeconds {
     }
 }
 
-/// The detector of three nodes. `channels` is the number of channels, and how many of them are
-/// required.
+/// The failure detector of three nodes.
 fn failure_detector(
     policy: &MonitoringPolicy<TenSeconds>,
     properties: &Properties,
-    channels: (u8, u32),
+    channel_count: u8,
+    required_channels: u32,
 ) -> FailureDetector<TenSeconds> {
     let cluster = Cluster::of_peers(3);
     let scorer = Scorer::new(cluster, properties, Default::default(), Time::ZERO);
@@ -55,7 +44,8 @@ fn failure_detector(
         policy,
         RunFacts::new(NodeOrder::new(cluster, |_| 0)),
         properties,
-        channels,
+        channel_count,
+        required_channels,
         RandomStreams::new(1, 0),
         scorer,
     )
@@ -98,25 +88,16 @@ enum ProtocolStyle {
 
 use ProtocolStyle::{Gossip, Probe, Pull, Push};
 
+const HEARD_AT_5: CauseTestEvent = HeartbeatReceived(5, 5);
+
 const SUBJECT: u32 = 0;
 const OBSERVER: u32 = 1;
 const OTHER: u32 = 2;
 const PAIR: IndexPair = IndexPair { observer: NodeIndex(OBSERVER), subject: NodeIndex(SUBJECT) };
 
-fn at(seconds: u64) -> Time {
-    Time::ZERO + Span::from_secs(seconds)
-}
-
 /// The outcome of a run with these events, which ends at 100 s.
 fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent]) -> Outcome {
-    let policy = MonitoringPolicy {
-        detector: TenSeconds,
-        check: CheckSchedule::Timer,
-        at_deadline: AtDeadline::InTime,
-        timestamp: HeartbeatTimestamp::Arrival,
-        max_latency: Span::LONGEST,
-        verdict,
-    };
+    let policy = MonitoringPolicy { verdict, ..policy_with(TenSeconds) };
     let cluster = Cluster::of_peers(3);
     let properties = Properties {
         watches: Watches::group(0..3, 0..3),
@@ -127,12 +108,13 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
         },
         ..Properties::default()
     };
-    let mut detector = failure_detector(&policy, &properties, (1, 1));
+    let mut detector = failure_detector(&policy, &properties, 1, 1);
     let mut checks: Vec<Time> = detector.watch(PAIR, Time::ZERO).into_iter().collect();
+
     for event in events {
         match *event {
             HeartbeatReceived(sent, now) => {
-                checks.extend(detector.heartbeat_received(PAIR, 0, (at(sent), at(sent)), at(now)))
+                checks.extend(detector.heartbeat_received(PAIR, 0, at(sent), at(sent), at(now)))
             }
             Dropped(from, to, reason, sent) => {
                 detector.message_missing(NodeIndex(from), NodeIndex(to), reason, at(sent));
@@ -174,85 +156,58 @@ fn wrong_opinion(protocol: ProtocolStyle, events: &[CauseTestEvent]) -> WrongOpi
 
 #[test]
 fn each_cause_is_recognized() {
-    let (lost, pause) = (Dropped(SUBJECT, OBSERVER, Lost, 6), NodePaused(SUBJECT, 6));
-    let (blocked, queued) =
-        (Dropped(SUBJECT, OBSERVER, Blocked, 7), Dropped(SUBJECT, OBSERVER, Queued, 7));
+    let lost = Dropped(SUBJECT, OBSERVER, Lost, 6);
+    let pause = NodePaused(SUBJECT, 6);
+    let blocked = Dropped(SUBJECT, OBSERVER, Blocked, 7);
+    let queued = Dropped(SUBJECT, OBSERVER, Queued, 7);
     let waiting = Dropped(SUBJECT, OBSERVER, ReceiverPaused, 8);
     for (protocol, events, cause) in [
         // A partition blocks a heartbeat, a request or a relayed message.
-        (Push, &[HeartbeatReceived(5, 5), blocked][..], Cause::Partition),
-        (
-            Pull,
-            &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, Blocked, 6)],
-            Cause::Partition,
-        ),
+        (Push, &[HEARD_AT_5, blocked][..], Cause::Partition),
+        (Pull, &[HEARD_AT_5, Dropped(OBSERVER, SUBJECT, Blocked, 6)], Cause::Partition),
         (
             Gossip,
-            &[
-                HeartbeatReceived(5, 5),
-                NodeIsolated(SUBJECT, 7),
-                Dropped(SUBJECT, OTHER, Blocked, 6),
-            ],
+            &[HEARD_AT_5, NodeIsolated(SUBJECT, 7), Dropped(SUBJECT, OTHER, Blocked, 6)],
             Cause::Partition,
         ),
         (Push, &[blocked], Cause::Partition),
-        (Push, &[HeartbeatReceived(5, 5), lost, pause, blocked, waiting, queued], Cause::Partition),
-        // The subject is paused.
-        (Push, &[HeartbeatReceived(5, 5), pause], Cause::Pause),
-        (Pull, &[HeartbeatReceived(5, 5), pause, NodePaused(OBSERVER, 7)], Cause::Pause),
-        (Gossip, &[HeartbeatReceived(5, 5), pause, lost], Cause::Pause),
-        (
-            Pull,
-            &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, ReceiverPaused, 6)],
-            Cause::Pause,
-        ), // A request waits.
-        (
-            Probe,
-            &[HeartbeatReceived(5, 5), Dropped(OTHER, SUBJECT, ReceiverPaused, 6), lost],
-            Cause::Pause,
-        ),
+        (Push, &[HEARD_AT_5, lost, pause, blocked, waiting, queued], Cause::Partition),
+        // The subject is paused: it sends no heartbeat, or a request waits for it.
+        (Push, &[HEARD_AT_5, pause], Cause::Pause),
+        (Pull, &[HEARD_AT_5, pause, NodePaused(OBSERVER, 7)], Cause::Pause),
+        (Gossip, &[HEARD_AT_5, pause, lost], Cause::Pause),
+        (Pull, &[HEARD_AT_5, Dropped(OBSERVER, SUBJECT, ReceiverPaused, 6)], Cause::Pause),
+        (Probe, &[HEARD_AT_5, Dropped(OTHER, SUBJECT, ReceiverPaused, 6), lost], Cause::Pause),
         (Push, &[pause], Cause::Pause),
         // The observer is paused: a heartbeat waits, or it sends no request.
-        (Push, &[HeartbeatReceived(5, 5), waiting], Cause::ObserverPause),
-        (Push, &[HeartbeatReceived(5, 5), lost, waiting, queued], Cause::ObserverPause),
+        (Push, &[HEARD_AT_5, waiting], Cause::ObserverPause),
+        (Push, &[HEARD_AT_5, lost, waiting, queued], Cause::ObserverPause),
         (
             Pull,
-            &[HeartbeatReceived(5, 5), NodePaused(OBSERVER, 6), NodePaused(OBSERVER, 7)],
+            &[HEARD_AT_5, NodePaused(OBSERVER, 6), NodePaused(OBSERVER, 7)],
             Cause::ObserverPause,
         ),
-        (Probe, &[HeartbeatReceived(5, 5), NodePaused(OBSERVER, 6)], Cause::ObserverPause),
-        (
-            Gossip,
-            &[HeartbeatReceived(5, 5), Dropped(OTHER, OBSERVER, ReceiverPaused, 6)],
-            Cause::ObserverPause,
-        ),
+        (Probe, &[HEARD_AT_5, NodePaused(OBSERVER, 6)], Cause::ObserverPause),
+        (Gossip, &[HEARD_AT_5, Dropped(OTHER, OBSERVER, ReceiverPaused, 6)], Cause::ObserverPause),
         // A full queue.
-        (Push, &[HeartbeatReceived(5, 5), queued], Cause::Overload),
+        (Push, &[HEARD_AT_5, queued], Cause::Overload),
         (Push, &[queued], Cause::Overload),
-        (
-            Gossip,
-            &[HeartbeatReceived(5, 5), lost, Dropped(OTHER, OBSERVER, Queued, 6)],
-            Cause::Overload,
-        ),
+        (Gossip, &[HEARD_AT_5, lost, Dropped(OTHER, OBSERVER, Queued, 6)], Cause::Overload),
         // A heartbeat, the very first heartbeat or a request is lost.
-        (Push, &[HeartbeatReceived(5, 5), lost], Cause::Loss),
+        (Push, &[HEARD_AT_5, lost], Cause::Loss),
         (Push, &[lost], Cause::Loss),
         (Push, &[Dropped(SUBJECT, OBSERVER, Lost, 0)], Cause::Loss),
-        (Pull, &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, Lost, 6)], Cause::Loss),
-        (Gossip, &[HeartbeatReceived(5, 5), Dropped(SUBJECT, OTHER, Lost, 6)], Cause::Loss),
+        (Pull, &[HEARD_AT_5, Dropped(OBSERVER, SUBJECT, Lost, 6)], Cause::Loss),
+        (Gossip, &[HEARD_AT_5, Dropped(SUBJECT, OTHER, Lost, 6)], Cause::Loss),
         // No heartbeat has arrived since the start, and no message went missing.
         (Push, &[], Cause::StartUp),
-        (Push, &[HeartbeatReceived(5, 5), SubjectRestarted(6)], Cause::StartUp),
+        (Push, &[HEARD_AT_5, SubjectRestarted(6)], Cause::StartUp),
         (Gossip, &[NodePaused(OTHER, 3)], Cause::StartUp),
         // No message went missing since the last heartbeat.
-        (Push, &[HeartbeatReceived(5, 5)], Cause::Latency),
-        (
-            Push,
-            &[HeartbeatReceived(5, 5), SubjectRestarted(6), HeartbeatReceived(7, 7)],
-            Cause::Latency,
-        ),
+        (Push, &[HEARD_AT_5], Cause::Latency),
+        (Push, &[HEARD_AT_5, SubjectRestarted(6), HeartbeatReceived(7, 7)], Cause::Latency),
         (Push, &[blocked, queued, lost, pause, waiting, HeartbeatReceived(9, 9)], Cause::Latency),
-        (Pull, &[NodePaused(OBSERVER, 3), HeartbeatReceived(5, 5)], Cause::Latency),
+        (Pull, &[NodePaused(OBSERVER, 3), HEARD_AT_5], Cause::Latency),
     ] {
         assert_eq!(wrong_opinion(protocol, events).cause, cause, "{protocol:?} {events:?}");
     }
@@ -276,7 +231,7 @@ fn irrelevant_events_are_no_cause() {
         (Pull, Dropped(OTHER, OBSERVER, ReceiverPaused, 6)),
     ] {
         assert_eq!(
-            wrong_opinion(protocol, &[HeartbeatReceived(5, 5), event]).cause,
+            wrong_opinion(protocol, &[HEARD_AT_5, event]).cause,
             Cause::Latency,
             "{protocol:?} {event:?}"
         );
@@ -285,7 +240,7 @@ fn irrelevant_events_are_no_cause() {
 
 #[test]
 fn an_observer_pause_is_no_cause_after_a_later_poll_failed() {
-    let paused = [HeartbeatReceived(5, 5), NodePaused(OBSERVER, 6)];
+    let paused = [HEARD_AT_5, NodePaused(OBSERVER, 6)];
     for (protocol, dropped, cause) in [
         (Pull, Dropped(OBSERVER, SUBJECT, Lost, 8), Cause::Loss),
         (Pull, Dropped(SUBJECT, OBSERVER, Queued, 8), Cause::Overload),
@@ -305,13 +260,12 @@ fn an_observer_pause_is_no_cause_after_a_later_poll_failed() {
 fn messages_sent_before_a_restart_are_no_cause() {
     for earlier in [Dropped(SUBJECT, OBSERVER, Lost, 6), NodePaused(SUBJECT, 6)] {
         assert_eq!(
-            wrong_opinion(Push, &[HeartbeatReceived(5, 5), earlier, SubjectRestarted(7)]).cause,
+            wrong_opinion(Push, &[HEARD_AT_5, earlier, SubjectRestarted(7)]).cause,
             Cause::StartUp,
             "{earlier:?}"
         );
     }
-    let events =
-        [HeartbeatReceived(5, 5), SubjectRestarted(7), Dropped(SUBJECT, OBSERVER, Lost, 7)];
+    let events = [HEARD_AT_5, SubjectRestarted(7), Dropped(SUBJECT, OBSERVER, Lost, 7)];
     assert_eq!(wrong_opinion(Push, &events).cause, Cause::Loss);
 }
 
@@ -319,7 +273,7 @@ fn messages_sent_before_a_restart_are_no_cause() {
 fn missing_messages_are_counted_since_the_last_heartbeat() {
     let events = [
         Dropped(SUBJECT, OBSERVER, Lost, 3),
-        HeartbeatReceived(5, 5),
+        HEARD_AT_5,
         Dropped(SUBJECT, OBSERVER, Lost, 6),
         Dropped(SUBJECT, OBSERVER, Lost, 7),
         Dropped(SUBJECT, OBSERVER, Blocked, 8),
@@ -357,8 +311,7 @@ fn the_delay_of_a_late_heartbeat_is_recorded() {
     ] {
         let verdict = VerdictPolicy { successes, ..VerdictPolicy::IMMEDIATE };
         let events =
-            [&[HeartbeatReceived(5, 5), DeadlineChecked(16)][..], back, &[DeadlineChecked(24)]]
-                .concat();
+            [&[HEARD_AT_5, DeadlineChecked(16)][..], back, &[DeadlineChecked(24)]].concat();
         let outcome = run(Push, verdict, &events);
         assert_eq!(outcome.wrong_opinions[0].late, late, "{back:?}");
     }
@@ -371,19 +324,12 @@ fn decisions_of_the_protocol_have_causes_too() {
         (SuspicionReason::Silence(at(6)), Cause::Loss), // The request sent at this time was lost.
         (SuspicionReason::Silence(at(7)), Cause::Latency),
     ] {
-        let policy = MonitoringPolicy {
-            detector: TenSeconds,
-            check: CheckSchedule::Timer,
-            at_deadline: AtDeadline::InTime,
-            timestamp: HeartbeatTimestamp::Arrival,
-            max_latency: Span::LONGEST,
-            verdict: VerdictPolicy::IMMEDIATE,
-        };
+        let policy = policy_with(TenSeconds);
         let properties = Properties {
             heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
             ..Properties::default()
         };
-        let mut detector = failure_detector(&policy, &properties, (1, 1));
+        let mut detector = failure_detector(&policy, &properties, 1, 1);
         detector.message_missing(PAIR.observer, PAIR.subject, Lost, at(6));
         detector.opinion_of_protocol(PAIR, Opinion::Suspected, reason, at(8));
         detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
@@ -414,15 +360,16 @@ fn counts_by_cause_sum_to_the_total() {
                 _ => DeadlineChecked(second),
             });
         }
+
         let protocol = [Push, Pull, Gossip, Probe][(seed % 4) as usize];
         let verdict =
             VerdictPolicy { confirm_after: Span::from_secs(seed % 3), ..VerdictPolicy::IMMEDIATE };
         let outcome = run(protocol, verdict, &events);
+
         let mut by_cause = [0; Cause::ALL.len()];
-        outcome
-            .wrong_opinions
-            .iter()
-            .for_each(|wrong_opinion| by_cause[wrong_opinion.cause as usize] += 1);
+        for opinion in &outcome.wrong_opinions {
+            by_cause[opinion.cause as usize] += 1;
+        }
         assert_eq!(outcome.wrong_opinions_by_cause, by_cause);
         assert_eq!(outcome.wrong_opinions_total(), outcome.wrong_opinions.len() as u64);
         assert!(outcome.wrong_opinions.iter().all(|wrong_opinion| {
@@ -439,32 +386,26 @@ fn counts_by_cause_sum_to_the_total() {
 fn messages_missing_on_a_silent_channel_are_a_cause() {
     for (required_channels, received_until, cause) in [(2, 20, Cause::Loss), (1, 9, Cause::Latency)]
     {
-        let policy = MonitoringPolicy {
-            detector: TenSeconds,
-            check: CheckSchedule::Timer,
-            at_deadline: AtDeadline::InTime,
-            timestamp: HeartbeatTimestamp::Arrival,
-            max_latency: Span::LONGEST,
-            verdict: VerdictPolicy::IMMEDIATE,
-        };
+        let policy = policy_with(TenSeconds);
         let properties =
             Properties { watches: Watches::group(0..3, 0..3), ..Properties::default() };
-        let mut detector = failure_detector(&policy, &properties, (2, required_channels));
+        let mut detector = failure_detector(&policy, &properties, 2, required_channels);
         let mut check = detector.watch(PAIR, Time::ZERO);
+
         for second in 1..50 {
             while let Some(now) = check.filter(|check| *check < at(second)) {
                 check = detector.check_deadline(PAIR, now);
             }
             if second < 6 {
                 check = detector
-                    .heartbeat_received(PAIR, 1, (at(second), at(second)), at(second))
+                    .heartbeat_received(PAIR, 1, at(second), at(second), at(second))
                     .or(check);
             } else if second < 9 {
                 detector.message_missing(PAIR.subject, PAIR.observer, Lost, at(second));
             }
             if second <= received_until {
                 check = detector
-                    .heartbeat_received(PAIR, 0, (at(second), at(second)), at(second))
+                    .heartbeat_received(PAIR, 0, at(second), at(second), at(second))
                     .or(check);
             }
         }
