@@ -21,12 +21,12 @@ pub(crate) mod tcp;
 
 use std::ops::Range;
 
-use hbsim_base::config::{TableReader, default, required};
 use hbsim_base::units::{Span, Time};
 
 use super::protocol::cluster::Region;
 use super::protocol::rng::mix;
 use super::protocol::{Latency, NodeId};
+pub use burst_loss::BurstLoss;
 pub(crate) use degradation::LinkQuality;
 pub(crate) use delivery::{NetworkState, SendAttempt};
 pub use packets::{
@@ -47,7 +47,7 @@ pub struct Network<'a> {
     pub overrides: Vec<LinkOverride<'a>>,
     /// The size of the largest packet.
     pub mtu: u32,
-    /// The messages between these are counted.
+    /// The regions. Messages from one to another are counted separately.
     pub regions: &'a [Region],
     /// Redundant channels, at most [`Network::MAX_CHANNELS`]. Each message is sent over all of
     /// them. If empty, there is one channel with `default_link`.
@@ -89,33 +89,6 @@ impl LinkOverride<'_> {
     }
 }
 
-// The first state of a link is drawn from the long-run distribution.
-hbsim_base::table! {
-    /// The Gilbert-Elliott model: each direction of a link is good or bad, and can change after
-    /// each message.
-    #[derive(Copy, PartialEq)]
-    pub struct BurstLoss {
-        /// The probability that a good link is bad for the next message. Usual: 0.001 to 0.05.
-        pub good_to_bad: f64 = required("0.01").between(0, 1),
-        /// The probability that a bad link is good for the next message. Usual: 0.1 to 0.5.
-        pub bad_to_good: f64 = required("0.3").between(0, 1),
-        /// The probability that a good link loses a packet.
-        pub loss_good: f64 = default(0.0).between(0, 1),
-        /// The probability that a bad link loses a packet.
-        pub loss_bad: f64 = default(1.0).between(0, 1),
-    }
-    check BurstLoss::check;
-}
-
-impl BurstLoss {
-    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        if self.good_to_bad == 0.0 && self.bad_to_good == 0.0 {
-            let reason = "good_to_bad and bad_to_good are both 0, so the link would never change";
-            table.report("good_to_bad", reason, "increase one of them");
-        }
-    }
-}
-
 /// What happens to a lost message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transport {
@@ -148,15 +121,13 @@ impl<'a> Network<'a> {
         }
     }
 
-    /// The models of all links and channels.
-    fn link_models(&mut self) -> impl Iterator<Item = &mut LinkModel<'a>> {
-        let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
-        overrides.chain(&mut self.channels).chain([&mut self.default_link])
-    }
-
     /// The same network without packet loss.
     pub fn without_loss(mut self) -> Network<'a> {
-        self.link_models().for_each(|link| (link.loss, link.bursts) = (0.0, None));
+        let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
+        for link in overrides.chain(&mut self.channels).chain([&mut self.default_link]) {
+            link.loss = 0.0;
+            link.bursts = None;
+        }
         self
     }
 
@@ -246,18 +217,22 @@ impl MessageKey {
     fn stream_index(self) -> u64 {
         /// `u64::reverse_bits` of 0 to 255. The lookup is faster, and covers most messages.
         static REVERSED: [u64; 256] = {
-            let (mut reversed, mut byte) = ([0; 256], 0);
+            let mut reversed = [0; 256];
+            let mut byte = 0;
             while byte < 256 {
                 reversed[byte] = (byte as u64).reverse_bits();
                 byte += 1;
             }
             reversed
         };
+        const KIND_BITS: u32 = 3;
+
+        let kind = REVERSED[self.kind % (1 << KIND_BITS)];
         let position = match REVERSED.get(self.position as usize) {
-            Some(reversed) => reversed >> 3,
-            None => u64::from(self.position << 3).reverse_bits(),
+            Some(reversed) => reversed >> KIND_BITS,
+            None => u64::from(self.position << KIND_BITS).reverse_bits(),
         };
-        self.time.nanos() ^ (REVERSED[self.kind & 7] | position)
+        self.time.nanos() ^ (kind | position)
     }
 }
 

@@ -26,7 +26,7 @@ mod topology;
 
 pub use cluster::{Cluster, NodeId, NodeRole, Pair, Region};
 pub use context::ElectionRole;
-pub(crate) use context::{Context, Deciding, MissedTimers, Surroundings, Watching};
+pub(crate) use context::{Context, Deciding, MissedTimers, NodeInfo, Watching};
 pub use detector::{Detector, HeartbeatArrival, MissedReply};
 pub(crate) use entry_set::EntrySet;
 pub(crate) use exchange::{ClusterView, Exchange, RoundTimes};

@@ -24,7 +24,6 @@ mod fast_path;
 mod faults;
 mod footprint;
 mod membership;
-mod messages;
 mod next_event;
 mod node_context;
 mod node_state;
@@ -37,7 +36,6 @@ mod receiving;
 mod restarts;
 mod sending;
 mod setup;
-mod stalls;
 mod state;
 mod tcp;
 mod timers;
@@ -95,7 +93,7 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
     let simulate = || {
         let mut event_loop = EventLoop::start(state);
         event_loop.run(control)?;
-        Some(event_loop.finish())
+        Some(output::collect(event_loop.state, &event_loop.receive_queues))
     };
     catch_unwind(AssertUnwindSafe(simulate)).unwrap_or_else(|mut panic| {
         if let Some(event_log) = event_log {
@@ -106,6 +104,9 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
 }
 
 /// The nodes and the world in which they live.
+///
+/// This file handles the events of healthy nodes. `timers` and `receiving` take over if a node is
+/// crashed, paused or busy. `faults`, `pauses` and `membership` start and end such states.
 struct EventLoop<'a, T: FullTopology, D: Detector> {
     topology: &'a T,
     /// The memory of each node, by [`NodeIndex`].
@@ -258,7 +259,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[inline(always)]
     fn message_arrived(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
         if self.state.node_states[in_flight.to].is_unimpaired()
-            && self.state.savings.delivers_directly
+            && self.state.optimizations.delivers_directly
         {
             self.process_message(channel, in_flight);
         } else {
@@ -281,7 +282,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             to,
             #[inline(always)]
             |topology, node, context| {
-                (context.sender, context.channel) = ((sender, from), channel);
+                context.sender = sender;
+                context.sender_index = from;
+                context.channel = channel;
                 topology.on_message(node, context, sender, sent, message);
             },
         );
@@ -299,7 +302,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             !detector.observers.notifications.is_empty()
                 || detector.observers.scorer.restarts.has_new_verdicts()
         };
-        if self.state.savings.can_have_notifications && self.state.detectors.iter().any(has_news) {
+        if self.state.optimizations.can_have_notifications
+            && self.state.detectors.iter().any(has_news)
+        {
             for detector in 0..self.state.detectors.len() {
                 self.handle_notifications_of(detector);
             }

@@ -1,16 +1,28 @@
 //! Packet loss in bursts. Each link has its own state, which can change with each message.
 
+use hbsim_base::config::{TableReader, default, required};
+
+use super::Transport;
 use super::key_numbers::KeyNumbers;
-use super::{BurstLoss, Transport};
 use crate::protocol::rng::RandomSource;
 use crate::protocol::{RandomPurpose, RandomStreams};
 
-/// The state of each link that has carried a message.
-pub(super) struct BurstStates {
-    source: RandomSource,
-    link_numbers: KeyNumbers,
-    /// Whether each link is bad, by link number.
-    bad: Vec<bool>,
+// The first state of a link is drawn from the long-run distribution.
+hbsim_base::table! {
+    /// The Gilbert-Elliott model: each direction of a link is good or bad, and can change after
+    /// each message.
+    #[derive(Copy, PartialEq)]
+    pub struct BurstLoss {
+        /// The probability that a good link is bad for the next message. Usual: 0.001 to 0.05.
+        pub good_to_bad: f64 = required("0.01").between(0, 1),
+        /// The probability that a bad link is good for the next message. Usual: 0.1 to 0.5.
+        pub bad_to_good: f64 = required("0.3").between(0, 1),
+        /// The probability that a good link loses a packet.
+        pub loss_good: f64 = default(0.0).between(0, 1),
+        /// The probability that a bad link loses a packet.
+        pub loss_bad: f64 = default(1.0).between(0, 1),
+    }
+    check BurstLoss::check;
 }
 
 impl BurstLoss {
@@ -28,10 +40,27 @@ impl BurstLoss {
 
     /// The same bursts with the losses of messages instead of packets.
     pub fn of_messages(self, transport: Transport, packets: u64) -> BurstLoss {
-        let [loss_good, loss_bad] =
-            [self.loss_good, self.loss_bad].map(|loss| transport.message_loss(loss, packets));
-        BurstLoss { loss_good, loss_bad, ..self }
+        BurstLoss {
+            loss_good: transport.message_loss(self.loss_good, packets),
+            loss_bad: transport.message_loss(self.loss_bad, packets),
+            ..self
+        }
     }
+
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        if self.good_to_bad == 0.0 && self.bad_to_good == 0.0 {
+            let reason = "good_to_bad and bad_to_good are both 0, so the link would never change";
+            table.report("good_to_bad", reason, "increase one of them");
+        }
+    }
+}
+
+/// The state of each link that has carried a message.
+pub(super) struct BurstStates {
+    source: RandomSource,
+    link_numbers: KeyNumbers,
+    /// Whether each link is bad, by link number.
+    bad: Vec<bool>,
 }
 
 impl BurstStates {
@@ -51,13 +80,12 @@ impl BurstStates {
         if is_new {
             self.bad.push(random.chance(bursts.share_bad()));
         }
-        let bad = &mut self.bad[link];
-        let (loss, change) = match *bad {
-            false => (bursts.loss_good, bursts.good_to_bad),
-            true => (bursts.loss_bad, bursts.bad_to_good),
-        };
+
+        let is_bad = &mut self.bad[link];
+        let loss = if *is_bad { bursts.loss_bad } else { bursts.loss_good };
+        let change = if *is_bad { bursts.bad_to_good } else { bursts.good_to_bad };
         let lost = random.chance(loss);
-        *bad ^= random.chance(change);
+        *is_bad ^= random.chance(change);
         lost
     }
 }
@@ -70,28 +98,81 @@ mod tests {
     /// model.
     fn probability_of_losses_in_a_row(bursts: &BurstLoss, run: u32) -> f64 {
         let BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad } = *bursts;
-        let bad = bursts.share_bad();
-        let (mut good, mut bad) = ((1.0 - bad) * loss_good, bad * loss_bad);
+        let mut good = (1.0 - bursts.share_bad()) * loss_good;
+        let mut bad = bursts.share_bad() * loss_bad;
         for _ in 1..run {
             let to_good = good * (1.0 - good_to_bad) + bad * bad_to_good;
             let to_bad = good * good_to_bad + bad * (1.0 - bad_to_good);
-            (good, bad) = (to_good * loss_good, to_bad * loss_bad);
+            good = to_good * loss_good;
+            bad = to_bad * loss_bad;
         }
         good + bad
     }
 
-    const CASES: [(f64, f64, f64, f64, u32, f64); 5] = [
-        (0.01, 0.3, 0.0, 1.0, 3, 0.015_806_45),
-        (0.01, 0.3, 0.001, 0.5, 3, 0.001_979_23),
-        (0.02, 0.2, 0.0, 1.0, 4, 0.046_545_45),
-        (0.05, 0.5, 0.01, 0.8, 2, 0.029_904_55),
-        (0.005, 0.1, 0.0, 0.9, 5, 0.018_448_59),
+    struct Case {
+        bursts: BurstLoss,
+        /// How many messages in a row are lost.
+        run: u32,
+        /// The probability of that.
+        expected: f64,
+    }
+
+    const CASES: [Case; 5] = [
+        Case {
+            bursts: BurstLoss {
+                good_to_bad: 0.01,
+                bad_to_good: 0.3,
+                loss_good: 0.0,
+                loss_bad: 1.0,
+            },
+            run: 3,
+            expected: 0.015_806_45,
+        },
+        Case {
+            bursts: BurstLoss {
+                good_to_bad: 0.01,
+                bad_to_good: 0.3,
+                loss_good: 0.001,
+                loss_bad: 0.5,
+            },
+            run: 3,
+            expected: 0.001_979_23,
+        },
+        Case {
+            bursts: BurstLoss {
+                good_to_bad: 0.02,
+                bad_to_good: 0.2,
+                loss_good: 0.0,
+                loss_bad: 1.0,
+            },
+            run: 4,
+            expected: 0.046_545_45,
+        },
+        Case {
+            bursts: BurstLoss {
+                good_to_bad: 0.05,
+                bad_to_good: 0.5,
+                loss_good: 0.01,
+                loss_bad: 0.8,
+            },
+            run: 2,
+            expected: 0.029_904_55,
+        },
+        Case {
+            bursts: BurstLoss {
+                good_to_bad: 0.005,
+                bad_to_good: 0.1,
+                loss_good: 0.0,
+                loss_bad: 0.9,
+            },
+            run: 5,
+            expected: 0.018_448_59,
+        },
     ];
 
     #[test]
     fn the_formula_gives_the_expected_values() {
-        for (good_to_bad, bad_to_good, loss_good, loss_bad, run, expected) in CASES {
-            let bursts = BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad };
+        for Case { bursts, run, expected } in CASES {
             assert!(
                 (probability_of_losses_in_a_row(&bursts, run) - expected).abs() < 1e-8,
                 "{bursts:?}"
@@ -107,12 +188,14 @@ mod tests {
     fn losses_in_a_row_are_as_frequent_as_the_formula_predicts() {
         const LINKS: u64 = 200;
         const MESSAGES: u64 = 2000;
-        for (good_to_bad, bad_to_good, loss_good, loss_bad, run, expected) in CASES {
-            let bursts = BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad };
+        for Case { bursts, run, expected } in CASES {
             let mut burst_states = BurstStates::new(RandomStreams::new(7, 0));
-            let (mut sum, mut squares, mut first) = (0.0, 0.0, 0.0);
+            let mut sum = 0.0;
+            let mut squares = 0.0;
+            let mut first = 0.0;
             for link in 0..LINKS {
-                let (mut in_a_row, mut windows) = (0, 0.0);
+                let mut in_a_row = 0;
+                let mut windows = 0.0;
                 for message in 0..MESSAGES {
                     let lost = burst_states.loses(&bursts, link, link, message);
                     in_a_row = if lost { in_a_row + 1 } else { 0 };
@@ -123,8 +206,10 @@ mod tests {
                 sum += share;
                 squares += share * share;
             }
+
             let links = LINKS as f64;
-            let (mean, loss) = (sum / links, bursts.mean_loss());
+            let mean = sum / links;
+            let loss = bursts.mean_loss();
             let error = f64::sqrt((squares / links - mean * mean) / links);
             assert!(
                 (mean - expected).abs() < 4.0 * error,

@@ -111,16 +111,17 @@ impl Degradations {
 
     /// A degradation ends. Does nothing if it never started.
     pub(super) fn end(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
-        let Some((node, degradations)) =
-            affected.and_then(|node| Some((node, self.by_node.get_mut(&node)?)))
-        else {
-            return self.on_named_links.retain(|(id, _)| *id != fault_id);
-        };
-        degradations.retain(|(id, _)| *id != fault_id);
-        if degradations.is_empty() {
-            self.by_node.remove(&node);
+        if let Some(node) = affected
+            && let Some(degradations) = self.by_node.get_mut(&node)
+        {
+            degradations.retain(|(id, _)| *id != fault_id);
+            if degradations.is_empty() {
+                self.by_node.remove(&node);
+            }
+            self.update_node(node);
+        } else {
+            self.on_named_links.retain(|(id, _)| *id != fault_id);
         }
-        self.update_node(node);
     }
 
     /// Combines the degradations of a node again. Dividing by the one that ended would cause
@@ -139,11 +140,15 @@ impl Degradations {
         let of_node = |node: NodeId| {
             self.node_links.get(node.index()).copied().unwrap_or(LinkQuality::UNCHANGED)
         };
-        // Messages to itself are affected only once.
-        let ends = if from == to { of_node(from) } else { of_node(from).combine(of_node(to)) };
-        let named =
-            self.on_named_links.iter().filter(|(_, degradation)| degradation.affects(from, to));
-        named.fold(ends, |total, (_, degradation)| total.combine(degradation.link_quality()))
+        // Messages of a node to itself are affected only once.
+        let mut total = if from == to { of_node(from) } else { of_node(from).combine(of_node(to)) };
+
+        for (_, degradation) in &self.on_named_links {
+            if degradation.affects(from, to) {
+                total = total.combine(degradation.link_quality());
+            }
+        }
+        total
     }
 }
 
@@ -207,10 +212,9 @@ mod tests {
         degradations.end(FaultId::Planned(1), Some(NodeId(4)));
         degradations.end(FaultId::Planned(1), Some(NodeId(4)));
         assert_eq!(quality_of(&degradations, 1, 4), (0.625, 2.0));
-        let remaining = [(2, None), (3, None), (4, Some(NodeId(4)))];
-        remaining.into_iter().for_each(|(fault_id, affected)| {
-            degradations.end(FaultId::Planned(fault_id), affected)
-        });
+        for (fault_id, affected) in [(2, None), (3, None), (4, Some(NodeId(4)))] {
+            degradations.end(FaultId::Planned(fault_id), affected);
+        }
         assert!(degradations.is_empty());
         assert_eq!(
             quality_of(&degradations, 1, 4),

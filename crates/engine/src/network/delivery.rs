@@ -20,9 +20,9 @@ pub(crate) struct NetworkState<'a> {
     sampler: &'a dyn Sampler,
     /// The packet loss of the default link.
     default_loss: Bernoulli,
-    /// That of `network`, which would be a further step away for each message.
+    /// A copy of `network.mtu`, which saves an indirection for each message.
     mtu: u64,
-    /// No message of several packets is lost more often on the default link.
+    /// Times the size of a large message, this bounds its probability of loss on the default link.
     most_loss_per_byte: f64,
     latency: RandomSource,
     loss: RandomSource,
@@ -38,7 +38,7 @@ struct NetworkExtras {
     /// The number of the region of each node; empty without regions.
     regions: Vec<u32>,
     burst_states: BurstStates,
-    /// Those of each channel.
+    /// The active degradations of each channel.
     degradations: Vec<Degradations>,
 }
 
@@ -66,18 +66,15 @@ impl<'a> NetworkState<'a> {
             burst_states: BurstStates::new(streams),
             degradations: (0..network.channel_count()).map(|_| Degradations::default()).collect(),
         };
-        let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
-        let sampler = network.default_link.latency.sampler();
-        let default_loss = Bernoulli::new(network.default_link.loss);
-        let mtu = network.mtu.into();
+
         let mut network_state = NetworkState {
             network,
-            sampler,
-            default_loss,
-            mtu,
+            sampler: network.default_link.latency.sampler(),
+            default_loss: Bernoulli::new(network.default_link.loss),
+            mtu: network.mtu.into(),
             most_loss_per_byte: network.default_link.loss * most_packets_per_byte(network.mtu),
-            latency,
-            loss,
+            latency: streams.of(RandomPurpose::Latency),
+            loss: streams.of(RandomPurpose::Loss),
             is_plain: true,
             extras,
         };
@@ -96,7 +93,9 @@ impl<'a> NetworkState<'a> {
     /// and the message, so it does not change if other messages are added or removed.
     #[inline(always)]
     pub(crate) fn deliver(&self, link: Link, message_key: MessageKey, bytes: u64) -> Delivery {
-        let (entity, index) = (link.stream_id(), message_key.stream_index());
+        let entity = link.stream_id();
+        let index = message_key.stream_index();
+
         let is_lost = if bytes <= self.mtu {
             self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
         } else {
@@ -124,8 +123,12 @@ impl<'a> NetworkState<'a> {
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link(attempt.ends, attempt.channel);
         let quality = self.quality(attempt.ends, attempt.channel);
-        let (entity, index) = (attempt.stream_id(), message_key.stream_index());
-        let (mut loss, mut bursts) = (quality.loss(link_model.loss), link_model.bursts);
+        let entity = attempt.stream_id();
+        let index = message_key.stream_index();
+
+        // A message of several packets has several chances to be lost.
+        let mut loss = quality.loss(link_model.loss);
+        let mut bursts = link_model.bursts;
         if attempt.bytes > self.mtu {
             let transport = link_model.transport;
             if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
@@ -150,7 +153,7 @@ impl<'a> NetworkState<'a> {
         if attempt.bytes > self.mtu && link_model.transport != Transport::Udp {
             let before_last = packet_count(attempt.bytes, self.network.mtu) - 1;
             if loses_any(quality.loss(link_model.loss), before_last, random) {
-                // The receiver reports the gap, and the sender fills it.
+                // The receiver reports the gap, and the sender fills it: one more round trip.
                 return Delivery::Arrives(latency + latency.times(2));
             }
         }
@@ -188,16 +191,21 @@ impl<'a> NetworkState<'a> {
         position: u32,
     ) -> Option<StableLink<'a>> {
         let link_model = self.link(ends, 0);
+        if !link_model.is_stable() {
+            return None;
+        }
+
         let quality = self.quality(ends, 0);
+        let loss = match link_model.transport {
+            Transport::Udp => quality.loss(link_model.loss),
+            Transport::Tcp { .. } => self.round_trip_loss(ends, 0, 0),
+        };
         let index_bits = MessageKey { time: Time::ZERO, kind, position }.stream_index();
-        link_model.is_stable().then(|| StableLink {
+        Some(StableLink {
             sampler: link_model.latency.sampler(),
             latency_random: self.latency.by_time(link.stream_id(), index_bits),
             quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
-            loss: Bernoulli::new(match link_model.transport {
-                Transport::Udp => quality.loss(link_model.loss),
-                Transport::Tcp { .. } => self.round_trip_loss(ends, 0, 0),
-            }),
+            loss: Bernoulli::new(loss),
             loss_random: self.loss.by_time(link.stream_id(), index_bits),
         })
     }
@@ -299,7 +307,8 @@ impl SendAttempt {
     /// The id of the random streams of this attempt. For the first attempt on the first channel, it
     /// is the id of the link.
     fn stream_id(&self) -> u64 {
-        derived_id(self.channel_stream_id(), u64::from(self.previous_attempts) << 8)
+        // The shift keeps the numbers of attempts apart from those of channels.
+        derived_id(self.channel_stream_id(), u64::from(self.previous_attempts) << u8::BITS)
     }
 }
 

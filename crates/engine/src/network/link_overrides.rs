@@ -22,11 +22,16 @@ impl LinkOverrides {
     pub(super) fn new(links: &[LinkOverride<'_>]) -> LinkOverrides {
         let ranges = links.iter().flat_map(|link| link.from.iter().chain(&link.to));
         let nodes = ranges.map(|range| range.end).max().unwrap_or(0);
+
         let mut by_node = vec![OverrideBits::default(); nodes as usize];
         for (number, link) in links.iter().enumerate() {
             let bit = 1 << number;
-            link.from.iter().cloned().flatten().for_each(|node| by_node[node as usize].from |= bit);
-            link.to.iter().cloned().flatten().for_each(|node| by_node[node as usize].to |= bit);
+            for node in link.from.iter().cloned().flatten() {
+                by_node[node as usize].from |= bit;
+            }
+            for node in link.to.iter().cloned().flatten() {
+                by_node[node as usize].to |= bit;
+            }
         }
         LinkOverrides { by_node }
     }
@@ -34,8 +39,10 @@ impl LinkOverrides {
     /// The index of the last override that matches the link.
     #[inline]
     pub(super) fn last(&self, from: NodeId, to: NodeId) -> Option<usize> {
-        let (from, to) = (self.by_node.get(from.index())?, self.by_node.get(to.index())?);
-        (from.from & to.to).checked_ilog2().map(|number| number as usize)
+        let sender = self.by_node.get(from.index())?;
+        let receiver = self.by_node.get(to.index())?;
+        // The logarithm is the position of the highest bit that is set.
+        (sender.from & receiver.to).checked_ilog2().map(|number| number as usize)
     }
 }
 

@@ -15,7 +15,7 @@ pub const HEADER_BYTES: u32 = IP_HEADER_BYTES + 8;
 pub const MAX_DATAGRAM_BYTES: u32 = 65_535;
 /// IP counts the position of a fragment in units of this size.
 const FRAGMENT_UNIT_BYTES: u32 = 8;
-/// That of Ethernet.
+/// The MTU of Ethernet.
 pub const USUAL_MTU: u32 = 1500;
 /// Every host must accept packets of this size (RFC 791).
 pub const SMALLEST_MTU: u32 = 576;
@@ -26,8 +26,8 @@ pub fn packet_count(bytes: u64, mtu: u32) -> u64 {
     if bytes <= u64::from(mtu) {
         return 1;
     }
-    let in_each = (mtu - IP_HEADER_BYTES) / FRAGMENT_UNIT_BYTES * FRAGMENT_UNIT_BYTES;
-    (bytes - u64::from(IP_HEADER_BYTES)).div_ceil(in_each.into())
+    let payload_per_packet = (mtu - IP_HEADER_BYTES) / FRAGMENT_UNIT_BYTES * FRAGMENT_UNIT_BYTES;
+    (bytes - u64::from(IP_HEADER_BYTES)).div_ceil(payload_per_packet.into())
 }
 
 /// An upper limit for a message of several packets. The worst is one byte more than fits into the

@@ -114,16 +114,22 @@ impl Blocks {
         node: Option<NodeId>,
     ) {
         let direction = partition.direction;
-        if let (true, Some(node)) = (partition.sides.is_empty(), node) {
+        if partition.sides.is_empty()
+            && let Some(node) = node
+        {
             self.isolations.resize(cluster.nodes() as usize, NodeIsolation::default());
             self.isolations[node.index()].update(direction, |count| *count += 1);
             self.isolated.insert(fault_id, (node, direction));
             return;
         }
+
+        // If only one side is named, all other nodes form the second side.
         let default_side = if partition.sides.len() == 1 { 1 } else { NO_SIDE };
         let mut sides = vec![default_side; cluster.nodes() as usize];
         for (side, ranges) in partition.sides.iter().enumerate() {
-            ranges.iter().cloned().flatten().for_each(|node| sides[node as usize] = side as u32);
+            for node in ranges.iter().cloned().flatten() {
+                sides[node as usize] = side as u32;
+            }
         }
         self.active.push(ActivePartition { fault_id, direction, sides });
     }
@@ -152,22 +158,28 @@ impl Blocks {
     }
 
     fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
-        let directions = [(one, other), (other, one)];
-        let isolation_ended =
-            |node: NodeId| self.isolations.get(node.index()).and_then(|isolation| isolation.ended);
-        let is_recent = |ended: Time| ended >= since;
-        directions.into_iter().any(|(from, to)| self.blocks(from, to))
-            || [one, other].into_iter().filter_map(isolation_ended).any(is_recent)
-            || self.recent.iter().any(|(partition, ended)| {
-                is_recent(*ended)
-                    && directions.into_iter().any(|(from, to)| partition.blocks(from, to))
-            })
+        if self.blocks(one, other) || self.blocks(other, one) {
+            return true;
+        }
+
+        for node in [one, other] {
+            if let Some(isolation) = self.isolations.get(node.index())
+                && isolation.ended.is_some_and(|ended| ended >= since)
+            {
+                return true;
+            }
+        }
+
+        self.recent.iter().any(|(partition, ended)| {
+            *ended >= since && (partition.blocks(one, other) || partition.blocks(other, one))
+        })
     }
 }
 
 impl ActivePartition {
     fn blocks(&self, from: NodeId, to: NodeId) -> bool {
-        let (from, to) = (self.sides[from.index()], self.sides[to.index()]);
+        let from = self.sides[from.index()];
+        let to = self.sides[to.index()];
         let are_separated = from != to && from != NO_SIDE && to != NO_SIDE;
         are_separated
             && match self.direction {

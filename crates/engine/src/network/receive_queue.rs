@@ -62,7 +62,8 @@ impl<M> ReceiveQueue<M> {
     /// count in the waiting times.
     pub(crate) fn admit(
         &mut self,
-        (arrived, now): (Time, Time),
+        arrived: Time,
+        now: Time,
         count_from: Time,
         extra_delay: Span,
         message: M,
@@ -74,8 +75,9 @@ impl<M> ReceiveQueue<M> {
         if self.queue.len() > 1 {
             return Admission::Queued;
         }
+
         self.busy_since = now.max(count_from);
-        self.wait_times.record((arrived, now), count_from);
+        self.wait_times.record(arrived, now, count_from);
         Admission::Handling(now + self.capacity.per_message + extra_delay)
     }
 
@@ -92,11 +94,10 @@ impl<M> ReceiveQueue<M> {
         let busy = now.max(self.busy_since) - self.busy_since;
         self.wait_times.longest_busy = self.wait_times.longest_busy.max(busy);
 
-        let next = self.queue.front().map(|(arrived, _)| {
-            self.wait_times.record((*arrived, now), count_from);
-            now + self.capacity.per_message + extra_delay
-        });
-        Some((handled, next))
+        let Some(&(arrived, _)) = self.queue.front() else { return Some((handled, None)) };
+        self.wait_times.record(arrived, now, count_from);
+        let next_done = now + self.capacity.per_message + extra_delay;
+        Some((handled, Some(next_done)))
     }
 
     /// Whether the queue is empty and can be removed, because the node handles messages in no time.
@@ -112,7 +113,7 @@ impl<M> ReceiveQueue<M> {
 
 impl WaitTimes {
     /// Counts a message that the node begins to handle now.
-    fn record(&mut self, (arrived, now): (Time, Time), count_from: Time) {
+    fn record(&mut self, arrived: Time, now: Time, count_from: Time) {
         if arrived >= count_from {
             let wait = now - arrived;
             self.handled += 1;
@@ -145,14 +146,14 @@ mod tests {
         let mut receive_queue =
             ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 2 });
         assert_eq!(
-            receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a'),
+            receive_queue.admit(at(0), at(0), at(0), Span::ZERO, 'a'),
             Admission::Handling(at(10))
         );
-        assert_eq!(receive_queue.admit((at(4), at(4)), at(0), Span::ZERO, 'b'), Admission::Queued);
-        assert_eq!(receive_queue.admit((at(5), at(5)), at(0), Span::ZERO, 'c'), Admission::Dropped);
+        assert_eq!(receive_queue.admit(at(4), at(4), at(0), Span::ZERO, 'b'), Admission::Queued);
+        assert_eq!(receive_queue.admit(at(5), at(5), at(0), Span::ZERO, 'c'), Admission::Dropped);
         assert_eq!(receive_queue.finish(at(10), at(0), Span::ZERO), Some(('a', Some(at(20)))));
         assert_eq!(
-            receive_queue.admit((at(10), at(10)), at(0), Span::ZERO, 'd'),
+            receive_queue.admit(at(10), at(10), at(0), Span::ZERO, 'd'),
             Admission::Queued,
             "there is room again"
         );
@@ -172,8 +173,8 @@ mod tests {
     fn the_waiting_time_counts_from_the_arrival_at_the_host() {
         let mut receive_queue =
             ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
-        receive_queue.admit((at(3), at(20)), at(0), Span::ZERO, 'a');
-        receive_queue.admit((at(1), at(20)), at(2), Span::ZERO, 'b');
+        receive_queue.admit(at(3), at(20), at(0), Span::ZERO, 'a');
+        receive_queue.admit(at(1), at(20), at(2), Span::ZERO, 'b');
         assert_eq!(receive_queue.finish(at(30), at(2), Span::ZERO), Some(('a', Some(at(40)))));
         let wait_times = WaitTimes {
             handled: 1,
@@ -192,11 +193,11 @@ mod tests {
     fn a_crash_empties_the_queue() {
         let mut receive_queue =
             ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
-        receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a');
-        receive_queue.admit((at(1), at(1)), at(0), Span::ZERO, 'b');
+        receive_queue.admit(at(0), at(0), at(0), Span::ZERO, 'a');
+        receive_queue.admit(at(1), at(1), at(0), Span::ZERO, 'b');
         assert_eq!(receive_queue.clear().collect::<String>(), "ab");
         assert_eq!(
-            receive_queue.admit((at(2), at(2)), at(0), Span::ZERO, 'c'),
+            receive_queue.admit(at(2), at(2), at(0), Span::ZERO, 'c'),
             Admission::Handling(at(12))
         );
     }

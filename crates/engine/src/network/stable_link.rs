@@ -30,7 +30,7 @@ impl StableLink<'_> {
         Some(self.add_latency(sent, latency))
     }
 
-    /// The same for a message that is not lost.
+    /// When a message arrives that is known not to be lost.
     #[inline]
     pub(crate) fn arrival(&self, sent: Time) -> Time {
         self.add_latency(sent, self.latency_random.at(sent))
@@ -48,6 +48,8 @@ impl StableLink<'_> {
         let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
         let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };
         let sent = &sent[..first_lost.unwrap_or(sent.len())];
+
+        // The latencies are added in place.
         arrived.clear();
         arrived.extend_from_slice(sent);
         match self.quality {

@@ -24,13 +24,13 @@ pub struct ConnectionPolicy {
     pub is_per_request: bool,
     /// The client closes a connection on which a message is stuck for this long.
     pub reconnect_after: Span,
-    /// Whether it also does if the reply to a heartbeat or probe takes that long.
+    /// Whether the client also closes it if the reply to a heartbeat or probe takes that long.
     pub gives_up_on_late_reply: bool,
-    /// How long it waits before it opens the next one.
+    /// How long the client waits before it opens the next connection.
     pub reconnect_delay: MinMax<Span>,
-    /// It gives up a handshake after this time.
+    /// The client gives up a handshake after this time.
     pub connect_timeout: Span,
-    /// What it does when the other end closes the connection.
+    /// What the client does when the other end closes the connection.
     pub on_disconnect: DisconnectPolicy,
 }
 
@@ -60,11 +60,14 @@ pub const USUAL_RTO: Span = Span::from_millis(208);
 /// doubles nothing.
 pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
     const LONGEST: Span = Span::from_secs(120);
-    rto.times(1 << retransmissions.saturating_sub(1).min(40)).min(LONGEST.max(rto))
+    const MAX_DOUBLINGS: u8 = 40;
+
+    let doublings = retransmissions.saturating_sub(1).min(MAX_DOUBLINGS);
+    rto.times(1 << doublings).min(LONGEST.max(rto))
 }
 
-/// The same during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then twice
-/// as long each time.
+/// The timeout during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then
+/// twice as long each time.
 pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
     retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
 }
@@ -92,10 +95,18 @@ pub(crate) fn expiry(now: Time, timeout: Span, host: u64, streams: RandomStreams
 /// Tells a connection from all others that exist at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ConnectionKey {
-    /// The client and the server, each with the number of its crashes.
-    pub ends: [(NodeIndex, u32); 2],
+    /// The client and the server.
+    pub ends: [Endpoint; 2],
     pub channel: u8,
     pub carries_heartbeats: bool,
+}
+
+/// The process at one end of a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Endpoint {
+    pub node: NodeIndex,
+    /// How often the node had crashed when the connection was opened.
+    pub generation: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -165,13 +176,16 @@ impl<M> Connection<M> {
             .min()
     }
 
-    /// It can carry messages from now on.
+    /// The connection can carry messages from now on.
     pub(crate) fn establish(&mut self, now: Time) {
         self.unanswered_since = None;
-        (self.phase, self.give_up_at) = (ConnectionPhase::Open, None);
+        self.phase = ConnectionPhase::Open;
+        self.give_up_at = None;
         for stream in &mut self.streams {
             stream.stall = None;
-            stream.segments.iter_mut().for_each(|segment| segment.since = now);
+            for segment in &mut stream.segments {
+                segment.since = now;
+            }
         }
     }
 }
@@ -197,6 +211,7 @@ pub(crate) struct Stall {
     pub retransmit_at: Option<Time>,
 }
 
+/// One message in a stream. A packet can carry several.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Segment<M> {
     /// `None` is a step of the handshake, or a greeting.
@@ -206,6 +221,7 @@ pub(crate) struct Segment<M> {
     pub attempts: u8,
     /// A bit for each reason for which it was reported as missing.
     reported: u8,
+    /// Since when the segment waits for its delivery.
     since: Time,
 }
 
@@ -230,7 +246,7 @@ impl<M> Segment<M> {
         matches!(self.state, SegmentState::Unsent | SegmentState::Lost)
     }
 
-    /// Returns true only the first time for each reason.
+    /// Marks the segment as reported missing. Returns true only the first time for each reason.
     pub(crate) fn report(&mut self, reason: DropReason) -> bool {
         let before = self.reported;
         self.reported |= 1 << reason as u8;
@@ -249,11 +265,13 @@ impl<M: Copy> Stream<M> {
     #[inline]
     pub(crate) fn push(&mut self, message: M, now: Time) -> bool {
         let mut segment = Segment::new(Some(message), now);
-        if let Some(last @ Segment { message: Some(_), state: SegmentState::InTransit(_), .. }) =
-            self.segments.back()
+        if let Some(last) = self.segments.back()
+            && last.message.is_some()
+            && matches!(last.state, SegmentState::InTransit(_))
             && last.since == now
         {
-            (segment.state, segment.attempts) = (last.state, 1);
+            segment.state = last.state;
+            segment.attempts = 1;
         }
         self.segments.push_back(segment);
         !segment.is_waiting()
@@ -321,7 +339,7 @@ pub(crate) struct TcpConnections<M> {
     slots: Vec<Connection<M>>,
     free_slots: Vec<u32>,
     /// The clients that have turned to a server with a new address, each with that server.
-    pub redirected: BTreeSet<[(NodeIndex, u32); 2]>,
+    pub redirected: BTreeSet<[Endpoint; 2]>,
     /// For each direction of the connections that a fault delays, also while they are idle.
     pub delays: BTreeMap<ConnectionKey, [AddedDelay; 2]>,
 }
@@ -340,23 +358,26 @@ impl<M> TcpConnections<M> {
     /// The connection with this key. If it had no state, it is open and healthy.
     pub(crate) fn find(&mut self, key: ConnectionKey) -> ConnectionId {
         let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
-            self.free_slots.pop().unwrap_or_else(|| {
-                let streams = Direction::BOTH.map(|_| Stream {
-                    segments: VecDeque::new(),
-                    stall: None,
-                    last_packet: 0,
-                });
-                self.slots.push(Connection {
-                    key,
-                    phase: ConnectionPhase::Open,
-                    give_up_at: None,
-                    unanswered_since: None,
-                    streams,
-                    epoch: 0,
-                });
-                self.slots.len() as u32 - 1
-            })
+            if let Some(slot) = self.free_slots.pop() {
+                return slot;
+            }
+
+            let streams = Direction::BOTH.map(|_| Stream {
+                segments: VecDeque::new(),
+                stall: None,
+                last_packet: 0,
+            });
+            self.slots.push(Connection {
+                key,
+                phase: ConnectionPhase::Open,
+                give_up_at: None,
+                unanswered_since: None,
+                streams,
+                epoch: 0,
+            });
+            self.slots.len() as u32 - 1
         });
+
         let connection = &mut self.slots[slot as usize];
         connection.key = key;
         ConnectionId { slot, epoch: connection.epoch }
@@ -393,8 +414,11 @@ impl<M> TcpConnections<M> {
 
     /// Replaces a connection by a new one between the same nodes.
     pub(crate) fn renew(&mut self, id: ConnectionId, phase: ConnectionPhase) -> ConnectionId {
-        let (connection, epoch) = (self.get(id), id.epoch.wrapping_add(1));
-        (connection.epoch, connection.phase, connection.give_up_at) = (epoch, phase, None);
+        let epoch = id.epoch.wrapping_add(1);
+        let connection = self.get(id);
+        connection.epoch = epoch;
+        connection.phase = phase;
+        connection.give_up_at = None;
         ConnectionId { epoch, ..id }
     }
 

@@ -9,7 +9,7 @@ use super::rng::{Random, RandomPurpose, RandomStreams};
 use super::{EntrySet, MissedReply, PayloadId, SuspicionReason, Topology};
 
 /// Everything that a node can learn and do. It sends messages and sets timers itself, and has three
-/// further parts: [`Surroundings`], [`Watching`] and [`Deciding`].
+/// further parts: [`NodeInfo`], [`Watching`] and [`Deciding`].
 ///
 /// A node has no way to ask whether another node is up, or to look at the network. So a protocol
 /// cannot know more than a real one by mistake.
@@ -17,11 +17,11 @@ use super::{EntrySet, MissedReply, PayloadId, SuspicionReason, Topology};
 /// A handler acts through these methods instead of returning a list of actions. Such a list would
 /// have to be filled and read again for each event. This is a trait so that unit tests can replace
 /// the engine by a recorder.
-pub(crate) trait Context<T: Topology + ?Sized>: Surroundings + Watching + Deciding {
+pub(crate) trait Context<T: Topology + ?Sized>: NodeInfo + Watching + Deciding {
     /// Sends a message.
     fn send(&mut self, to: NodeId, message: T::Message);
-    /// The same, with the random numbers of the message at this position of an event. Otherwise
-    /// the first messages of two simultaneous events would be lost together.
+    /// Sends a message with the random numbers of this position in an event. Otherwise the first
+    /// messages of two simultaneous events would be lost together.
     fn send_as(&mut self, _position: u32, to: NodeId, message: T::Message) {
         self.send(to, message);
     }
@@ -50,7 +50,7 @@ pub(crate) trait Context<T: Topology + ?Sized>: Surroundings + Watching + Decidi
 }
 
 /// What a node knows about itself and the cluster.
-pub(crate) trait Surroundings {
+pub(crate) trait NodeInfo {
     /// This node.
     fn me(&self) -> NodeId;
     /// All nodes.
@@ -109,7 +109,7 @@ pub(crate) trait Watching {
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at
     /// `requested_at`.
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
-    /// The same for an answer that was reported as missed. Most detectors ignore it.
+    /// Reports an answer that was already reported as missed. Most detectors ignore it.
     fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time.
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply);

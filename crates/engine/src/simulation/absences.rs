@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Time;
 
 use crate::protocol::properties::Process;
 use crate::protocol::{FaultEffect, NodeId};
@@ -43,19 +43,19 @@ impl Absences {
         process: &Process,
         now: Time,
     ) -> bool {
-        let (has_left, stays) = match effect {
-            FaultEffect::Leave { drain } => {
-                (true, process.leave_takes.unwrap_or_default().max(*drain))
-            }
-            _ => (false, Span::ZERO),
-        };
-        let first = Absence { faults: 0, stops_at: now + stays, has_left };
+        let mut first = Absence { faults: 0, stops_at: now, has_left: false };
+        if let FaultEffect::Leave { drain } = effect {
+            // The process runs on until it has told the others and drained its requests.
+            first.stops_at += process.leave_takes.unwrap_or_default().max(*drain);
+            first.has_left = true;
+        }
+
         let absence = self.0.entry(node).or_insert(first);
         absence.faults += 1;
         absence.faults == 1
     }
 
-    /// Such a fault ends. Returns whether it was the last.
+    /// A fault that kept a node away ends. Returns whether it was the last.
     pub(super) fn remove_fault(&mut self, node: NodeId) -> bool {
         let absence = self.0.get_mut(&node).expect("the fault has begun");
         absence.faults -= 1;

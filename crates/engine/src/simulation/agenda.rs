@@ -23,7 +23,7 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     /// Events that are due now and have left the queue, with and without a rank.
     ranked: VecDeque<(Rank, EventOf<T>)>,
     unranked: VecDeque<EventOf<T>>,
-    /// Whether there are any. It is stored, because the loop asks before each event.
+    /// Whether `ranked` or `unranked` has an event. The loop asks that before each event.
     pub(super) has_simultaneous: bool,
 }
 
@@ -113,8 +113,8 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
         self.ranked.make_contiguous().sort_by_cached_key(|(rank, _)| *rank);
     }
 
-    /// Removes the first of these events. Those that were just scheduled for `now` compete with
-    /// them.
+    /// Removes the first of the simultaneous events. Events that were scheduled for `now` in the
+    /// meantime are sorted in first.
     #[inline(never)]
     pub(super) fn next_simultaneous(
         &mut self,

@@ -15,7 +15,7 @@ use rustc_hash::FxHashMap;
 use super::events::{InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::paused_nodes::TimerPosition;
-use super::state::{SimulationState, only};
+use super::state::{SimulationState, single_detector};
 use crate::event_log::{Event, MessageStep};
 use crate::network::DropReason;
 use crate::node_order::NodeIndex;
@@ -23,7 +23,7 @@ use crate::outcome::load::{Backlogs, Load, Work};
 use crate::protocol::{Detector, FullTopology};
 
 /// A task does not wait for less work than this many seconds. Sums of requests are not exact.
-const NEGLIGIBLE: f64 = 1e-3;
+const NEGLIGIBLE_SECONDS: f64 = 1e-3;
 
 /// The backlogs, and the tasks in them by node.
 pub(super) struct BusyNodes<T: FullTopology> {
@@ -39,7 +39,7 @@ pub(super) enum Task<T: FullTopology> {
 }
 
 struct WaitingTask<T: FullTopology> {
-    /// The work that the node will have done when it is its turn.
+    /// The task is served when the node has done this many seconds of work in total.
     place: f64,
     task: Task<T>,
 }
@@ -98,7 +98,7 @@ impl<T: FullTopology> BusyNodes<T> {
 
         if is_waiting && state.topology.sends_on_timer(&timer) {
             // The backlog explains the silence that others will notice.
-            only(&mut state.detectors).action_queued(node_index, state.now);
+            single_detector(&mut state.detectors).action_queued(node_index, state.now);
             state.log(Event::ActionQueued(state.node_order.node_at(node_index)));
         }
         is_waiting
@@ -106,10 +106,11 @@ impl<T: FullTopology> BusyNodes<T> {
 
     /// Whether an earlier expiry of a periodic timer still waits.
     pub(super) fn has_timer(&self, node_index: NodeIndex, position: TimerPosition) -> bool {
-        let mut tasks = self.by_node.get(&node_index).into_iter().flatten();
-        tasks.any(
-            |one| matches!(one.task, Task::Timer { periodic, .. } if periodic == Some(position)),
-        )
+        let Some(tasks) = self.by_node.get(&node_index) else { return false };
+        tasks.iter().any(|waiting| match waiting.task {
+            Task::Timer { periodic, .. } => periodic == Some(position),
+            Task::Message { .. } => false,
+        })
     }
 
     /// Puts a task behind the requests that wait at a node. Returns false if there are none.
@@ -120,12 +121,13 @@ impl<T: FullTopology> BusyNodes<T> {
         task: Task<T>,
     ) -> bool {
         let Some(work) = self.work_of(state, node_index) else { return false };
-        if work.waiting <= NEGLIGIBLE {
+        if work.waiting <= NEGLIGIBLE_SECONDS {
             return false;
         }
 
         let tasks = self.by_node.entry(node_index).or_default();
         tasks.push_back(WaitingTask { place: work.done + work.waiting, task });
+        // Only the first task needs an event. `take_served` schedules the next one.
         if tasks.len() == 1 {
             let served_at = state.now + Span::from_seconds(work.waiting);
             state.schedule(served_at, ScheduledEvent::BacklogServed(node_index));
@@ -142,7 +144,7 @@ impl<T: FullTopology> BusyNodes<T> {
         let work = self.work_of(state, node_index)?;
         let tasks = self.by_node.get_mut(&node_index)?;
         let ahead = (tasks.front()?.place - work.done).min(work.waiting);
-        if ahead > NEGLIGIBLE {
+        if ahead > NEGLIGIBLE_SECONDS {
             let served_at = state.now + Span::from_seconds(ahead);
             state.schedule(served_at, ScheduledEvent::BacklogServed(node_index));
             return None;
@@ -173,7 +175,7 @@ impl<T: FullTopology> BusyNodes<T> {
         if !state.setup.cluster.is_member(node) {
             return None;
         }
-        let history = only(&mut state.detectors).observers.scorer.history.as_ref()?;
+        let history = single_detector(&mut state.detectors).observers.scorer.history.as_ref()?;
         Some(self.backlogs.work(history, node, state.now))
     }
 }

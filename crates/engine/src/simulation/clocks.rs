@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::node_order::NodeIndex;
 use crate::protocol::FaultId;
 
-/// In parts per million. A clock never stops, however many faults slow it down.
-const SLOWEST_CLOCK: f64 = -990_000.0;
+/// A clock never stops, however many faults slow it down.
+const SLOWEST_CLOCK_PPM: f64 = -990_000.0;
 
 /// The speed of all clocks.
 #[derive(Default)]
@@ -37,9 +37,9 @@ impl DriftingClocks {
             None => drifts.retain(|(id, _)| *id != fault_id),
         }
 
-        let sum = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();
+        let total_ppm = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();
         self.rates.resize(self.rates.len().max(node_index.as_usize() + 1), 1.0);
-        self.rates[node_index] = 1.0 + sum.max(SLOWEST_CLOCK) / 1e6;
+        self.rates[node_index] = 1.0 + total_ppm.max(SLOWEST_CLOCK_PPM) / 1e6;
         !drifts.is_empty()
     }
 }

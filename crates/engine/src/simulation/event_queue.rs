@@ -117,9 +117,12 @@ impl<E: Copy> Queue<E> {
     /// otherwise inserts each one.
     #[inline(never)]
     fn order_new_events(&mut self) {
-        let (count, end) = (std::mem::take(&mut self.unordered), self.opened.len());
+        let count = std::mem::take(&mut self.unordered);
+        let end = self.opened.len();
         let new = end - count..end;
+
         if end as u64 > 1 << self.index_bits {
+            // The indices no longer fit into the keys of `order`.
             self.close_slot(new);
         } else if count > MAX_INSERTED && count > (self.order.len() - self.cursor) / 2 {
             self.append_to_order(new.start);
@@ -132,26 +135,31 @@ impl<E: Copy> Queue<E> {
 
     /// Adds the events of `opened` from this index on, and sorts again.
     fn append_to_order(&mut self, first: usize) {
-        let (base, bits, start) = (self.base, self.index_bits, self.order.len());
+        let Queue { base, index_bits, .. } = *self;
+        let start = self.order.len();
         let new = &self.opened[first..];
         self.order.resize(start + new.len(), 0);
         let keys = &mut self.order[start..][..new.len()];
+
         for (position, entry) in new.iter().enumerate() {
             // The index in the low bits keeps simultaneous events in the order in which they were
             // scheduled.
-            keys[position] = (entry.time - base) << bits | (first + position) as u64;
+            keys[position] = (entry.time - base) << index_bits | (first + position) as u64;
         }
         self.order[self.cursor..].sort_unstable();
     }
 
     fn insert_into_order(&mut self, index: usize) {
         let key = (self.opened[index].time - self.base) << self.index_bits | index as u64;
-        // A message often arrives before anything else happens.
+
+        // A message often arrives before anything else happens. It can then take the place of the
+        // event that was delivered last.
         if self.cursor > 0 && self.order.get(self.cursor).is_none_or(|next| key < *next) {
             self.cursor -= 1;
             self.order[self.cursor] = key;
             return;
         }
+
         let (Ok(earlier) | Err(earlier)) =
             self.order[self.cursor..].binary_search_by_key(&key, |other| *other);
         let position = self.cursor + earlier;
@@ -173,7 +181,9 @@ impl<E: Copy> Queue<E> {
             let entry = self.take_opened();
             self.insert(entry);
         }
-        unordered.for_each(|index| self.insert(self.opened[index]));
+        for index in unordered {
+            self.insert(self.opened[index]);
+        }
     }
 
     /// Removes the earliest event. Simultaneous events are removed in the order in which they were
@@ -240,6 +250,7 @@ impl<E: Copy> Queue<E> {
     /// time.
     #[inline]
     fn insert(&mut self, entry: QueueEntry<E>) {
+        // The lowest bit is set so that equal times go to level 0.
         let differing = (entry.time ^ self.base) | 1;
         let level = differing.ilog2() as usize / 8;
         let index = (entry.time >> (8 * level)) as usize % SLOTS;
@@ -254,13 +265,16 @@ impl<E: Copy> Queue<E> {
         loop {
             // All slots of a lower level are earlier than those of a higher one.
             let Some((level, index)) = self.earliest_slot() else { return false };
+
+            // The start of the slot shares its higher bytes with the current time.
             let shift = 8 * level;
-            let above =
+            let higher_bytes =
                 if level + 1 == LEVELS { 0 } else { self.base >> (shift + 8) << (shift + 8) };
-            let start = above | (index as u64) << shift;
+            let start = higher_bytes | (index as u64) << shift;
             if start >= limit {
                 return false;
             }
+
             self.base = start;
             self.occupied[level][index / 64] &= !(1 << (index % 64));
             let slot = std::mem::take(&mut self.slots[level * SLOTS + index]);
@@ -305,16 +319,12 @@ impl<E: Copy> Queue<E> {
     }
 }
 
-impl<E: Copy> Default for Queue<E> {
-    fn default() -> Self {
-        Queue::new()
-    }
-}
-
 /// The chunks of all slots, and a linked list of free ones.
 struct ChunkArena<E> {
     cells: Vec<QueueEntry<E>>,
+    /// For each chunk, the next one in its list.
     next: Vec<u32>,
+    /// The first free chunk, or [`NO_CHUNK`].
     free: u32,
 }
 
@@ -357,6 +367,7 @@ impl<E: Copy> ChunkArena<E> {
         }
     }
 
+    /// Takes a free chunk, or allocates one. `filler` only initializes new cells.
     fn acquire(&mut self, filler: QueueEntry<E>) -> u32 {
         if self.free == NO_CHUNK {
             self.cells.resize(self.cells.len() + CHUNK, filler);
@@ -398,7 +409,8 @@ mod tests {
     /// event.
     fn compare_with_naive_queue(seed: u64, steps: u32, spread: impl Fn(u64) -> u64) {
         let mut random = RandomStreams::new(seed, 0).of(RandomPurpose::Phase).at(0, 0);
-        let (mut queue, mut naive) = (Queue::new(), NaiveQueue::default());
+        let mut queue = Queue::new();
+        let mut naive = NaiveQueue::default();
         let mut now = 0;
         for step in 0..steps {
             if random.bits() % 5 < 3 {
@@ -444,7 +456,9 @@ mod tests {
         let mut events: Vec<(Time, u64)> = (0..10_000)
             .map(|event| (Time::from_nanos(start + event * 7919 % 1000), event))
             .collect();
-        events.iter().for_each(|(time, event)| queue.push(*time, *event));
+        for &(time, event) in &events {
+            queue.push(time, event);
+        }
         events.sort_unstable();
         assert!(std::iter::from_fn(|| queue.pop()).eq(events));
     }

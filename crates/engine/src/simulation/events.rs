@@ -93,15 +93,20 @@ pub(super) struct ConnectionClose {
 /// A step of a restart.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RestartStep {
+    /// The process is killed.
     Kill,
+    /// The new process starts.
     Start,
+    /// The new process is killed, too, if the node is still marked down.
     KillAgain,
 }
 
 /// A step of a leave or of a start.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum MembershipStep {
+    /// The node tells its observers that it leaves.
     Announce,
+    /// The process of a leaving node ends.
     Stop,
     /// The application has started.
     Ready,

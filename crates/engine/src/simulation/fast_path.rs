@@ -10,6 +10,7 @@
 //! - no other message of the exchange is in flight,
 //! - none of its messages is lost, and all arrive before any timeout expires.
 //!
+//! A link that meets these conditions is *quiet*, and consecutive counted rounds are a *stretch*.
 //! The timer is then set to the first round that was not counted. All results are the same as
 //! without the fast path: `crates/sim/tests/simulator/generated/shortcuts.rs` compares them.
 //!
@@ -48,6 +49,10 @@ const MAX_BATCHES: usize = 32;
 /// After repeated failures, the fast path is tried only once in this many rounds. With a prime
 /// number, each monitor that probes a member gets its turn.
 const RETRY_EVERY: u8 = 17;
+/// That backoff begins after this many failures in a row.
+const FAILURES_BEFORE_BACKOFF: u8 = 4;
+/// A stretch of fewer intervals counts as a failure.
+const WORTHWHILE_INTERVALS: u64 = 4;
 
 /// The state of the fast path.
 pub(super) struct FastPath<'a> {
@@ -83,29 +88,32 @@ impl<'a> FastPath<'a> {
     pub(super) fn new(
         state: &SimulationState<'_, impl FullTopology, impl Detector>,
     ) -> Option<Self> {
-        let SimulationState { setup, properties, node_order, detectors, savings, .. } = state;
-        let nodes = savings.in_flight.as_ref()?.len();
+        let SimulationState { setup, properties, node_order, detectors, optimizations, .. } = state;
+        let nodes = optimizations.in_flight.as_ref()?.len();
+
         let connections = setup.network.connections;
-        let deadline = if connections.gives_up_on_late_reply {
+        let reply_deadline = if connections.gives_up_on_late_reply {
             connections.reconnect_after
         } else {
             Span::LONGEST
         };
+        let max_latency =
+            detectors.iter().map(FailureDetector::max_latency).fold(reply_deadline, Span::min);
+
         Some(FastPath {
             fault_times: FaultTimes::new(setup.faults, node_order, properties),
             uncounted_rounds: vec![0; nodes],
-            // `None` is less than any timeout.
+            // `None` is less than any timeout, so one detector without a fixed one decides.
             fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
-            max_latency: detectors
-                .iter()
-                .map(FailureDetector::max_latency)
-                .fold(deadline, Span::min),
+            max_latency,
             receivers: Vec::new(),
             links: Vec::new(),
             rounds: RoundTimes::default(),
         })
     }
 
+    /// Counts the rounds of a timer, and schedules it for the first round after them. Returns
+    /// `None` if the event loop must handle the timer.
     #[inline(never)]
     fn skip_timer<T: FullTopology>(
         &mut self,
@@ -133,11 +141,8 @@ impl<'a> FastPath<'a> {
 
         if run.state.setup.network.connections.gives_up_on_late_reply {
             for receiver in &self.receivers {
-                if !is_settled(
-                    &run.tcp,
-                    &run.state,
-                    [sender, run.state.node_order.index_of(*receiver)],
-                ) {
+                let receiver = run.state.node_order.index_of(*receiver);
+                if !is_settled(&run.tcp, &run.state, sender, receiver) {
                     return None;
                 }
             }
@@ -172,12 +177,16 @@ impl<'a> FastPath<'a> {
             let index = node_order.index_of(node).as_usize();
             node_states[index].is_up().then(|| &run.nodes[index])
         };
-        let (me, state) = (node_order.node_at(sender), &run.nodes[sender]);
-        let view =
-            ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
-        let receivers = &mut self.receivers;
-        receivers.clear();
-        run.topology.exchange(&view, timer, receivers)
+        let view = ClusterView {
+            me: node_order.node_at(sender),
+            state: &run.nodes[sender],
+            state_of: &state_of,
+            cluster: setup.cluster,
+            now: *now,
+        };
+
+        self.receivers.clear();
+        run.topology.exchange(&view, timer, &mut self.receivers)
     }
 
     /// Counts a stretch. Tries less often where that keeps failing, for example with high packet
@@ -188,17 +197,22 @@ impl<'a> FastPath<'a> {
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
+        // The backoff is kept by member, even if a monitor starts the exchange.
         let member = if run.state.node_order.is_member(sender) {
             sender
         } else {
             run.state.node_order.index_of(exchange.jitter_of)
         };
         let uncounted = self.uncounted_rounds[member];
-        let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
-        let next = is_worth_trying.then(|| self.count_stretch(run, sender, exchange)).flatten();
-        let worthwhile = (run.state.now + exchange.period.interval.times(4))
-            .min(run.state.counters.peak_load.horizon(run.state.now));
-        let is_long = next.is_some_and(|next| next.time >= worthwhile);
+        let is_worth_trying =
+            uncounted < FAILURES_BEFORE_BACKOFF || uncounted.is_multiple_of(RETRY_EVERY);
+        let next = if is_worth_trying { self.count_stretch(run, sender, exchange) } else { None };
+
+        // No stretch can pass the horizon of the peak load, so reaching it is a success, too.
+        let now = run.state.now;
+        let worthwhile_end = now + exchange.period.interval.times(WORTHWHILE_INTERVALS);
+        let horizon = run.state.counters.peak_load.horizon(now);
+        let is_long = next.is_some_and(|next| next.time >= worthwhile_end.min(horizon));
         self.uncounted_rounds[member] = if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
     }
@@ -213,6 +227,7 @@ impl<'a> FastPath<'a> {
     ) -> Option<RoundStart> {
         let mut stretch = self.find_stretch(&run.state, sender, exchange)?;
         let FastPath { links, rounds, .. } = self;
+
         let mut batch = 1;
         for _ in 0..MAX_BATCHES {
             batch = (batch * BATCH_GROWTH).min(MAX_BATCH.div_ceil(links.len()));
@@ -224,6 +239,8 @@ impl<'a> FastPath<'a> {
             let messages = count_messages(&mut run.state, sender, &exchange, links, rounds);
             run.state.counters.counted_messages += messages;
             run.state.counters.events += messages;
+
+            // Receivers only need to hear of the rounds if the protocol has its own timeout.
             let receivers =
                 links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
             for node in receivers.map(|link| link.receiver).chain([sender]) {
@@ -239,13 +256,14 @@ impl<'a> FastPath<'a> {
 
         // The pending checks still belong to the deadlines before this stretch.
         let (detectors, mut scheduler) = run.state.detectors_and_scheduler();
-        for (quiet, arrived) in links.iter().filter_map(|link| link.pair.zip(link.last_heartbeat)) {
-            for detector in &mut *detectors {
-                scheduler.check_deadline(
-                    detector.id,
-                    quiet.pair,
-                    detector.check_after_counting(quiet, arrived),
-                );
+        for link in links.iter() {
+            if let Some(quiet) = link.pair
+                && let Some(arrived) = link.last_heartbeat
+            {
+                for detector in &mut *detectors {
+                    let check = detector.check_after_counting(quiet, arrived);
+                    scheduler.check_deadline(detector.id, quiet.pair, check);
+                }
             }
         }
 
@@ -271,6 +289,8 @@ impl<'a> FastPath<'a> {
         };
         let mut until =
             end.min(state.counters.peak_load.horizon(now)).min(self.fault_times.next(sender, now));
+
+        // Rounds must meet the timeout of the protocol and the deadlines of all detectors.
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
         deadline.after_previous =
@@ -279,22 +299,26 @@ impl<'a> FastPath<'a> {
         self.links.clear();
         for (position, receiver) in (0..).zip(&self.receivers) {
             let receiver = state.node_order.index_of(*receiver);
-            let link = self.quiet_link(state, [sender, receiver], &exchange, position)?;
+            let link = Self::quiet_link(state, sender, receiver, &exchange, position)?;
             until = until.min(self.fault_times.next(receiver, now));
-            if let Some(pair) = link.pair.filter(|_| link.is_up) {
+            if let Some(pair) = link.pair_if_up() {
                 let deadlines = state.detectors.iter().map(|detector| detector.deadline_of(pair));
                 deadline.first = deadlines.fold(deadline.first, Time::min);
             }
             self.links.push(link);
         }
 
-        let (node, buffers) = (*self.receivers.first()?, &mut self.rounds.receivers);
+        // The buffers of earlier stretches are reused, and get their receivers afterwards.
+        let node = *self.receivers.first()?;
+        let buffers = &mut self.rounds.receivers;
         buffers.resize_with(self.links.len(), || ReceiverTimes {
             node,
             arrived: Vec::new(),
             replied: Vec::new(),
         });
-        buffers.iter_mut().zip(&self.receivers).for_each(|(buffer, node)| buffer.node = *node);
+        for (buffer, node) in buffers.iter_mut().zip(&self.receivers) {
+            buffer.node = *node;
+        }
 
         let jitter_stream = state.setup.cluster.random_stream_id(exchange.jitter_of);
         let timeout = exchange.reply.and_then(|reply| reply.timeout);
@@ -311,12 +335,13 @@ impl<'a> FastPath<'a> {
 
     /// The link to the receiver at this position, if it is quiet.
     fn quiet_link(
-        &self,
         state: &SimulationState<'a, impl FullTopology, impl Detector>,
-        [sender, receiver]: [NodeIndex; 2],
+        sender: NodeIndex,
+        receiver: NodeIndex,
         exchange: &Exchange,
         position: u32,
     ) -> Option<QuietLink<'a>> {
+        // The receiver must be either healthy, or down and silent.
         let receiver_state = &state.node_states[receiver];
         let is_up = receiver_state.is_up();
         if is_up && !is_unaffected_by_faults(state, receiver)
@@ -324,7 +349,9 @@ impl<'a> FastPath<'a> {
         {
             return None;
         }
-        let in_flight = state.savings.in_flight.as_deref()?;
+
+        // No message between the two nodes may still be in the event queue.
+        let in_flight = state.optimizations.in_flight.as_deref()?;
         let is_busy = |from: NodeIndex, to: NodeIndex| {
             // A protocol with its own timeout can also be affected by messages to other nodes.
             in_flight[from.as_usize()].sent >= state.now
@@ -334,43 +361,43 @@ impl<'a> FastPath<'a> {
         if is_busy(sender, receiver) || exchange.reply.is_some() && is_busy(receiver, sender) {
             return None;
         }
+
+        // If the observer is up, the pair must be quiet for every detector.
         let sender_observes =
             exchange.reply.is_some_and(|reply| reply.meaning != ReplyMeaning::Acknowledgement);
-        let [observer, subject] =
-            if sender_observes { [sender, receiver] } else { [receiver, sender] };
+        let indices = if sender_observes {
+            IndexPair { observer: sender, subject: receiver }
+        } else {
+            IndexPair { observer: receiver, subject: sender }
+        };
         let mut pair = None;
         if is_up || sender_observes {
             for detector in &state.detectors {
-                pair =
-                    Some(detector.quiet_pair(IndexPair { observer, subject }, is_up, state.now)?);
+                pair = Some(detector.quiet_pair(indices, is_up, state.now)?);
             }
         }
-        let outward = stable_link(state, sender, receiver, exchange.kind, position)?;
+
+        let mut outward = stable_link(state, sender, receiver, exchange.kind, position)?;
         let back = match exchange.reply {
             Some(reply) if is_up => Some(stable_link(state, receiver, sender, reply.kind, 0)?),
             _ => None,
         };
-        let mut link = QuietLink {
-            receiver,
-            is_up,
-            handshake: None,
-            outward,
-            back,
-            pair,
-            last_heartbeat: None,
-        };
+
+        let mut handshake = None;
         if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
-            let [syn, syn_ack] = Direction::BOTH.map(|direction| {
-                let [from, to] = direction.order([sender, receiver]);
-                stable_link(state, from, to, CONTROL_KIND, direction as u32)
-            });
+            let syn =
+                stable_link(state, sender, receiver, CONTROL_KIND, Direction::ToServer as u32)?;
             if is_up {
-                link.handshake = Some([syn?, syn_ack?]);
+                let syn_ack =
+                    stable_link(state, receiver, sender, CONTROL_KIND, Direction::ToClient as u32)?;
+                handshake = Some([syn, syn_ack]);
             } else {
-                link.outward = syn?;
+                // Nobody answers the handshake, so the request itself is never sent.
+                outward = syn;
             }
         }
-        Some(link)
+
+        Some(QuietLink { receiver, is_up, handshake, outward, back, pair, last_heartbeat: None })
     }
 }
 
@@ -379,6 +406,7 @@ fn is_unaffected_by_faults<T: FullTopology>(
     state: &SimulationState<'_, T, impl Detector>,
     node: NodeIndex,
 ) -> bool {
+    // A stall does not matter if no message needs the application. This only changes a copy.
     let mut node_state = state.node_states[node];
     if !state.properties.process.needs_application() {
         node_state.set(NodeFlag::ApplicationPaused, false);
@@ -395,6 +423,7 @@ fn uses_tcp<T: FullTopology>(
         != Transport::Udp
 }
 
+/// The link for one kind of message, unless it has bursts of loss or a partition blocks it.
 fn stable_link<'a, T: FullTopology>(
     state: &SimulationState<'a, T, impl Detector>,
     from: NodeIndex,
@@ -402,13 +431,14 @@ fn stable_link<'a, T: FullTopology>(
     kind: usize,
     position: u32,
 ) -> Option<StableLink<'a>> {
-    let ends = [state.node_order.node_at(from), state.node_order.node_at(to)];
+    let sender = state.node_order.node_at(from);
+    let receiver = state.node_order.node_at(to);
     let blocks_acknowledgements =
-        state.partitions().blocks(ends[1], ends[0]) && uses_tcp(state, from, to);
-    if state.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
+        state.partitions().blocks(receiver, sender) && uses_tcp(state, from, to);
+    if state.partitions().blocks(sender, receiver) || blocks_acknowledgements {
         return None;
     }
-    state.network.stable_link(ends, state.link(from, to), kind, position)
+    state.network.stable_link([sender, receiver], state.link(from, to), kind, position)
 }
 
 /// Adds the messages of these rounds to the statistics. Returns how many there are.
@@ -419,39 +449,36 @@ fn count_messages<T: FullTopology>(
     links: &[QuietLink<'_>],
     rounds: &RoundTimes,
 ) -> u64 {
-    let (count, bytes) = (rounds.sent.len() as u64, state.properties.heartbeats.bytes);
-    if state.is_measuring() {
-        state.count_load(
-            sender,
-            &rounds.sent,
-            links.len() as u32,
-            links.len() as u64 * exchange.extra_bytes,
-        );
-        for (link, times) in links.iter().zip(&rounds.receivers) {
-            state.counters.traffic.count_sent(
-                exchange.kind,
-                bytes + exchange.extra_bytes,
-                &rounds.sent,
-            );
-            state.count_between_regions(
-                [sender, link.receiver],
-                count,
-                bytes + exchange.extra_bytes,
-            );
-            if !link.is_up {
-                state.counters.traffic.lost[exchange.kind] += count;
-                continue;
-            }
-            state.counters.traffic.delivered[exchange.kind] += count;
-            let messages = 1 + u32::from(exchange.reply.is_some());
-            state.count_load(link.receiver, &times.arrived, messages, exchange.extra_bytes);
-            if let Some(reply) = exchange.reply {
-                state.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
-                state.count_between_regions([link.receiver, sender], count, bytes);
-                state.counters.traffic.delivered[reply.kind] += count;
-                state.count_load(sender, &times.replied, 1, 0);
-            }
+    let count = rounds.sent.len() as u64;
+    let total = rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum();
+    if !state.is_measuring() {
+        return total;
+    }
+
+    let Exchange { kind, extra_bytes, .. } = *exchange;
+    let reply_bytes = state.properties.heartbeats.bytes;
+    let bytes = reply_bytes + extra_bytes;
+    state.count_load(sender, &rounds.sent, links.len() as u32, links.len() as u64 * extra_bytes);
+
+    for (link, times) in links.iter().zip(&rounds.receivers) {
+        state.counters.traffic.count_sent(kind, bytes, &rounds.sent);
+        state.count_between_regions([sender, link.receiver], count, bytes);
+        if !link.is_up {
+            state.counters.traffic.lost[kind] += count;
+            continue;
+        }
+
+        // The receiver gets the message and sends its reply in the same moment.
+        state.counters.traffic.delivered[kind] += count;
+        let messages = 1 + u32::from(exchange.reply.is_some());
+        state.count_load(link.receiver, &times.arrived, messages, extra_bytes);
+
+        if let Some(reply) = exchange.reply {
+            state.counters.traffic.count_sent(reply.kind, reply_bytes, &times.arrived);
+            state.count_between_regions([link.receiver, sender], count, reply_bytes);
+            state.counters.traffic.delivered[reply.kind] += count;
+            state.count_load(sender, &times.replied, 1, 0);
         }
     }
-    rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum()
+    total
 }

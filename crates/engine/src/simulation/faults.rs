@@ -6,16 +6,15 @@ use hbsim_base::units::Span;
 
 use super::EventLoop;
 use super::events::{ConnectionClose, RestartStep};
-use super::node_state::NodeFlag;
 use super::restarts::RestartAction;
-use super::state::{SimulationState, scorers};
+use super::state::scorers;
 use crate::event_log::{ActiveFault, Event};
 use crate::node_order::NodeIndex;
 use crate::outcome::Leaders;
-use crate::outcome::history::{Status, StopReason};
+use crate::outcome::history::Status;
 use crate::protocol::{
     Detector, DisconnectPolicy, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology,
-    NodeId, PauseEffect, PauseScope,
+    NodeId, PauseScope,
 };
 
 impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
@@ -28,6 +27,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
+    /// Starts a fault in three steps: it changes the state of its node, is recorded, and then has
+    /// its consequences for the scorers, the network and the other nodes.
     pub(super) fn start_fault(
         &mut self,
         fault_id: FaultId,
@@ -46,7 +47,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             (FaultTarget::Network, _) => None,
             (_, None) => return, // There is no leader.
         };
-        let node_index = node.map(|node| state.node_order.index_of(node));
+        let affected = node.map(|node| (node, state.node_order.index_of(node)));
 
         // Even a fault that changes nothing now is kept, because it may outlast the others.
         state.faults.by_id.insert(fault_id, (node, effect));
@@ -58,20 +59,19 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 state.setup.cluster,
                 node,
             );
-            state.update_savings();
+            state.update_optimizations();
         }
 
         // Another crash or pause of the same node changes nothing.
-        let has_effect = match (effect, node_index) {
-            (FaultEffect::Crash { refuses_connections }, Some(node_index)) => {
+        let has_effect = match (effect, affected) {
+            (FaultEffect::Crash { refuses_connections }, Some((_, node_index))) => {
                 state.node_states[node_index].crash(*refuses_connections)
             }
-            (FaultEffect::Pause(pause), Some(node_index)) => {
+            (FaultEffect::Pause(pause), Some((_, node_index))) => {
                 state.pause(node_index, fault_id, *pause)
             }
-            (FaultEffect::Hang, Some(node_index)) => state.hang(node_index, fault_id),
-            (_, Some(node_index)) if effect.is_planned_absence() => {
-                let node = state.node_order.node_at(node_index);
+            (FaultEffect::Hang, Some((_, node_index))) => state.hang(node_index, fault_id),
+            (_, Some((node, _))) if effect.is_planned_absence() => {
                 state.faults.absences.add_fault(node, effect, &state.properties.process, state.now)
             }
             _ => true,
@@ -87,7 +87,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 scorer.fault_started(effect, node, state.now);
             }
         }
-        match (effect, node.zip(node_index)) {
+
+        match (effect, affected) {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
                 self.node_crashed(node, node_index, *refuses_connections)
             }
@@ -115,8 +116,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Partition(_) | FaultEffect::Surge { .. }, _) | (_, None) => (),
         }
+
         if effect.stalls_application()
-            && let Some((node, node_index)) = node.zip(node_index)
+            && let Some((node, node_index)) = affected
         {
             self.stall_started(node, node_index);
         }
@@ -127,30 +129,30 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
+    /// Ends a fault, in the same three steps in which it was started.
     pub(super) fn end_fault(&mut self, fault_id: FaultId) {
         let state = &mut self.state;
         // A restart may have ended the fault already, or it may never have started.
         let Some((node, effect)) = state.faults.by_id.remove(&fault_id) else { return };
-        let node_index = node.map(|node| state.node_order.index_of(node));
+        let affected = node.map(|node| (node, state.node_order.index_of(node)));
 
         // A node stays down or paused while another crash or pause is active.
         let mut paused_node = None;
-        let has_ended = match (effect, node_index) {
-            (FaultEffect::Crash { .. }, Some(node_index)) => {
+        let has_ended = match (effect, affected) {
+            (FaultEffect::Crash { .. }, Some((_, node_index))) => {
                 state.node_states[node_index].restart()
             }
-            (FaultEffect::Pause(pause), Some(node_index)) => {
+            (FaultEffect::Pause(pause), Some((_, node_index))) => {
                 paused_node = state.end_pause(node_index, fault_id, pause.scope);
                 paused_node.is_some()
             }
-            (FaultEffect::Hang, Some(node_index)) => {
+            (FaultEffect::Hang, Some((node, node_index))) => {
                 paused_node = state.end_pause(node_index, fault_id, PauseScope::Application);
-                let hangs =
-                    state.faults.hangs.entry(state.node_order.node_at(node_index)).or_default();
+                let hangs = state.faults.hangs.entry(node).or_default();
                 hangs.remove(&fault_id) && hangs.is_empty()
             }
-            (_, Some(node_index)) if effect.is_planned_absence() => {
-                state.faults.absences.remove_fault(state.node_order.node_at(node_index))
+            (_, Some((node, _))) if effect.is_planned_absence() => {
+                state.faults.absences.remove_fault(node)
             }
             _ => true,
         };
@@ -161,7 +163,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let effect_at_node = effect.with_node(node, state.setup.cluster.members);
         state.log(Event::FaultEnded(active_fault(fault_id, node, &effect_at_node)));
         state.add_to_history(fault_id, node, &effect_at_node, false);
-        match (effect, node.zip(node_index)) {
+
+        match (effect, affected) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => {
                 self.node_restarted(node, node_index)
             }
@@ -174,12 +177,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                     scorer.node_recovered(node, &observers, state.now);
                     // During the hang, a pause of the application may have begun or ended without
                     // any effect.
-                    scorer.record(
-                        node,
-                        Status::Paused(PauseScope::Application),
-                        paused_node.is_none(),
-                        state.now,
-                    );
+                    let stall = Status::Paused(PauseScope::Application);
+                    scorer.record(node, stall, paused_node.is_none(), state.now);
                 }
                 state.set_frozen(node, false);
                 if let Some(paused_node) = paused_node {
@@ -200,7 +199,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Partition(_), _) => {
                 state.facts.partitions.borrow_mut().end(fault_id, state.now);
-                state.update_savings();
+                state.update_optimizations();
             }
             (FaultEffect::Degradation(_), _) => {
                 state.network.end_degradation(fault_id, node);
@@ -230,11 +229,13 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
     /// A restart ends all crashes of the node, such as the one that was its reason.
     fn end_crashes(&mut self, node: NodeId) {
-        let crashes = self.state.faults.by_id.iter().filter(|(_, (affected, effect))| {
-            *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
-        });
-        let fault_ids: Vec<FaultId> = crashes.map(|(fault_id, _)| *fault_id).collect();
-        for fault_id in fault_ids {
+        let mut crashes = Vec::new();
+        for (&fault_id, &(affected, effect)) in &self.state.faults.by_id {
+            if affected == Some(node) && matches!(effect, FaultEffect::Crash { .. }) {
+                crashes.push(fault_id);
+            }
+        }
+        for fault_id in crashes {
             self.end_fault(fault_id);
         }
     }
@@ -293,123 +294,6 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             self.member_started(node, node_index);
         }
         self.notify_observers();
-    }
-}
-
-impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
-    /// A fault begins or ends. Clients do not notice slow nodes and slow clocks.
-    fn add_to_history(
-        &mut self,
-        id: FaultId,
-        node: Option<NodeId>,
-        effect: &FaultEffect,
-        begins: bool,
-    ) {
-        if !self.setup.needs_history() {
-            return;
-        }
-
-        for scorer in scorers(&mut self.detectors) {
-            match (effect, node) {
-                (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
-                    let reason = match self.faults.absences.of(node) {
-                        Some(absence) if absence.has_left => StopReason::Left,
-                        Some(_) => StopReason::NotJoined,
-                        None if scorer.restarts.is_killed_by_mistake(node) => {
-                            StopReason::FalsePositive
-                        }
-                        None => StopReason::Failure,
-                    };
-                    scorer.record(
-                        node,
-                        Status::Crashed { refuses_connections, reason },
-                        begins,
-                        self.now,
-                    );
-                }
-                (FaultEffect::Hang, Some(node)) => {
-                    scorer.record(node, Status::Hung, begins, self.now)
-                }
-                (FaultEffect::Pause(pause), Some(node)) => {
-                    scorer.record(node, Status::Paused(pause.scope), begins, self.now)
-                }
-                (&FaultEffect::Surge { factor }, _) => {
-                    let Some(history) = &mut scorer.history else { continue };
-                    history.note_surge(id, factor, self.now);
-                }
-                // Clients do not use the channels of the heartbeats.
-                _ if effect.channel().is_some() => (),
-                (FaultEffect::Partition(partition), _) => {
-                    let Some(history) = &mut scorer.history else { continue };
-                    history.note_partition(id, partition, node, self.now);
-                    // Clients are with the nodes that reach all others, if there are any.
-                    if !partition.is_partial(self.setup.cluster.nodes()) {
-                        for node in partition.cut_off(node) {
-                            scorer.record(node, Status::CutOff, begins, self.now);
-                        }
-                    }
-                }
-                (FaultEffect::Degradation(degradation), _) => {
-                    let Some(history) = &mut scorer.history else { continue };
-                    history.note_degradation(id, degradation, self.now);
-                    for node in degradation.nodes(node) {
-                        scorer.record(node, Status::Degraded(id), begins, self.now);
-                    }
-                }
-                _ => (),
-            }
-        }
-    }
-
-    /// A hang starts. Returns true if the node worked.
-    fn hang(&mut self, node_index: NodeIndex, fault_id: FaultId) -> bool {
-        if !self.node_states[node_index].is_up() {
-            return false;
-        }
-
-        // A hang works like a pause of the application. But it counts as a failure.
-        let pause = PauseEffect { scope: PauseScope::Application, on_resume: None };
-        self.pause(node_index, fault_id, pause);
-        let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
-        hangs.insert(fault_id);
-        hangs.len() == 1
-    }
-
-    /// A hang begins or ends. It stops the protocol of a member if the application runs that.
-    fn set_frozen(&mut self, node: NodeId, is_frozen: bool) {
-        if !self.properties.process.application_sends || !self.setup.cluster.is_member(node) {
-            return;
-        }
-        if let Some(leaders) = &mut self.leaders {
-            leaders.set_frozen(node, is_frozen, self.now);
-        }
-        for scorer in scorers(&mut self.detectors) {
-            scorer.set_frozen(node, is_frozen, self.now);
-        }
-    }
-
-    /// The clock of a node changes its rate. Timers that are already set do not move.
-    fn set_drift(&mut self, node_index: NodeIndex, fault_id: FaultId, ppm: Option<f64>) {
-        let drifts = self.faults.clocks.set_drift(node_index, fault_id, ppm);
-        self.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
-        let rate = self.faults.clocks.rate(node_index);
-
-        // Deadlines follow the clock of their observer, so a check can be due earlier now.
-        let (now, is_up) = (self.now, self.node_states[node_index].is_up());
-        let (detectors, mut scheduler) = self.detectors_and_scheduler();
-        for detector in detectors {
-            for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
-                scheduler.check_deadline(detector.id, indices, Some(time));
-            }
-            // A node that is down keeps its table, but must not check it.
-            if is_up {
-                scheduler.check_table(
-                    detector.id,
-                    node_index,
-                    detector.tables.reschedule_check(&detector.observers, node_index, now),
-                );
-            }
-        }
     }
 }
 

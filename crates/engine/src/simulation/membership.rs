@@ -9,7 +9,7 @@ use hbsim_base::units::Span;
 use super::EventLoop;
 use super::absences::Absence;
 use super::events::{MembershipStep, ScheduledEvent};
-use super::state::{only, scorers};
+use super::state::{scorers, single_detector};
 use crate::monitoring::Check;
 use crate::node_order::NodeIndex;
 use crate::outcome::history::Status;
@@ -17,9 +17,11 @@ use crate::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullTopology,
 
 /// The process has ended, and its host refuses connections.
 const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
+/// The process runs, but its application does no work yet.
 const STARTING: &FaultEffect = &FaultEffect::Hang;
 
 impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
+    /// A node begins to leave, or is away because it has not joined yet.
     pub(super) fn absence_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
         let Absence { stops_at, has_left, .. } =
@@ -31,11 +33,13 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             detector.observers.scorer.absence_started(node, has_left, state.now);
             detector.observers.rejoins.await_return(node_index);
         }
+
         if has_left {
             self.announce_leave(node, node_index);
         } else {
-            self.tell_of_absence(node);
+            self.tell_others_of_absence(node);
         }
+
         if stops_at == self.state.now {
             self.stop(node);
         } else {
@@ -52,8 +56,11 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         for scorer in scorers(&mut state.detectors) {
             scorer.absence_ended(node, state.now);
         }
+
         self.end_fault(FaultId::Action(node));
         self.end_fault(FaultId::Stop(node));
+
+        // If the node is still down, it has crashed, and observers should notice that.
         let state = &mut self.state;
         let node_index = state.node_order.index_of(node);
         if !state.node_states[node_index].is_up() {
@@ -80,7 +87,10 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 
     /// A new process of a member runs.
     pub(super) fn member_started(&mut self, node: NodeId, node_index: NodeIndex) {
-        let (startup, state) = (self.state.setup.startup, &mut self.state);
+        let state = &mut self.state;
+        let startup = state.setup.startup;
+        let restart_policy = state.setup.restart.as_ref();
+
         for number in 0..state.detectors.len() {
             let detector = &mut state.detectors[number];
             let step = MembershipStep::FirstCheck(detector.id);
@@ -89,34 +99,43 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                 // It has crashed and restarted while it was draining.
                 detector.observers.rejoins.await_return(node_index);
             }
+
+            // The first check restarts the timeouts, so the new process can get its own verdict.
             let starts_slowly = startup > Span::ZERO || first_check > state.now;
-            if state.setup.restart.as_ref().is_some_and(|policy| policy.repeats || starts_slowly) {
+            if restart_policy.is_some_and(|policy| policy.repeats || starts_slowly) {
                 state.schedule(first_check, ScheduledEvent::Membership(node, step));
             }
         }
-        if startup > Span::ZERO {
-            for scorer in scorers(&mut state.detectors) {
-                scorer.record(node, Status::Starting, true, state.now);
-            }
-            state.faults.ready_times.insert(node, state.now + startup);
-            let limit = state.setup.restart.as_ref().and_then(|policy| policy.start_within);
-            if let Some(limit) = limit.filter(|limit| *limit < startup) {
-                let step = MembershipStep::TooSlow(state.now);
-                state.schedule(state.now + limit, ScheduledEvent::Membership(node, step));
-            }
-            state.schedule(
-                state.now + startup,
-                ScheduledEvent::Membership(node, MembershipStep::Ready),
-            );
-            self.start_fault(FaultId::Startup(node), FaultTarget::Node(node), STARTING);
+
+        if startup == Span::ZERO {
+            return;
         }
+
+        // The application hangs until it is ready. It may be restarted if that takes too long.
+        for scorer in scorers(&mut state.detectors) {
+            scorer.record(node, Status::Starting, true, state.now);
+        }
+        if let Some(policy) = restart_policy
+            && let Some(limit) = policy.start_within
+            && limit < startup
+        {
+            let step = MembershipStep::TooSlow(state.now);
+            state.schedule(state.now + limit, ScheduledEvent::Membership(node, step));
+        }
+
+        let ready_at = state.now + startup;
+        state.faults.ready_times.insert(node, ready_at);
+        state.schedule(ready_at, ScheduledEvent::Membership(node, MembershipStep::Ready));
+        self.start_fault(FaultId::Startup(node), FaultTarget::Node(node), STARTING);
     }
 
     #[cold]
     pub(super) fn handle_membership_step(&mut self, node: NodeId, step: MembershipStep) {
         let state = &mut self.state;
-        let (now, node_index) = (state.now, state.node_order.index_of(node));
-        // The steps of an earlier leave or start have other times.
+        let now = state.now;
+        let node_index = state.node_order.index_of(node);
+
+        // Steps that are left over from an earlier leave or start are recognized by their times.
         let is_stop_due =
             state.faults.absences.of(node).is_some_and(|absence| absence.stops_at == now);
         let has_started = state.faults.ready_times.get(&node) == Some(&now);
@@ -134,7 +153,11 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                     && !state.faults.absences.contains(node)
                     && let Some(restarts) = &mut self.restarts
                 {
-                    only(&mut state.detectors).observers.scorer.restarts.set_too_slow(node, true);
+                    single_detector(&mut state.detectors)
+                        .observers
+                        .scorer
+                        .restarts
+                        .set_too_slow(node, true);
                     restarts.plan(state, node);
                 }
             }
@@ -168,26 +191,25 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    /// A paused node says it later, unless it is stopped before.
+    /// A node tells its observers that it leaves. If it is paused, it does so when it resumes.
     fn announce_leave(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
+        let announcement = ScheduledEvent::Membership(node, MembershipStep::Announce);
         if state.faults.absences.contains(node)
             && state.node_states[node_index].is_up()
-            && !state
-                .delay_io(node_index, ScheduledEvent::Membership(node, MembershipStep::Announce))
+            && !state.delay_io(node_index, announcement)
         {
             self.act(node_index, |topology, node, context| topology.leave(node, context));
             self.notify_observers();
         }
     }
 
-    fn tell_of_absence(&mut self, member: NodeId) {
-        for other in
-            (0..self.state.setup.cluster.nodes()).map(NodeId).filter(|other| *other != member)
-        {
-            let other = self.state.node_order.index_of(other);
-            if self.state.node_states[other].is_up() {
-                self.act(other, |topology, node, context| {
+    /// Tells all other nodes that a member has not joined yet.
+    fn tell_others_of_absence(&mut self, member: NodeId) {
+        for other in (0..self.state.setup.cluster.nodes()).map(NodeId) {
+            let other_index = self.state.node_order.index_of(other);
+            if other != member && self.state.node_states[other_index].is_up() {
+                self.act(other_index, |topology, node, context| {
                     topology.on_planned_absence(node, context, member)
                 });
                 self.notify_observers();

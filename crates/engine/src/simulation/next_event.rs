@@ -17,12 +17,13 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         if self.state.agenda.has_simultaneous {
             return Some(self.next_simultaneous(self.state.now, None));
         }
+
         loop {
             // An event in the queue must wait if a fault or a periodic timer is due at the same
             // time.
             let next_planned = self.state.agenda.next_planned;
             if let Some((time, event)) = self.pop_before(next_planned) {
-                if self.state.savings.prefetches_nodes {
+                if self.state.optimizations.prefetches_nodes {
                     self.prefetch_receivers();
                 }
                 if self.state.agenda.queue.has_more_at(time) {
@@ -40,8 +41,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// The first of several events that are due `now`. `popped` is the one that has shown that
-    /// there are several.
+    /// The first of several events that are due `now`. In the first call for this time, `popped`
+    /// is the event that was already taken from the queue.
     #[inline(always)]
     fn next_simultaneous(
         &mut self,
@@ -60,26 +61,31 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// time before, so that their pairs can be loaded.
     #[inline(always)]
     fn pop_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
-        let SimulationState { agenda, detectors, savings, .. } = &mut self.state;
-        agenda.queue.pop_before(limit, |event| match *event {
-            _ if !savings.prefetches_pairs => (),
-            ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
-                for detector in &*detectors {
-                    detector.prefetch(IndexPair { observer: to, subject: from });
+        let SimulationState { agenda, detectors, optimizations, .. } = &mut self.state;
+        agenda.queue.pop_before(limit, |event| {
+            if !optimizations.prefetches_pairs {
+                return;
+            }
+            match *event {
+                ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
+                    for detector in &*detectors {
+                        detector.prefetch(IndexPair { observer: to, subject: from });
+                    }
                 }
+                ScheduledEvent::CheckDeadline(detector_id, indices) => {
+                    detectors[detector_id.index()].prefetch(indices)
+                }
+                _ => (),
             }
-            ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                detectors[detector_id.index()].prefetch(indices)
-            }
-            _ => (),
         })
     }
 
-    /// Loads the receiver of the message after the next. That of the next is there by now, so what
-    /// it points to can follow.
+    /// Loads the receivers of the next two events into the cache, in two steps.
     #[inline(always)]
     fn prefetch_receivers(&self) {
         let SimulationState { agenda, node_states, detectors, payloads, .. } = &self.state;
+
+        // For the event after the next, only the node itself is loaded.
         match agenda.queue.upcoming(1) {
             Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) => {
                 prefetch(&node_states[*to]);
@@ -93,6 +99,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             }
             _ => (),
         }
+
+        // The node of the next event is in the cache by now, so what it points to can follow.
         // Of the detectors that share their messages, the first one stores them.
         match agenda.queue.upcoming(0) {
             Some(ScheduledEvent::Arrival { in_flight, .. }) => {

@@ -12,17 +12,18 @@ use crate::event_log::{Event, readable};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{
     Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
-    MissedReply, MissedTimers, NodeId, Opinion, Pair, PayloadId, Random, RandomPurpose,
-    RandomStreams, Succession, Surroundings, SuspicionReason, Watching,
+    MissedReply, MissedTimers, NodeId, NodeInfo, Opinion, Pair, PayloadId, Random, RandomPurpose,
+    RandomStreams, Succession, SuspicionReason, Watching,
 };
 
 /// What a node can see and do while it handles an event.
 pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
     me: NodeId,
     node_index: NodeIndex,
-    /// The node whose message is being handled. Its position is known, and most calls are about
-    /// this node.
-    pub(super) sender: (NodeId, NodeIndex),
+    /// The node whose message is being handled, or else this node.
+    pub(super) sender: NodeId,
+    /// Most calls are about the sender, so this saves looking up its position.
+    pub(super) sender_index: NodeIndex,
     /// The channel on which this message arrived.
     pub(super) channel: u8,
     /// How many messages the node has sent while handling this event.
@@ -43,7 +44,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
         NodeContext {
             me,
             node_index,
-            sender: (me, node_index),
+            sender: me,
+            sender_index: node_index,
             channel: 0,
             sent_messages: 0,
             state,
@@ -53,7 +55,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
 
     #[inline]
     fn index_of(&self, node: NodeId) -> NodeIndex {
-        if node == self.sender.0 { self.sender.1 } else { self.state.node_order.index_of(node) }
+        if node == self.sender { self.sender_index } else { self.state.node_order.index_of(node) }
     }
 
     #[inline]
@@ -95,16 +97,17 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
     /// The protocol has found a subject silent by itself, or has heard so from others.
     fn adopt_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: SuspicionReason) {
         self.log_opinion(subject, opinion, Some(reason));
-        let (pair, now) = (self.index_pair(subject), self.state.now);
+        let pair = self.index_pair(subject);
         for detector in &mut self.state.detectors {
-            detector.opinion_of_protocol(pair, opinion, reason, now);
+            detector.opinion_of_protocol(pair, opinion, reason, self.state.now);
         }
     }
 
     /// Records an opinion of the protocol, if this run records events.
     fn log_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: Option<SuspicionReason>) {
         let is_report = reason == Some(SuspicionReason::ReportedByOther);
-        let reported_by = Some(self.sender.0).filter(|sender| is_report && *sender != self.me);
+        let reported_by =
+            if is_report && self.sender != self.me { Some(self.sender) } else { None };
         for detector in &self.state.detectors {
             detector.observers.log_opinion(
                 self.pair(subject),
@@ -119,12 +122,16 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
 impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     #[inline(always)]
     fn send(&mut self, to: NodeId, message: T::Message) {
-        let (sent, from, to) = (PackedTime(self.state.now), self.node_index, self.index_of(to));
+        let sent = PackedTime(self.state.now);
+        let from = self.node_index;
+        let to = self.index_of(to);
         let position = self.sent_messages;
         self.sent_messages += 1;
-        if self.state.savings.delivers_directly && self.state.network.is_plain() {
+
+        if self.state.optimizations.delivers_directly && self.state.network.is_plain() {
             sending::send_plain(self.state, InFlight { sent, from, to, message }, position);
-        } else if self.sender.1 == from && self.state.node_states[from].has(NodeFlag::IoBlocked) {
+        } else if self.sender_index == from && self.state.node_states[from].has(NodeFlag::IoBlocked)
+        {
             // A blocked process handles no message. If it seems to, its host answers.
             sending::hold_back(self.state, InFlight { sent, from, to, message });
         } else {
@@ -143,8 +150,10 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time {
-        let node_state = &self.state.node_states[self.node_index];
-        let (node_index, generation) = (self.node_index, node_state.generation());
+        let node_index = self.node_index;
+        let node_state = &self.state.node_states[node_index];
+        let generation = node_state.generation();
+
         let at = if node_state.has(NodeFlag::ClockDrifts) { self.real_time_at(at) } else { at };
         // A node that was paused may ask for a time in the past.
         let at = at.max(self.state.now);
@@ -153,15 +162,12 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn wake_every(&mut self, first: Time, interval: Span, missed: MissedTimers, timer: T::Timer) {
-        let (node_index, generation) =
-            (self.node_index, self.state.node_states[self.node_index].generation());
+        let node_index = self.node_index;
+        let generation = self.state.node_states[node_index].generation();
+        let periodic_timer = PeriodicTimer { node_index, generation, interval, missed, timer };
+
         let first = self.real_time_at(first);
-        if let Some(number) = self
-            .state
-            .agenda
-            .periodic_timers
-            .add(first, PeriodicTimer { node_index, generation, interval, missed, timer })
-        {
+        if let Some(number) = self.state.agenda.periodic_timers.add(first, periodic_timer) {
             self.state.schedule(first, ScheduledEvent::PeriodicTimer(number));
         }
     }
@@ -187,7 +193,7 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 }
 
-impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
+impl<T: FullTopology, D: Detector> NodeInfo for NodeContext<'_, '_, T, D> {
     fn me(&self) -> NodeId {
         self.me
     }
@@ -210,11 +216,8 @@ impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
 
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
         let generation = self.state.node_states[self.node_index].generation();
-        self.state
-            .setup
-            .random_streams
-            .of(purpose)
-            .at(self.state.setup.cluster.random_stream_id(about), u64::from(generation))
+        let stream_id = self.state.setup.cluster.random_stream_id(about);
+        self.state.setup.random_streams.of(purpose).at(stream_id, u64::from(generation))
     }
 
     fn random_streams(&self) -> RandomStreams {
@@ -230,9 +233,9 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     }
 
     fn unwatch(&mut self, subject: NodeId) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
+        let indices = self.index_pair(subject);
         for detector in &mut self.state.detectors {
-            detector.unwatch(indices, now);
+            detector.unwatch(indices, self.state.now);
         }
     }
 
@@ -242,10 +245,10 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     }
 
     fn subject_left(&mut self, subject: NodeId, sent: Time) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
+        let indices = self.index_pair(subject);
         if self.state.faults.absences.contains(subject) {
             for detector in &mut self.state.detectors {
-                detector.subject_left(indices, now);
+                detector.subject_left(indices, self.state.now);
             }
         } else {
             self.state.suspect_at_once(indices, sent);
@@ -279,20 +282,19 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     }
 
     fn watch_all(&mut self) {
-        let (node_index, now) = (self.node_index, self.state.now);
+        let node_index = self.node_index;
+        let now = self.state.now;
         let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            scheduler.check_table(
-                detector.id,
-                node_index,
-                detector.tables.watch_all(&mut detector.observers, node_index, now),
-            );
+            let check = detector.tables.watch_all(&mut detector.observers, node_index, now);
+            scheduler.check_table(detector.id, node_index, check);
         }
     }
 
     #[inline]
     fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
-        let (node_index, now) = (self.node_index, self.state.now);
+        let node_index = self.node_index;
+        let now = self.state.now;
         let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
             let check = detector.tables.heartbeats_received(

@@ -3,6 +3,9 @@
 
 use crate::protocol::PauseScope;
 
+/// The generation is stored above this many bits of flags.
+const GENERATION_SHIFT: u32 = 32;
+
 /// The true state of one node.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct NodeState {
@@ -54,13 +57,13 @@ impl NodeState {
     /// How often the node has crashed. Timers of an earlier generation are void.
     #[inline]
     pub(crate) fn generation(&self) -> u32 {
-        (self.generation_and_flags >> 32) as u32
+        (self.generation_and_flags >> GENERATION_SHIFT) as u32
     }
 
     /// Whether the node is still in this generation and no flag is set.
     #[inline]
     pub(crate) fn is_unimpaired_in(&self, generation: u32) -> bool {
-        self.generation_and_flags == u64::from(generation) << 32
+        self.generation_and_flags == u64::from(generation) << GENERATION_SHIFT
     }
 
     /// Whether no flag is set.
@@ -98,7 +101,9 @@ impl NodeState {
         self.set(NodeFlag::RefusesConnections, refuses_connections);
         self.set(NodeFlag::Down, true);
         let was_up = self.active_crashes == 1;
-        self.generation_and_flags += u64::from(was_up) << 32;
+        if was_up {
+            self.generation_and_flags += 1 << GENERATION_SHIFT;
+        }
         was_up
     }
 
@@ -107,8 +112,10 @@ impl NodeState {
     pub(crate) fn restart(&mut self) -> bool {
         self.active_crashes -= 1;
         let is_up = self.active_crashes == 0;
-        self.set(NodeFlag::Down, !is_up);
-        self.set(NodeFlag::RefusesConnections, !is_up && self.has(NodeFlag::RefusesConnections));
+        if is_up {
+            self.set(NodeFlag::Down, false);
+            self.set(NodeFlag::RefusesConnections, false);
+        }
         is_up
     }
 }

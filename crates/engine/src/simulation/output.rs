@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::EventLoop;
+use super::receive_queues::ReceiveQueues;
 use super::state::SimulationState;
 use crate::event_log::RecordedEvents;
 use crate::node_order::NodeIndex;
@@ -31,62 +31,60 @@ pub struct EngineOutput {
     pub digest: Digest,
 }
 
-impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
-    /// The result for each detector.
-    pub(super) fn finish(self) -> Vec<EngineOutput> {
-        let mut state = self.state;
-
-        // The busiest node is only known at the end.
-        for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
-            let traffic = &mut state.counters.traffic;
-            traffic.handled_messages += node_state.message_count;
-            if node_state.message_count > traffic.busiest_node_messages {
-                traffic.busiest_node = Some(state.node_order.node_at(node_index));
-                traffic.busiest_node_messages = node_state.message_count;
-                traffic.busiest_node_bytes = node_state.message_count
-                    * state.properties.heartbeats.bytes
-                    + node_state.extra_bytes;
-            }
+/// The result for each detector.
+pub(super) fn collect<T: FullTopology>(
+    mut state: SimulationState<'_, T, impl Detector>,
+    receive_queues: &ReceiveQueues<T>,
+) -> Vec<EngineOutput> {
+    // The busiest node is only known at the end.
+    for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
+        let traffic = &mut state.counters.traffic;
+        traffic.handled_messages += node_state.message_count;
+        if node_state.message_count > traffic.busiest_node_messages {
+            traffic.busiest_node = Some(state.node_order.node_at(node_index));
+            traffic.busiest_node_messages = node_state.message_count;
+            traffic.busiest_node_bytes = node_state.message_count
+                * state.properties.heartbeats.bytes
+                + node_state.extra_bytes;
         }
-        state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
+    }
+    state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
 
-        state.counters.traffic.wait_times = self.receive_queues.wait_times(&state);
+    state.counters.traffic.wait_times = receive_queues.wait_times(&state);
 
-        // A failure that lasts beyond the run is judged by the observers that the node has now.
-        let mut observers = BTreeMap::new();
-        for node in
-            state.detectors.iter().flat_map(|detector| detector.observers.scorer.open_crashes())
-        {
+    // A failure that lasts beyond the run is judged by the observers that the node has now.
+    let mut observers = BTreeMap::new();
+    for detector in &state.detectors {
+        for node in detector.observers.scorer.open_crashes() {
             observers.entry(node).or_insert_with(|| state.observers_of(node));
         }
-        let observers_by_node = Vec::from_iter(observers.into_values());
-
-        let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
-        let scorers =
-            Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
-        let mut event_log = match facts.event_log {
-            Some(log) => log.borrow_mut().finish(),
-            None => RecordedEvents::default(),
-        };
-        let leadership = leaders.map(|leaders| leaders.finish(setup.end));
-
-        let mut outputs = Vec::new();
-        for mut scorer in scorers {
-            scorer.set_leadership(leadership);
-            let history = scorer.history.take();
-            let outcome = scorer.finish(setup.end, &observers_by_node);
-            let mut digest = outcome.digest;
-            counters.traffic.add_to(&mut digest);
-            outputs.push(EngineOutput {
-                outcome,
-                traffic: counters.traffic.clone(),
-                events: counters.events,
-                counted_messages: counters.counted_messages,
-                history,
-                event_log: std::mem::take(&mut event_log),
-                digest,
-            });
-        }
-        outputs
     }
+    let observers_by_node = Vec::from_iter(observers.into_values());
+
+    let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
+    let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
+    let mut event_log = match facts.event_log {
+        Some(log) => log.borrow_mut().finish(),
+        None => RecordedEvents::default(),
+    };
+    let leadership = leaders.map(|leaders| leaders.finish(setup.end));
+
+    let mut outputs = Vec::new();
+    for mut scorer in scorers {
+        scorer.set_leadership(leadership);
+        let history = scorer.history.take();
+        let outcome = scorer.finish(setup.end, &observers_by_node);
+        let mut digest = outcome.digest;
+        counters.traffic.add_to(&mut digest);
+        outputs.push(EngineOutput {
+            outcome,
+            traffic: counters.traffic.clone(),
+            events: counters.events,
+            counted_messages: counters.counted_messages,
+            history,
+            event_log: std::mem::take(&mut event_log),
+            digest,
+        });
+    }
+    outputs
 }

@@ -95,9 +95,8 @@ impl<E> PausedNodes<E> {
 
     /// The process crashes. Returns the events that waited.
     pub(super) fn clear(&mut self, node_index: NodeIndex) -> Vec<E> {
-        self.by_node.remove(&node_index).map_or(Vec::new(), |paused_node| {
-            paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
-        })
+        let Some(paused_node) = self.by_node.remove(&node_index) else { return Vec::new() };
+        paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
     }
 
     /// Delays an event until the process resumes.
@@ -107,7 +106,7 @@ impl<E> PausedNodes<E> {
         }
     }
 
-    /// Returns false if the timer has expired before during a pause of this node.
+    /// Notes that a periodic timer expires. Returns false if it has already done so in this pause.
     pub(super) fn delay_first_timer(
         &mut self,
         node_index: NodeIndex,

@@ -1,85 +1,28 @@
 //! A process stops, and handles what has waited when it resumes.
+//!
+//! A *stall* stops only the application. If that sends the heartbeats itself, the whole process is
+//! paused. Otherwise a node can leave after a limit, like a Kafka consumer that does not poll. The
+//! thread that sends heartbeats then tells the observers, and is silent until the application works
+//! again. That silence is a block of input and output, so a topology needs no state for it.
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
 use super::EventLoop;
 use super::events::{EventOf, ScheduledEvent};
-use super::node_state::NodeFlag;
 use super::paused_nodes::PausedNode;
 use super::state::SimulationState;
-use crate::event_log::Event;
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{
-    Detector, FaultId, FullTopology, NodeId, PauseEffect, PauseScope, ResumeOrder,
+    Detector, FaultEffect, FaultId, FaultTarget, FullTopology, NodeId, PauseEffect, PauseScope,
+    ResumeOrder,
 };
 
-impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
-    /// A pause fault starts. Returns true if it pauses a node that was running.
-    pub(super) fn pause(
-        &mut self,
-        node_index: NodeIndex,
-        fault_id: FaultId,
-        pause: PauseEffect,
-    ) -> bool {
-        let node_state = &mut self.node_states[node_index];
-        if node_state.has(NodeFlag::Down) {
-            return false;
-        }
-
-        let was_running = !node_state.has(pause.scope.into());
-        node_state.set(pause.scope.into(), true);
-        self.faults.paused(pause.scope).pause(node_index, fault_id, pause, self.now);
-        self.update_savings();
-        was_running
-    }
-
-    /// A pause fault ends. Returns the delayed events if the node resumes, because no other pause
-    /// is active.
-    pub(super) fn end_pause(
-        &mut self,
-        node_index: NodeIndex,
-        fault_id: FaultId,
-        scope: PauseScope,
-    ) -> Option<PausedNode<EventOf<T>>> {
-        let mut paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
-        if scope == PauseScope::Io {
-            self.faults.paused_processes.take_over(node_index, &mut paused_node);
-        }
-
-        self.node_states[node_index].set(scope.into(), false);
-        self.update_savings();
-        if scope == PauseScope::Process {
-            for detector in &mut self.detectors {
-                detector.observers.pause_guards.observer_resumed(
-                    node_index,
-                    paused_node.since,
-                    self.now,
-                );
-            }
-        }
-        Some(paused_node)
-    }
-
-    /// A pause begins or ends. If it stops the heartbeats, it can be the cause of a false positive.
-    pub(super) fn set_paused(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
-        if scope == PauseScope::Application && !self.properties.process.needs_application() {
-            return;
-        }
-        for detector in &mut self.detectors {
-            if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
-                recent_faults.set_paused(node, is_paused, self.now);
-            }
-        }
-    }
-
-    /// A paused node delays or skips something that it should do now.
-    pub(super) fn action_delayed(&mut self, node_index: NodeIndex) {
-        for detector in &mut self.detectors {
-            detector.action_delayed(node_index, self.now);
-        }
-        self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
-    }
-}
+/// After a long task, an event loop reads before it looks at its timers.
+const STALLED_PROCESS: &FaultEffect = &FaultEffect::Pause(PauseEffect {
+    scope: PauseScope::Process,
+    on_resume: Some(ResumeOrder::MessagesFirst),
+});
+const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
 impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// A node handles what was due during its pause.
@@ -103,7 +46,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             });
             self.leave_if_paused_too_long(node_index, pause);
         } else if scope == PauseScope::Application {
-            self.stall_ended(node_index);
+            // The stall is over, so the node sends heartbeats again.
+            self.end_fault(FaultId::Silence(self.state.node_order.node_at(node_index)));
         }
 
         // The order matters. An observer that checks its deadlines before it reads the waiting
@@ -178,7 +122,56 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                 _ => (),
             }
         }
-        self.state.update_savings();
+        self.state.update_optimizations();
+    }
+
+    /// The application of a node stops working.
+    pub(super) fn stall_started(&mut self, node: NodeId, node_index: NodeIndex) {
+        let state = &mut self.state;
+        if !state.setup.cluster.is_member(node) {
+            return;
+        }
+        if state.properties.process.application_sends {
+            self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), STALLED_PROCESS);
+        } else if let Some(limit) = state.properties.process.stall_limit {
+            state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
+        }
+    }
+
+    /// The node leaves, unless its application has worked in the meantime.
+    #[cold]
+    pub(super) fn stall_limit_reached(&mut self, node_index: NodeIndex) {
+        let state = &mut self.state;
+        // If the stall has ended, this is `None`, which is less than any limit.
+        let stalled =
+            state.faults.paused_applications.since(node_index).map(|since| state.now - since);
+        if stalled < state.properties.process.stall_limit
+            || state.delay_io(node_index, ScheduledEvent::StallLimit(node_index))
+        {
+            return;
+        }
+
+        self.leave(node_index);
+        let node = self.state.node_order.node_at(node_index);
+        self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), SILENCE);
+    }
+
+    /// A whole process continues. Its application has done no work either.
+    fn leave_if_paused_too_long(&mut self, node_index: NodeIndex, pause: Span) {
+        let state = &self.state;
+        let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
+        if is_member && state.properties.process.stall_limit.is_some_and(|limit| pause >= limit) {
+            self.leave(node_index);
+        }
+    }
+
+    fn leave(&mut self, node_index: NodeIndex) {
+        // The silence begins after this message, and the stall is its cause.
+        let silent_from = self.state.now.just_after();
+        for detector in &mut self.state.detectors {
+            detector.action_delayed(node_index, silent_from);
+        }
+        self.act(node_index, |topology, node, context| topology.leave(node, context));
     }
 }
 
@@ -187,7 +180,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 #[derive(Clone, Copy, PartialEq)]
 enum ResumeStep {
     BeforeChecks,
-    /// Those that a rate limit has delayed.
+    /// Verdicts that a rate limit has delayed.
     Verdicts,
     Timers,
     Rest,

@@ -12,6 +12,7 @@ use crate::protocol::MissedTimers;
 
 /// All periodic timers of a run.
 pub(super) struct PeriodicTimers<T> {
+    /// The interval of all timers in the ring.
     interval: Span,
     /// What happens to timers in the ring that expire while their process is paused.
     missed: MissedTimers,
@@ -22,6 +23,7 @@ pub(super) struct PeriodicTimers<T> {
     started: bool,
     /// Timers in the ring whose node has crashed. They are dropped at the end of a round.
     removed: usize,
+    /// The position in the ring of the timer that expires next.
     cursor: usize,
     /// The start of the current round.
     round_start: Time,
@@ -77,7 +79,8 @@ impl<T: Copy> PeriodicTimers<T> {
             self.interval == periodic_timer.interval && self.missed == periodic_timer.missed;
         let fits_ring = self.ring.is_empty() || has_same_schedule;
         if !self.started && fits_ring && phase < periodic_timer.interval {
-            (self.interval, self.missed) = (periodic_timer.interval, periodic_timer.missed);
+            self.interval = periodic_timer.interval;
+            self.missed = periodic_timer.missed;
             self.ring.push(RingTimer {
                 phase,
                 node_index: Some(periodic_timer.node_index),
@@ -85,6 +88,7 @@ impl<T: Copy> PeriodicTimers<T> {
             });
             return None;
         }
+
         if let Some(number) = self.free.pop() {
             self.separate[number as usize] = periodic_timer;
             return Some(number);

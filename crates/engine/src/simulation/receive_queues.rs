@@ -49,12 +49,14 @@ impl<T: FullTopology> ReceiveQueues<T> {
         in_flight: InFlight<T::Message>,
         arrived: Time,
     ) {
-        let (now, node_index, count_from) = (state.now, in_flight.to, state.setup.count_from);
+        let node_index = in_flight.to;
+        let count_from = state.setup.count_from;
         let generation = state.node_states[node_index].generation();
         let extra_delay = self.processing_delay(state, node_index);
         let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
 
-        match receive_queue.admit((arrived, now), count_from, extra_delay, (channel, in_flight)) {
+        match receive_queue.admit(arrived, state.now, count_from, extra_delay, (channel, in_flight))
+        {
             Admission::Queued => {
                 state.log_message(channel, &in_flight, MessageStep::Queued);
                 state.report_missing(&in_flight, DropReason::Queued);
@@ -83,10 +85,10 @@ impl<T: FullTopology> ReceiveQueues<T> {
         state: &mut SimulationState<'_, T, impl Detector>,
         node_index: NodeIndex,
     ) -> Option<DeliveredOf<T>> {
-        let (now, count_from) = (state.now, state.setup.count_from);
         let extra_delay = self.processing_delay(state, node_index);
         let receive_queue = self.by_node.get_mut(&node_index)?;
-        let (handled, next) = receive_queue.finish(now, count_from, extra_delay)?;
+        let (handled, next) =
+            receive_queue.finish(state.now, state.setup.count_from, extra_delay)?;
 
         if let Some(done) = next {
             let generation = state.node_states[node_index].generation();
@@ -115,7 +117,8 @@ impl<T: FullTopology> ReceiveQueues<T> {
             };
             // Each occurrence of each fault needs its own random numbers. The occurrence goes into
             // the highest bits of the time, which rarely change.
-            let (fault, occurrence) = (number & !OCCURRENCE_BITS, number & OCCURRENCE_BITS);
+            let fault = number & !OCCURRENCE_BITS;
+            let occurrence = number & OCCURRENCE_BITS;
             let index = state.now.nanos() ^ occurrence.reverse_bits();
             let delay = distribution.sample(&mut streams.at(fault | node_stream, index));
             sum = Span::from_nanos(sum.nanos().saturating_add(delay.nanos())).min(Span::LONGEST);
@@ -130,9 +133,8 @@ impl<T: FullTopology> ReceiveQueues<T> {
         node_index: NodeIndex,
     ) {
         let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
-        let waiting: Vec<DeliveredOf<T>> = receive_queue.clear().collect();
-        for (channel, in_flight) in &waiting {
-            state.discard_unread(*channel, in_flight);
+        for (channel, in_flight) in receive_queue.clear() {
+            state.discard_unread(channel, &in_flight);
         }
         self.remove_if_unused(state, node_index);
     }
@@ -144,24 +146,23 @@ impl<T: FullTopology> ReceiveQueues<T> {
     ) -> Option<WaitTimes> {
         let cluster = state.setup.cluster;
         // The idle queues of members would hide an overloaded monitor in the mean.
-        let may_be_left_out = |index| {
-            state.properties.process.capacity.is_some()
-                && cluster.members < cluster.nodes()
-                && cluster.is_member(state.node_order.node_at(index))
-        };
-        let wait_times = self
-            .by_node
-            .iter()
-            .filter(|(index, queue)| queue.wait_times.waited > 0 || !may_be_left_out(**index))
-            .map(|(_, queue)| queue.wait_times)
-            .chain(self.past_wait_times);
-        let mut sum: Option<WaitTimes> = None;
-        for of_queue in wait_times {
-            sum.get_or_insert_default().add(of_queue);
+        let skips_idle_members =
+            state.properties.process.capacity.is_some() && cluster.non_members() > 0;
+
+        let mut sum = self.past_wait_times;
+        for (&node_index, queue) in &self.by_node {
+            if skips_idle_members
+                && state.node_order.is_member(node_index)
+                && queue.wait_times.waited == 0
+            {
+                continue;
+            }
+            sum.get_or_insert_default().add(queue.wait_times);
         }
         sum
     }
 
+    /// A fault begins to add time to each message of a node.
     pub(super) fn slow_down(
         &mut self,
         state: &mut SimulationState<'_, T, impl Detector>,

@@ -11,9 +11,7 @@ use super::tcp::{Delivered, Tcp};
 use crate::event_log::MessageStep;
 use crate::network::tcp::ConnectionId;
 use crate::node_order::NodeIndex;
-use crate::protocol::{
-    ConnectionEvent, Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope,
-};
+use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology, PauseScope};
 
 impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// A message arrives while there is a partition, or at a node that does not act as usual.
@@ -42,7 +40,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         arrived: Time,
     ) {
         let state = &mut self.state;
-        // One that has arrived earlier has taken its place in the backlog then.
+        // A message that arrived earlier has already had its turn in the backlog.
         if arrived == state.now
             && let Some(busy_nodes) = &mut self.busy_nodes
             && busy_nodes.delay_message(state, channel, in_flight)
@@ -54,15 +52,14 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let needs_process =
             state.properties.process.host_message != Some(T::message_kind(&in_flight.message));
         // An application only opens its port when it has started.
-        let is_closed = state.setup.network.connections.is_per_request
+        let is_port_closed = state.setup.network.connections.is_per_request
             && (!needs_process || state.needs_application(&in_flight.message))
             && node_state.is_up()
-            && state
-                .faults
-                .by_id
-                .contains_key(&FaultId::Startup(state.node_order.node_at(in_flight.to)));
-        if node_state.has(NodeFlag::Down) || is_closed {
-            let refuses_connections = node_state.has(NodeFlag::RefusesConnections) || is_closed;
+            && state.is_starting(in_flight.to);
+
+        if node_state.has(NodeFlag::Down) || is_port_closed {
+            let refuses_connections =
+                node_state.has(NodeFlag::RefusesConnections) || is_port_closed;
             state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
             state.lose_message(&in_flight);
             if refuses_connections {
@@ -87,13 +84,14 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// A node has handled a message from its receive queue; now the message takes effect.
     pub(super) fn finish_handling(&mut self, node_index: NodeIndex, generation: u32) {
         // If the node has crashed since, its receive queue is gone.
-        if self.state.node_states[node_index].generation() != generation
-            || self
-                .state
-                .delay_io(node_index, ScheduledEvent::MessageHandled { node_index, generation })
-        {
+        if self.state.node_states[node_index].generation() != generation {
             return;
         }
+        let event = ScheduledEvent::MessageHandled { node_index, generation };
+        if self.state.delay_io(node_index, event) {
+            return;
+        }
+
         let Some((channel, in_flight)) =
             self.receive_queues.next_handled(&mut self.state, node_index)
         else {
@@ -126,13 +124,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         if is_up && !self.state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
             let receiver = self.state.node_order.node_at(to);
             self.state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
+            let refusal = ConnectionEvent::Refused { sent, message };
             self.act(from, |topology, node, context| {
-                topology.on_connection(
-                    node,
-                    context,
-                    receiver,
-                    ConnectionEvent::Refused { sent, message },
-                )
+                topology.on_connection(node, context, receiver, refusal)
             });
             self.notify_observers();
         }
@@ -141,15 +135,15 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// A node has reached the first task in its backlog, unless it was paused in the meantime.
     #[cold]
     pub(super) fn handle_served_tasks(&mut self, node_index: NodeIndex) {
-        let (state, event) = (&mut self.state, ScheduledEvent::BacklogServed(node_index));
+        let state = &mut self.state;
+        let event = ScheduledEvent::BacklogServed(node_index);
         if state.node_states[node_index].has(NodeFlag::ApplicationPaused) {
-            return state
-                .faults
-                .paused(PauseScope::Application)
-                .delay(node_index, event, state.now);
-        } else if state.delay_io(node_index, event) {
+            return state.delay(node_index, PauseScope::Application, event);
+        }
+        if state.delay_io(node_index, event) {
             return;
         }
+
         while let Some(busy_nodes) = &mut self.busy_nodes
             && let Some(task) = busy_nodes.take_served(&mut self.state, node_index)
         {
@@ -193,6 +187,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         if !close.reaches_process(&mut self.state) {
             return;
         }
+
         let policy = self.state.setup.network.connections.on_disconnect;
         if policy == DisconnectPolicy::Suspect {
             self.state.suspect_at_once(close.pair, close.crashed_at.0);

@@ -7,7 +7,7 @@ use hbsim_base::units::{Span, Time};
 
 use super::events::{RestartStep, ScheduledEvent};
 use super::setup::RestartPolicy;
-use super::state::{SimulationState, only};
+use super::state::{SimulationState, single_detector};
 use crate::protocol::{Detector, FaultEffect, FullTopology, NodeId};
 
 /// The restarts of a run.
@@ -19,7 +19,7 @@ pub(super) struct Restarts<'a> {
 
 /// What a step of a restart does to its node.
 pub(super) enum RestartAction<'a> {
-    /// It has this crash from now on.
+    /// The process is killed, with this kind of crash.
     Kill(&'a FaultEffect),
     Start,
 }
@@ -35,7 +35,8 @@ impl<'a> Restarts<'a> {
         &mut self,
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     ) {
-        for node in only(&mut state.detectors).observers.scorer.restarts.take_verdicts() {
+        for node in single_detector(&mut state.detectors).observers.scorer.restarts.take_verdicts()
+        {
             let is_restarting = self
                 .kill_times
                 .get(&node)
@@ -69,12 +70,14 @@ impl<'a> Restarts<'a> {
         node: NodeId,
         step: RestartStep,
     ) -> Option<RestartAction<'a>> {
-        let (policy, now) = (self.policy, state.now);
+        let policy = self.policy;
+        let now = state.now;
         let killed_at = *self.kill_times.get(&node)?;
-        // The steps of an earlier restart have other times.
+
+        // Steps that are left over from an earlier restart are recognized by their times.
         let is_due = |delay: Span| now == killed_at + delay;
         let is_still_dead = !is_spared(state, node)
-            && only(&mut state.detectors).observers.scorer.is_marked_down(node);
+            && single_detector(&mut state.detectors).observers.scorer.is_marked_down(node);
 
         let is_repeated = match step {
             RestartStep::Kill if is_due(Span::ZERO) => false,
@@ -86,7 +89,7 @@ impl<'a> Restarts<'a> {
         };
 
         self.kill_times.insert(node, now);
-        only(&mut state.detectors).observers.scorer.node_killed(node, is_repeated, now);
+        single_detector(&mut state.detectors).observers.scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
         if let Some(delay) = policy.again_after {
             state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
@@ -100,7 +103,7 @@ fn is_spared(
     state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeId,
 ) -> bool {
-    only(&mut state.detectors)
+    single_detector(&mut state.detectors)
         .observers
         .rejoins
         .is_awaited(state.node_order.index_of(node), state.now)

@@ -8,7 +8,7 @@ use super::tcp::{Connections, Tcp};
 use crate::event_log::MessageStep;
 use crate::network::packets::exceeds_datagram;
 use crate::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
-use crate::protocol::{Detector, FullTopology};
+use crate::protocol::{Detector, FullTopology, PauseScope};
 
 /// Sends a message in the usual case: one UDP channel, no partition, no event log.
 ///
@@ -85,11 +85,7 @@ pub(super) fn hold_back<T: FullTopology>(
 ) {
     add_payload_reference(state, &in_flight);
     state.action_delayed(in_flight.from);
-    state.faults.blocked_processes.delay(
-        in_flight.from,
-        ScheduledEvent::Departure(in_flight),
-        state.now,
-    );
+    state.delay(in_flight.from, PauseScope::Io, ScheduledEvent::Departure(in_flight));
 }
 
 /// Sends a message that was held back, unless its sender has another pause.
@@ -102,12 +98,8 @@ pub(super) fn depart<T: FullTopology>(
     if !state.delay_io(in_flight.from, ScheduledEvent::Departure(in_flight)) {
         // Messages that leave together need different random numbers.
         let position = in_flight.sent.0.nanos() as u32;
-        send_with_extras(
-            state,
-            tcp,
-            InFlight { sent: PackedTime(state.now), ..in_flight },
-            position,
-        );
+        let sent = PackedTime(state.now);
+        send_with_extras(state, tcp, InFlight { sent, ..in_flight }, position);
         // Sending has added its own references. This ends the one of `hold_back`.
         state.release_payload(&in_flight);
     }

@@ -72,10 +72,10 @@ impl RunSetup<'_> {
         self.plans_any(FaultEffect::is_planned_absence)
     }
 
-    /// Whether a fault of the plan has such an effect.
-    pub(super) fn plans_any(&self, is_such: fn(&FaultEffect) -> bool) -> bool {
+    /// Whether a fault of the plan has an effect that matches.
+    pub(super) fn plans_any(&self, is_match: fn(&FaultEffect) -> bool) -> bool {
         self.faults.iter().any(|(_, event)| match event {
-            FaultEvent::Begin { effect, .. } => is_such(effect),
+            FaultEvent::Begin { effect, .. } => is_match(effect),
             FaultEvent::End { .. } => false,
         })
     }
@@ -143,6 +143,7 @@ fn random_phase(member: NodeId, interval: Span, random_streams: RandomStreams) -
     interval.fraction(random_streams.of(RandomPurpose::Phase).at(u64::from(member.0), 0).fraction())
 }
 
+/// Creates one detector of a run, together with its scorer.
 pub(super) fn failure_detector<D: Detector>(
     setup: &RunSetup<'_>,
     properties: &Properties,
@@ -180,9 +181,11 @@ pub(super) fn failure_detector<D: Detector>(
 
 /// The most heartbeats of one member in a run, if that is known.
 fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> {
+    const SAFETY_MARGIN: u64 = 3;
+
     let interval = properties.speed.shortest_interval?;
     if setup.plans_any(|effect| matches!(effect, FaultEffect::ClockDrift { .. })) {
         return None; // A fast clock shortens the interval.
     }
-    Some(setup.end.since_start().nanos().checked_div(interval.nanos())? + 3)
+    Some(setup.end.since_start().nanos().checked_div(interval.nanos())? + SAFETY_MARGIN)
 }

@@ -12,21 +12,23 @@ use super::absences::Absences;
 use super::agenda::Agenda;
 use super::clocks::DriftingClocks;
 use super::event_queue::Queue;
-use super::events::{EventOf, ScheduledEvent};
+use super::events::{EventOf, InFlight, ScheduledEvent};
 use super::node_state::{NodeFlag, NodeState};
-use super::paused_nodes::PausedNodes;
+use super::paused_nodes::{PausedNode, PausedNodes};
 use super::setup::RunSetup;
-use crate::event_log::Event;
+use crate::event_log::{Event, MessageInfo, MessageStep};
 use crate::monitoring::{DetectorId, FailureDetector};
-use crate::network::NetworkState;
 use crate::network::partitions::Partitions;
+use crate::network::{Delivery, DropReason, Link, MessageKey, NetworkState, SendAttempt};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
+use crate::outcome::history::{Status, StopReason};
 use crate::outcome::message_counts::MessageCounts;
 use crate::outcome::peak_load::PeakLoad;
 use crate::outcome::{Leaders, Scorer};
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
-    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope, Properties, Succession,
+    Detector, DisconnectPolicy, FaultEffect, FaultId, FullTopology, NodeId, PauseEffect,
+    PauseScope, Properties, Succession,
 };
 use crate::run_facts::RunFacts;
 
@@ -51,7 +53,7 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
     pub(super) counters: Counters,
-    pub(super) savings: Savings,
+    pub(super) optimizations: Optimizations,
 }
 
 /// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
@@ -101,14 +103,14 @@ pub(super) struct Counters {
     pub(super) events: u64,
     /// How many messages the fast path has counted.
     pub(super) counted_messages: u64,
-    /// The length of all its stretches, summed over their links.
+    /// The length of all stretches of the fast path, summed over their links.
     pub(super) counted_link_seconds: f64,
     /// How many pairs can be watched individually.
     pairs: usize,
 }
 
 /// What only saves time. The results would be the same without it.
-pub(super) struct Savings {
+pub(super) struct Optimizations {
     /// By node, for the fast path. `None` if all messages go through the event queue.
     pub(super) in_flight: Option<Box<[InFlightUntil]>>,
     /// Whether there is no partition, no blocked process, no event log and no load, so that a
@@ -118,7 +120,7 @@ pub(super) struct Savings {
     pub(super) can_have_notifications: bool,
     /// Whether the detectors need more memory than the processor caches.
     pub(super) prefetches_pairs: bool,
-    /// The same for nodes that receive messages in random order.
+    /// Whether nodes receive messages in random order, and need more memory than that, too.
     pub(super) prefetches_nodes: bool,
 }
 
@@ -137,7 +139,9 @@ pub(super) fn scorers<D: Detector>(
 }
 
 /// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
-pub(super) fn only<D: Detector>(detectors: &mut [FailureDetector<D>]) -> &mut FailureDetector<D> {
+pub(super) fn single_detector<D: Detector>(
+    detectors: &mut [FailureDetector<D>],
+) -> &mut FailureDetector<D> {
     let [detector] = detectors else { panic!("a run with restarts or load has one detector") };
     detector
 }
@@ -192,12 +196,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         uses_fast_path: bool,
     ) -> Self {
         let cluster = setup.cluster;
-        let seconds =
-            if setup.details.messages_by_second { setup.end.second() as usize + 1 } else { 0 };
-        let table_entries =
-            if properties.has_tables() { facts.followed.count(cluster.members) } else { 0 };
-        let table_bytes =
-            (cluster.members as usize).saturating_mul(table_entries * size_of::<u16>());
 
         // The fast path skips single messages, so it cannot serve a log of them. And it must know
         // in advance when nodes change.
@@ -209,6 +207,32 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             && !detectors.iter().any(|detector| detector.observers.rejoins.has_initial_delay());
 
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
+        let seconds =
+            if setup.details.messages_by_second { setup.end.second() as usize + 1 } else { 0 };
+        let counters = Counters {
+            traffic: MessageCounts::new(topology.message_kinds(), seconds),
+            peak_load: PeakLoad::new(cluster, if uses_fast_path { setup.end.second() } else { 0 }),
+            counted_messages: 0,
+            counted_link_seconds: 0.0,
+            events: 0,
+            pairs: pairs / detectors.len(),
+        };
+
+        let table_entries =
+            if properties.has_tables() { facts.followed.count(cluster.members) } else { 0 };
+        let table_bytes =
+            (cluster.members as usize).saturating_mul(table_entries * size_of::<u16>());
+        let optimizations = Optimizations {
+            in_flight: uses_fast_path
+                .then(|| vec![InFlightUntil::default(); cluster.nodes() as usize].into()),
+            delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
+            can_have_notifications: setup.restart.is_some()
+                || detectors.iter().any(|detector| detector.observers.can_notify()),
+            prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
+            prefetches_nodes: properties.heartbeats.are_relayed
+                && (setup.cluster.members > NODES_IN_CACHE || table_bytes > CACHE_BYTES),
+        };
+
         let mut state = SimulationState {
             topology,
             setup,
@@ -223,27 +247,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             facts,
             leaders: properties.elects_leader.then(|| Leaders::new(setup.count_from)),
             succession: Succession::default(),
-            counters: Counters {
-                traffic: MessageCounts::new(topology.message_kinds(), seconds),
-                peak_load: PeakLoad::new(
-                    cluster,
-                    if uses_fast_path { setup.end.second() } else { 0 },
-                ),
-                counted_messages: 0,
-                counted_link_seconds: 0.0,
-                events: 0,
-                pairs: pairs / detectors.len(),
-            },
-            savings: Savings {
-                in_flight: uses_fast_path
-                    .then(|| vec![InFlightUntil::default(); cluster.nodes() as usize].into()),
-                delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
-                can_have_notifications: setup.restart.is_some()
-                    || detectors.iter().any(|detector| detector.observers.can_notify()),
-                prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
-                prefetches_nodes: properties.heartbeats.are_relayed
-                    && (setup.cluster.members > NODES_IN_CACHE || table_bytes > CACHE_BYTES),
-            },
+            counters,
+            optimizations,
             detectors,
             properties,
         };
@@ -275,7 +280,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// How many pairs count in the results that consist of `node` and another node that is up. Zero
     /// if only current observers count.
     pub(super) fn counted_pairs_of(&self, node: NodeId) -> u64 {
-        let (properties, cluster) = (&self.properties, self.setup.cluster);
+        let properties = &self.properties;
+        let cluster = self.setup.cluster;
         let is_up = |other: &u32| {
             let node_index = self.node_order.index_of(NodeId(*other));
             *other != node.0 && self.node_states[node_index].is_up()
@@ -293,6 +299,12 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// Whether a message waits while the application of its receiver is paused.
     pub(super) fn needs_application(&self, message: &T::Message) -> bool {
         self.properties.process.application_message == Some(T::message_kind(message))
+    }
+
+    /// Whether the application of a node is still starting.
+    #[inline]
+    pub(super) fn is_starting(&self, node_index: NodeIndex) -> bool {
+        self.faults.by_id.contains_key(&FaultId::Startup(self.node_order.node_at(node_index)))
     }
 
     /// The generation of a node, or `None` if it is down.
@@ -317,18 +329,23 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         is_paused
     }
 
-    /// The same for input and output, which also wait while they are blocked.
+    /// If the process is paused or cannot send and receive, delays an event and returns true.
     pub(super) fn delay_io(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let scope = self.node_states[node_index].stops_io();
-        scope
-            .inspect(|scope| self.faults.paused(*scope).delay(node_index, event, self.now))
-            .is_some()
+        let Some(scope) = self.node_states[node_index].stops_io() else { return false };
+        self.delay(node_index, scope, event);
+        true
     }
 
-    /// A partition, a pause of the process or of its input and output has begun or ended.
-    pub(super) fn update_savings(&mut self) {
+    /// Delays an event until this part of a node resumes.
+    #[inline]
+    pub(super) fn delay(&mut self, node_index: NodeIndex, scope: PauseScope, event: EventOf<T>) {
+        self.faults.paused(scope).delay(node_index, event, self.now);
+    }
+
+    /// Must be called when a partition or a pause has begun or ended.
+    pub(super) fn update_optimizations(&mut self) {
         let none_is_blocked = self.faults.blocked_processes.is_empty();
-        self.savings.delivers_directly = none_is_blocked
+        self.optimizations.delivers_directly = none_is_blocked
             && self.partitions().is_empty()
             && self.setup.event_filter.is_none()
             && self.setup.load.is_none();
@@ -403,7 +420,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// Remembers that the event queue contains a message until `time`.
     #[inline(always)]
     pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
-        if let Some(in_flight) = &mut self.savings.in_flight {
+        if let Some(in_flight) = &mut self.optimizations.in_flight {
             let sent = &mut in_flight[from.as_usize()].sent;
             *sent = time.max(*sent);
             let received = &mut in_flight[to.as_usize()].received;
@@ -436,6 +453,345 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn schedule(&mut self, time: Time, event: EventOf<T>) {
         if time <= self.setup.end {
             self.agenda.queue.push(time, event);
+        }
+    }
+
+    // Messages: counting and logging them, and telling the detectors of those that go missing.
+
+    /// Whether the warm-up is over.
+    #[inline]
+    pub(super) fn is_measuring(&self) -> bool {
+        self.now >= self.setup.count_from
+    }
+
+    #[inline(always)]
+    pub(super) fn bytes_of(&self, message: &T::Message) -> u64 {
+        self.properties.heartbeats.bytes + self.topology.extra_bytes(message)
+    }
+
+    /// The size that decides whether a message arrives.
+    #[inline(always)]
+    pub(super) fn bytes_on_link(&self, message: &T::Message) -> u64 {
+        if T::has_own_connection(message) { 0 } else { self.bytes_of(message) }
+    }
+
+    /// Counts so many messages of one size, if they are sent to another region.
+    #[inline]
+    pub(super) fn count_between_regions(&mut self, ends: [NodeIndex; 2], count: u64, bytes: u64) {
+        if !self.setup.network.regions.is_empty()
+            && self.is_measuring()
+            && self.network.is_between_regions(ends.map(|end| self.node_order.node_at(end)))
+        {
+            self.counters.traffic.between_regions += count;
+            self.counters.traffic.bytes_between_regions += count * bytes;
+        }
+    }
+
+    /// A node sends or receives this many messages at each of these times. Together, those of one
+    /// time have `extra_bytes` beyond the usual size.
+    #[inline(always)]
+    pub(super) fn count_load(
+        &mut self,
+        node: NodeIndex,
+        times: &[Time],
+        messages: u32,
+        extra_bytes: u64,
+    ) {
+        let state = &mut self.node_states[node];
+        state.message_count += times.len() as u64 * u64::from(messages);
+        state.extra_bytes += times.len() as u64 * extra_bytes;
+        self.counters.peak_load.count(node, times, messages);
+    }
+
+    /// Records what happens to a message, if this run records events.
+    #[inline(always)]
+    pub(super) fn log_message(
+        &mut self,
+        channel: u8,
+        in_flight: &InFlight<T::Message>,
+        step: MessageStep,
+    ) {
+        if self.facts.records_events() {
+            self.record_message(channel, in_flight, step);
+        }
+    }
+
+    #[cold]
+    fn record_message(&mut self, channel: u8, in_flight: &InFlight<T::Message>, step: MessageStep) {
+        let [from, to] = self.sender_and_receiver(in_flight);
+        let kinds = self.counters.traffic.kinds;
+        let kind = kinds.get(T::message_kind(&in_flight.message)).copied().unwrap_or_default();
+        let number = T::number_of(&in_flight.message);
+        let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel, number };
+
+        // When a refusal has come back, another message may have taken the place of the payload.
+        let packet = match T::payload_of(&in_flight.message) {
+            Some(id) if step != MessageStep::ConnectionRefused => T::text_of(self.payloads.get(id)),
+            _ => None,
+        };
+        self.log(Event::Message { message, step, packet });
+    }
+
+    pub(super) fn drop_at_partition(&mut self, in_flight: &InFlight<T::Message>) {
+        if self.is_measuring() {
+            self.counters.traffic.blocked[T::message_kind(&in_flight.message)] += 1;
+        }
+        self.report_missing(in_flight, DropReason::Blocked);
+        self.release_payload(in_flight);
+    }
+
+    /// A message waits for a process, or for a part of it, to resume.
+    pub(super) fn wait_for_paused_receiver(
+        &mut self,
+        channel: u8,
+        in_flight: InFlight<T::Message>,
+        scope: PauseScope,
+    ) {
+        self.delay(in_flight.to, scope, ScheduledEvent::Arrival { channel, in_flight });
+        self.report_missing(&in_flight, DropReason::ReceiverPaused);
+        self.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
+    }
+
+    /// Tells the detectors why a message is lost or late. That can explain a wrong opinion.
+    pub(super) fn report_missing(&mut self, in_flight: &InFlight<T::Message>, reason: DropReason) {
+        let InFlight { from, to, sent, .. } = *in_flight;
+        for detector in &mut self.detectors {
+            detector.message_missing(from, to, reason, sent.0);
+        }
+    }
+
+    /// A message is lost, or no process receives it.
+    pub(super) fn lose_message(&mut self, in_flight: &InFlight<T::Message>) {
+        if self.is_measuring() {
+            self.counters.traffic.lost[T::message_kind(&in_flight.message)] += 1;
+        }
+        self.release_payload(in_flight);
+    }
+
+    /// A message that had arrived is lost before the node reads it.
+    pub(super) fn discard_unread(&mut self, channel: u8, in_flight: &InFlight<T::Message>) {
+        self.log_message(channel, in_flight, MessageStep::DiscardedUnread);
+        self.lose_message(in_flight);
+    }
+
+    #[inline]
+    pub(super) fn release_payload(&mut self, in_flight: &InFlight<T::Message>) {
+        if let Some(payload_id) = T::payload_of(&in_flight.message) {
+            self.payloads.release(payload_id);
+        }
+    }
+
+    /// The host of a crashed process answers "connection refused".
+    pub(super) fn send_refusal(&mut self, in_flight: InFlight<T::Message>) {
+        if self.setup.network.connections.on_disconnect == DisconnectPolicy::Probe {
+            return; // The sender keeps trying to connect.
+        }
+
+        // The answer travels in the opposite direction.
+        let [to, from] = self.sender_and_receiver(&in_flight);
+        if self.partitions().blocks(from, to) {
+            return;
+        }
+
+        let link = self.link(in_flight.to, in_flight.from);
+        let message_key =
+            MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
+        let attempt =
+            SendAttempt { ends: [from, to], link, channel: 0, previous_attempts: 0, bytes: 0 };
+        if let Delivery::Arrives(delay) = self.network.attempt(attempt, message_key) {
+            self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);
+            self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
+        }
+    }
+
+    #[inline]
+    pub(super) fn sender_and_receiver(&self, in_flight: &InFlight<T::Message>) -> [NodeId; 2] {
+        [self.node_order.node_at(in_flight.from), self.node_order.node_at(in_flight.to)]
+    }
+
+    #[inline]
+    pub(super) fn link(&self, from: NodeIndex, to: NodeIndex) -> Link {
+        Link {
+            from: self.node_order.random_stream_id(from),
+            to: self.node_order.random_stream_id(to),
+        }
+    }
+
+    // Faults: what they change in this state. The event loop handles their further consequences.
+
+    /// A pause fault starts. Returns true if it pauses a node that was running.
+    pub(super) fn pause(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+        pause: PauseEffect,
+    ) -> bool {
+        let node_state = &mut self.node_states[node_index];
+        if node_state.has(NodeFlag::Down) {
+            return false;
+        }
+
+        let was_running = !node_state.has(pause.scope.into());
+        node_state.set(pause.scope.into(), true);
+        self.faults.paused(pause.scope).pause(node_index, fault_id, pause, self.now);
+        self.update_optimizations();
+        was_running
+    }
+
+    /// A pause fault ends. Returns the delayed events if the node resumes, because no other pause
+    /// is active.
+    pub(super) fn end_pause(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+        scope: PauseScope,
+    ) -> Option<PausedNode<EventOf<T>>> {
+        let mut paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
+        if scope == PauseScope::Io {
+            // If the whole process is paused, too, the events go on waiting for that pause.
+            self.faults.paused_processes.take_over(node_index, &mut paused_node);
+        }
+
+        self.node_states[node_index].set(scope.into(), false);
+        self.update_optimizations();
+        if scope == PauseScope::Process {
+            for detector in &mut self.detectors {
+                detector.observers.pause_guards.observer_resumed(
+                    node_index,
+                    paused_node.since,
+                    self.now,
+                );
+            }
+        }
+        Some(paused_node)
+    }
+
+    /// A pause begins or ends. If it stops the heartbeats, it can be the cause of a false positive.
+    pub(super) fn set_paused(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
+        if scope == PauseScope::Application && !self.properties.process.needs_application() {
+            return;
+        }
+        for detector in &mut self.detectors {
+            if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
+                recent_faults.set_paused(node, is_paused, self.now);
+            }
+        }
+    }
+
+    /// A paused node delays or skips something that it should do now.
+    pub(super) fn action_delayed(&mut self, node_index: NodeIndex) {
+        for detector in &mut self.detectors {
+            detector.action_delayed(node_index, self.now);
+        }
+        self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
+    }
+
+    /// Records for the clients that a fault begins or ends. They notice no slow nodes or clocks.
+    pub(super) fn add_to_history(
+        &mut self,
+        id: FaultId,
+        node: Option<NodeId>,
+        effect: &FaultEffect,
+        begins: bool,
+    ) {
+        if !self.setup.needs_history() {
+            return;
+        }
+
+        for scorer in scorers(&mut self.detectors) {
+            match (effect, node) {
+                (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
+                    let reason = match self.faults.absences.of(node) {
+                        Some(absence) if absence.has_left => StopReason::Left,
+                        Some(_) => StopReason::NotJoined,
+                        None if scorer.restarts.is_killed_by_mistake(node) => {
+                            StopReason::FalsePositive
+                        }
+                        None => StopReason::Failure,
+                    };
+                    let status = Status::Crashed { refuses_connections, reason };
+                    scorer.record(node, status, begins, self.now);
+                }
+                (FaultEffect::Hang, Some(node)) => {
+                    scorer.record(node, Status::Hung, begins, self.now)
+                }
+                (FaultEffect::Pause(pause), Some(node)) => {
+                    scorer.record(node, Status::Paused(pause.scope), begins, self.now)
+                }
+                (&FaultEffect::Surge { factor }, _) => {
+                    let Some(history) = &mut scorer.history else { continue };
+                    history.note_surge(id, factor, self.now);
+                }
+                // Clients do not use the channels of the heartbeats.
+                _ if effect.channel().is_some() => (),
+                (FaultEffect::Partition(partition), _) => {
+                    let Some(history) = &mut scorer.history else { continue };
+                    history.note_partition(id, partition, node, self.now);
+                    // Clients are with the nodes that reach all others, if there are any.
+                    if !partition.is_partial(self.setup.cluster.nodes()) {
+                        for node in partition.cut_off(node) {
+                            scorer.record(node, Status::CutOff, begins, self.now);
+                        }
+                    }
+                }
+                (FaultEffect::Degradation(degradation), _) => {
+                    let Some(history) = &mut scorer.history else { continue };
+                    history.note_degradation(id, degradation, self.now);
+                    for node in degradation.nodes(node) {
+                        scorer.record(node, Status::Degraded(id), begins, self.now);
+                    }
+                }
+                _ => (),
+            }
+        }
+    }
+
+    /// A hang starts. Returns true if the node was up and did not hang already.
+    pub(super) fn hang(&mut self, node_index: NodeIndex, fault_id: FaultId) -> bool {
+        if !self.node_states[node_index].is_up() {
+            return false;
+        }
+
+        // A hang works like a pause of the application. But it counts as a failure.
+        let pause = PauseEffect { scope: PauseScope::Application, on_resume: None };
+        self.pause(node_index, fault_id, pause);
+        let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
+        hangs.insert(fault_id);
+        hangs.len() == 1
+    }
+
+    /// A hang begins or ends. It stops the protocol of a member if the application runs that.
+    pub(super) fn set_frozen(&mut self, node: NodeId, is_frozen: bool) {
+        if !self.properties.process.application_sends || !self.setup.cluster.is_member(node) {
+            return;
+        }
+        if let Some(leaders) = &mut self.leaders {
+            leaders.set_frozen(node, is_frozen, self.now);
+        }
+        for scorer in scorers(&mut self.detectors) {
+            scorer.set_frozen(node, is_frozen, self.now);
+        }
+    }
+
+    /// The clock of a node changes its rate. Timers that are already set do not move.
+    pub(super) fn set_drift(&mut self, node_index: NodeIndex, fault_id: FaultId, ppm: Option<f64>) {
+        let drifts = self.faults.clocks.set_drift(node_index, fault_id, ppm);
+        self.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
+        let rate = self.faults.clocks.rate(node_index);
+
+        // Deadlines follow the clock of their observer, so a check can be due earlier now.
+        let now = self.now;
+        let is_up = self.node_states[node_index].is_up();
+        let (detectors, mut scheduler) = self.detectors_and_scheduler();
+        for detector in detectors {
+            for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
+                scheduler.check_deadline(detector.id, indices, Some(time));
+            }
+            // A node that is down keeps its table, but must not check it.
+            if is_up {
+                let check = detector.tables.reschedule_check(&detector.observers, node_index, now);
+                scheduler.check_table(detector.id, node_index, check);
+            }
         }
     }
 }

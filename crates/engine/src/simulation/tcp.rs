@@ -3,28 +3,39 @@
 //!
 //! An acknowledgement can be lost or blocked, but takes no time. So a timer is only set when
 //! something is lost.
+//!
+//! # Late replies
+//!
+//! Some clients give up on a late reply, and must then connect again:
+//!
+//! ```text
+//! heartbeat ──▶ no reply in time ──▶ reconnect_delay ──▶ handshake ──▶ greeting ──▶ heartbeat
+//!                      ▲                                                  │
+//!                      └─────────────── the same deadline ────────────────┘
+//! ```
+//!
+//! So no heartbeat gets through while a round trip takes longer than the deadline.
+//!
+//! A monitor that takes over can have another address. A client only looks that up when it gives
+//! up. If it has not heard of the successor by then, it tries the old address once more.
 
 mod closing;
-mod connecting;
-mod late_replies;
-mod sudden_delay;
 
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::{MinMax, Span, Time};
 
 use super::events::{InFlight, ScheduledEvent, TcpEvent};
 use super::node_state::NodeFlag;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
 use crate::network::tcp::{
-    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, Segment, SegmentState,
-    Stall, TcpConnections, expiry, handshake_timeout, retransmission_timeout,
+    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, Endpoint, Segment,
+    SegmentState, Stall, TcpConnections, expiry, handshake_timeout, retransmission_timeout,
 };
 use crate::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
 use crate::node_order::NodeIndex;
-use crate::protocol::{ConnectionEvent, Detector, FullTopology, MessageRole, NodeId, Topology};
-use connecting::probes_only_connect;
-pub(super) use connecting::requests_need_handshake;
-pub(super) use late_replies::is_settled;
+use crate::protocol::{
+    ConnectionEvent, Detector, FullTopology, MessageRole, NodeId, RandomPurpose, Topology,
+};
 
 /// A message that is sent by TCP.
 #[derive(Clone, Copy, Debug)]
@@ -36,13 +47,13 @@ pub(super) struct TcpMessage<M> {
 
 /// Why a packet is sent, which decides what it contains.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Occasion {
-    /// What was never sent.
+enum SendTrigger {
+    /// The packet contains what was never sent.
     NewMessage,
-    /// What was lost. If only an acknowledgement was lost, the packet has nothing new for the
-    /// receiver.
+    /// The packet contains what was lost. If only an acknowledgement was lost, it has nothing new
+    /// for the receiver.
     Timeout,
-    /// Both: the acknowledgement shows what is missing.
+    /// The packet contains both, because the acknowledgement shows what is missing.
     Acknowledgement,
 }
 
@@ -55,7 +66,7 @@ pub(super) struct Tcp<'s, 'a, T: FullTopology, D: Detector> {
     state: &'s mut SimulationState<'a, T, D>,
 }
 
-/// What a segment means to the nodes when it is its turn.
+/// What a segment means to the nodes when it is delivered.
 pub(super) enum Delivered<M> {
     /// A message, and its channel.
     Message(u8, InFlight<M>),
@@ -78,13 +89,14 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let role = self.state.topology.message_role(&in_flight.message);
         let direction =
             if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
-        let process = |node: NodeIndex| (node, self.state.node_states[node].generation());
-        let ends = direction.order([process(in_flight.from), process(in_flight.to)]);
+        let ends = direction
+            .order([endpoint(self.state, in_flight.from), endpoint(self.state, in_flight.to)]);
         let mut id = self.connections.find(ConnectionKey {
             ends,
             channel,
             carries_heartbeats: role != MessageRole::Other,
         });
+
         if role == MessageRole::Request && self.state.setup.network.connections.is_per_request {
             id = self.open_for_request(id);
         }
@@ -100,13 +112,14 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
 
         let connection = self.connections.get(id);
-        let (is_open, stream) =
-            (connection.phase == ConnectionPhase::Open, connection.stream(direction));
-        if stream.push(TcpMessage { position, in_flight }, self.state.now) {
+        let is_open = connection.phase == ConnectionPhase::Open;
+        let stream = connection.stream(direction);
+        let has_joined_packet = stream.push(TcpMessage { position, in_flight }, self.state.now);
+        if has_joined_packet {
             return;
         }
         if is_open && stream.has_room() {
-            self.transmit(id, direction, Occasion::NewMessage);
+            self.transmit(id, direction, SendTrigger::NewMessage);
         } else if let Some(Stall { reason, .. }) = stream.stall {
             self.report_waiting(id, direction, reason);
         }
@@ -117,6 +130,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         if !self.connections.exists(id) {
             return None;
         }
+
         let [client, server] = self.connections.get(id).key.ends;
         match event {
             TcpEvent::Arrival { direction, packet, loses_acknowledgement } => {
@@ -126,7 +140,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             _ if self.has_crashed(client) || self.has_crashed(server) => self.discard_all(id),
             // The kernel does this even while the process is paused.
             TcpEvent::Retransmit(direction) => self.retransmit(id, direction),
-            _ if self.state.delay_io(client.0, ScheduledEvent::Tcp(id, event)) => (),
+            // The remaining events are up to the client, so they wait while it is paused.
+            _ if self.state.delay_io(client.node, ScheduledEvent::Tcp(id, event)) => (),
             TcpEvent::GiveUp => self.give_up_if_due(id),
             TcpEvent::Connect => self.reconnect(id),
         }
@@ -151,7 +166,9 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             return Some(Delivered::Message(connection.key.channel, message.in_flight));
         }
 
-        let ([client, _], [_, server]) = self.ends_of(id, Direction::ToServer);
+        // A segment without a message is a step of the handshake.
+        let [client, server] = self.indices_of(id, Direction::ToServer);
+        let server = self.state.node_order.node_at(server);
         match self.continue_handshake(id, direction) {
             Some(event) if self.state.node_states[client].is_up() => {
                 Some(Delivered::Connected { client, server, event })
@@ -160,35 +177,48 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
     }
 
+    /// The positions of the sender and the receiver.
+    #[inline(always)]
+    fn indices_of(&mut self, id: ConnectionId, direction: Direction) -> [NodeIndex; 2] {
+        let [from, to] = direction.order(self.connections.get(id).key.ends);
+        [from.node, to.node]
+    }
+
     /// The sender and the receiver.
-    fn ends_of(&mut self, id: ConnectionId, direction: Direction) -> ([NodeIndex; 2], [NodeId; 2]) {
-        let [(from, _), (to, _)] = direction.order(self.connections.get(id).key.ends);
-        ([from, to], [self.state.node_order.node_at(from), self.state.node_order.node_at(to)])
+    fn ends_of(&mut self, id: ConnectionId, direction: Direction) -> [NodeId; 2] {
+        let [from, to] = self.indices_of(id, direction);
+        [self.state.node_order.node_at(from), self.state.node_order.node_at(to)]
     }
 
     /// Whether a process has crashed since the connection was opened.
-    fn has_crashed(&self, (node, generation): (NodeIndex, u32)) -> bool {
-        self.state.node_states[node].generation() != generation
+    fn has_crashed(&self, end: Endpoint) -> bool {
+        self.state.node_states[end.node].generation() != end.generation
     }
 
     /// Sends a packet, if there is something to send.
-    fn transmit(&mut self, id: ConnectionId, direction: Direction, occasion: Occasion) {
+    fn transmit(&mut self, id: ConnectionId, direction: Direction, trigger: SendTrigger) {
         let connection = self.connections.get(id);
         let channel = connection.key.channel;
         let is_open = connection.phase.has_connected();
-        let (packet, first) = connection.stream(direction).pack(|segment| match occasion {
+        let (packet, first) = connection.stream(direction).pack(|segment| match trigger {
+            // Messages wait until the handshake is complete.
             _ if !is_open && segment.message.is_some() => false,
-            Occasion::NewMessage => segment.state == SegmentState::Unsent,
-            Occasion::Timeout => segment.state == SegmentState::Lost,
-            Occasion::Acknowledgement => segment.is_waiting(),
+            SendTrigger::NewMessage => segment.state == SegmentState::Unsent,
+            SendTrigger::Timeout => segment.state == SegmentState::Lost,
+            SendTrigger::Acknowledgement => segment.is_waiting(),
         });
-        if first.is_none() && occasion != Occasion::Timeout {
+        if first.is_none() && trigger != SendTrigger::Timeout {
             return;
         }
-        let ([from, to], ends) = self.ends_of(id, direction);
+
+        let [from, to] = self.indices_of(id, direction);
+        let ends = self.ends_of(id, direction);
         if self.state.partitions().blocks_channel(channel, ends[0], ends[1]) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
+
+        // The first segment selects the random numbers of the packet. A packet without any segment
+        // is the retransmission after a lost acknowledgement.
         let previous_attempts = first.map_or(1, |segment| segment.attempts);
         let (kind, position, bytes) = match first.and_then(|segment| segment.message) {
             Some(TcpMessage { position, in_flight: InFlight { message, .. } }) => {
@@ -199,12 +229,14 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             }
             None => (CONTROL_KIND, direction as u32, 0),
         };
+
         let link = self.state.link(from, to);
         let attempt = SendAttempt { ends, link, channel, previous_attempts, bytes };
         let message_key = MessageKey { time: self.state.now, kind, position };
         let Delivery::Arrives(latency) = self.state.network.attempt(attempt, message_key) else {
             return self.packet_lost(id, direction, packet, DropReason::Lost);
         };
+
         if previous_attempts > 0 {
             self.log_packet(id, direction, packet, MessageStep::SentAgain);
         }
@@ -223,7 +255,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
     /// Schedules an event that can lead to messages in both directions.
     fn continue_at(&mut self, time: Time, id: ConnectionId, event: TcpEvent) {
-        let [(client, _), (server, _)] = self.connections.get(id).key.ends;
+        let [client, server] = self.indices_of(id, Direction::ToServer);
         self.state.note_in_flight(client, server, time);
         self.state.note_in_flight(server, client, time);
         self.state.schedule(time, ScheduledEvent::Tcp(id, event));
@@ -239,14 +271,11 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         if self.state.setup.event_filter.is_some() {
             let connection = self.connections.get(id);
             let channel = connection.key.channel;
-            let messages: Vec<_> = connection
-                .stream(direction)
-                .in_packet(packet)
-                .filter_map(|segment| segment.message)
-                .collect();
-            messages
-                .iter()
-                .for_each(|message| self.state.log_message(channel, &message.in_flight, step));
+            for segment in connection.stream(direction).in_packet(packet) {
+                if let Some(message) = &segment.message {
+                    self.state.log_message(channel, &message.in_flight, step);
+                }
+            }
         }
     }
 
@@ -263,22 +292,28 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             MessageStep::AttemptLost
         };
         self.log_packet(id, direction, packet, step);
-        let stream = self.connections.get(id).stream(direction);
-        stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Lost);
+
+        for segment in self.connections.get(id).stream(direction).in_packet(packet) {
+            segment.state = SegmentState::Lost;
+        }
         self.miss_acknowledgement(id, direction, reason);
     }
 
     /// A packet will not be acknowledged. The sender notices that when its retransmission timeout
     /// expires.
     fn miss_acknowledgement(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
-        let ([sender, _], ends) = self.ends_of(id, direction);
+        let [sender, _] = self.indices_of(id, direction);
+        let ends = self.ends_of(id, direction);
         let only_connects = probes_only_connect(self.state);
         let connection = self.connections.get(id);
         let key = connection.key;
         let is_open = connection.phase.has_connected();
+
         let first = Stall { reason, failures: 0, retransmissions: 0, retransmit_at: None };
         let stall = connection.stream(direction).stall.get_or_insert(first);
-        (stall.reason, stall.failures) = (reason, stall.failures.saturating_add(1));
+        stall.reason = reason;
+        stall.failures = stall.failures.saturating_add(1);
+
         if stall.retransmit_at.is_none() {
             let is_handshake = !is_open || only_connects && key.carries_heartbeats;
             let timeout = match self.state.network.transport(ends, key.channel) {
@@ -291,10 +326,12 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             stall.retransmit_at = Some(retransmit_at);
             self.continue_at(retransmit_at, id, TcpEvent::Retransmit(direction));
         }
-        for affected in
-            Direction::BOTH.into_iter().filter(|affected| *affected == direction || !is_open)
-        {
-            self.report_waiting(id, affected, reason);
+
+        // A stuck handshake holds up the messages of both directions.
+        for affected in Direction::BOTH {
+            if affected == direction || !is_open {
+                self.report_waiting(id, affected, reason);
+            }
         }
     }
 
@@ -302,14 +339,17 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     fn report_waiting(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
         let connection = self.connections.get(id);
         let channel = connection.key.channel;
-        let waiting = connection
-            .stream(direction)
-            .segments
-            .iter_mut()
-            .rev()
-            .filter(|segment| segment.is_waiting());
-        let unreported: Vec<_> =
-            waiting.map_while(|segment| segment.report(reason).then_some(*segment)).collect();
+
+        // Searches from the newest segment back to the first one that was already reported.
+        let mut unreported = Vec::new();
+        let newest_first = connection.stream(direction).segments.iter_mut().rev();
+        for segment in newest_first.filter(|segment| segment.is_waiting()) {
+            if !segment.report(reason) {
+                break;
+            }
+            unreported.push(*segment);
+        }
+
         for Segment { message, state, .. } in unreported.into_iter().rev() {
             let Some(TcpMessage { in_flight, .. }) = message else { continue };
             if state == SegmentState::Unsent {
@@ -321,11 +361,12 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     }
 
     fn retransmit(&mut self, id: ConnectionId, direction: Direction) {
-        let stall = self.connections.get(id).stream(direction).stall.as_mut();
-        if let Some(stall) = stall.filter(|stall| stall.retransmit_at == Some(self.state.now)) {
-            (stall.retransmit_at, stall.retransmissions) =
-                (None, stall.retransmissions.saturating_add(1));
-            self.transmit(id, direction, Occasion::Timeout);
+        if let Some(stall) = &mut self.connections.get(id).stream(direction).stall
+            && stall.retransmit_at == Some(self.state.now)
+        {
+            stall.retransmit_at = None;
+            stall.retransmissions = stall.retransmissions.saturating_add(1);
+            self.transmit(id, direction, SendTrigger::Timeout);
         }
     }
 
@@ -336,20 +377,26 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         packet: u16,
         loses_acknowledgement: bool,
     ) {
-        let (_, [from, to]) = self.ends_of(id, direction);
+        let [from, to] = self.ends_of(id, direction);
         let channel = self.connections.get(id).key.channel;
         if self.state.partitions().blocks_channel(channel, from, to) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
+
         let key = self.connections.get(id).key;
-        let [sender, (receiver, generation)] = direction.order(key.ends);
-        let is_misdirected = direction == Direction::ToServer
-            && late_replies::has_old_address(self.connections, self.state, key);
-        if self.state.generation_if_up(receiver) != Some(generation) || is_misdirected {
-            return self.find_receiver_down(id, direction, packet);
+        let [sender, receiver] = direction.order(key.ends);
+        let is_misdirected =
+            direction == Direction::ToServer && has_old_address(self.connections, self.state, key);
+        if self.state.generation_if_up(receiver.node) != Some(receiver.generation) || is_misdirected
+        {
+            return self.packet_reached_no_process(id, direction, packet);
         }
-        let stream = self.connections.get(id).stream(direction);
-        stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Arrived);
+
+        for segment in self.connections.get(id).stream(direction).in_packet(packet) {
+            segment.state = SegmentState::Arrived;
+        }
+
+        // The acknowledgement travels back. If it reaches the sender, it ends a stall.
         if self.has_crashed(sender) {
             self.give_up_if_stalled(id, direction);
         } else if self.state.partitions().blocks_channel(channel, to, from) {
@@ -357,7 +404,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         } else if loses_acknowledgement {
             self.miss_acknowledgement(id, direction, DropReason::Lost);
         } else if self.connections.get(id).stream(direction).stall.take().is_some() {
-            self.transmit(id, direction, Occasion::Acknowledgement);
+            self.transmit(id, direction, SendTrigger::Acknowledgement);
         }
     }
 
@@ -370,8 +417,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     }
 
     /// Messages to a crashed process are lost. They do not delay those to its next process.
-    fn find_receiver_down(&mut self, id: ConnectionId, direction: Direction, packet: u16) {
-        let ([_, receiver], _) = self.ends_of(id, direction);
+    fn packet_reached_no_process(&mut self, id: ConnectionId, direction: Direction, packet: u16) {
+        let [_, receiver] = self.indices_of(id, direction);
         let refuses = self.state.node_states[receiver].has(NodeFlag::RefusesConnections);
         if refuses {
             self.note_refusal(id);
@@ -396,6 +443,229 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             self.discard_all(id);
         }
     }
+
+    // Opening connections, and replacing those that are stuck.
+
+    /// A new request ends the connection of the previous one.
+    fn open_for_request(&mut self, previous: ConnectionId) -> ConnectionId {
+        self.discard_all(previous);
+        let id = self.connections.renew(previous, ConnectionPhase::Open);
+        if requests_need_handshake(self.state) {
+            self.begin_exchange(id, ConnectionPhase::Handshake);
+        }
+        id
+    }
+
+    fn reconnect(&mut self, id: ConnectionId) {
+        self.give_up_at(id, self.state.now + self.state.setup.network.connections.connect_timeout);
+        self.begin_exchange(id, ConnectionPhase::Handshake);
+    }
+
+    /// The handshake and the greeting each take one round trip.
+    fn begin_exchange(&mut self, id: ConnectionId, phase: ConnectionPhase) {
+        self.connections.get(id).phase = phase;
+        self.send_handshake(id, Direction::ToServer);
+    }
+
+    fn send_handshake(&mut self, id: ConnectionId, direction: Direction) {
+        let connection = self.connections.get(id);
+        connection.stream(direction).segments.push_front(Segment::new(None, self.state.now));
+        self.transmit(id, direction, SendTrigger::NewMessage);
+    }
+
+    /// A step of the handshake has arrived. The kernel answers, even if the process is paused.
+    /// Returns what the client learns.
+    fn continue_handshake(
+        &mut self,
+        id: ConnectionId,
+        arrived: Direction,
+    ) -> Option<ConnectionEvent<T::Message>> {
+        if arrived == Direction::ToServer {
+            self.send_handshake(id, Direction::ToClient);
+            return None;
+        }
+
+        let connection = self.connections.get(id);
+        // A client that has given up on a late reply exchanges a greeting after the handshake.
+        let has_greeted = connection.phase == ConnectionPhase::Greeting;
+        let must_greet = connection.unanswered_since.is_some() && !has_greeted;
+        connection.establish(self.state.now);
+        if must_greet {
+            self.await_reply(id);
+            self.begin_exchange(id, ConnectionPhase::Greeting);
+            return None;
+        }
+
+        for direction in Direction::BOTH {
+            self.transmit(id, direction, SendTrigger::NewMessage);
+        }
+        Some(if has_greeted { ConnectionEvent::Reopened } else { ConnectionEvent::Opened })
+    }
+
+    /// Sets the timer of the client for the oldest message, unless it is set.
+    fn plan_to_give_up(&mut self, id: ConnectionId) {
+        let connection = self.connections.get(id);
+        if connection.give_up_at.is_none()
+            && let Some(since) = connection.stuck_since()
+            && connection.phase != ConnectionPhase::Abandoned
+        {
+            let deadline = since + self.state.setup.network.connections.reconnect_after;
+            self.give_up_at(id, deadline.max(self.state.now));
+        }
+    }
+
+    fn give_up_at(&mut self, id: ConnectionId, time: Time) {
+        self.connections.get(id).give_up_at = Some(time);
+        self.state.schedule(time, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
+    }
+
+    fn give_up_if_due(&mut self, id: ConnectionId) {
+        let connection = self.connections.get(id);
+        if connection.give_up_at.take_if(|time| *time <= self.state.now).is_none() {
+            return; // This timer is outdated.
+        }
+
+        let is_overdue =
+            |since| since + self.state.setup.network.connections.reconnect_after <= self.state.now;
+        if connection.phase == ConnectionPhase::Handshake
+            || connection.stuck_since().is_some_and(is_overdue)
+        {
+            self.replace(id);
+        } else {
+            self.plan_to_give_up(id);
+        }
+    }
+
+    /// Closes a connection. The newest message in each direction is sent again on the next one.
+    fn replace(&mut self, mut stuck: ConnectionId) {
+        if self.connections.get(stuck).unanswered_since.is_some() {
+            stuck = self.give_up_on_reply(stuck);
+        }
+
+        let id = self.connections.renew(stuck, ConnectionPhase::Closed);
+        for direction in Direction::BOTH {
+            let stream = self.connections.get(id).stream(direction);
+            let mut messages = stream.reset();
+            if let Some(newest) = messages.pop() {
+                stream.segments.push_back(Segment::new(Some(newest), self.state.now));
+            }
+            self.discard(id, &messages);
+        }
+
+        let [client, server] = self.indices_of(id, Direction::ToServer);
+        let delay = reconnect_delay(self.state, client, server);
+        self.continue_at(self.state.now + delay, id, TcpEvent::Connect);
+    }
+
+    /// Loses all messages of a connection, if it still exists.
+    pub(super) fn discard_all(&mut self, id: ConnectionId) {
+        if !self.connections.exists(id) {
+            return;
+        }
+        self.connections.get(id).unanswered_since = None;
+        for direction in Direction::BOTH {
+            let messages = self.connections.get(id).stream(direction).reset();
+            self.discard(id, &messages);
+        }
+    }
+
+    fn discard(&mut self, id: ConnectionId, messages: &[TcpMessage<T::Message>]) {
+        let channel = self.connections.get(id).key.channel;
+        for TcpMessage { in_flight, .. } in messages {
+            self.state.log_message(channel, in_flight, MessageStep::ConnectionClosed);
+            self.state.lose_message(in_flight);
+        }
+    }
+
+    // Clients that give up on a late reply.
+
+    /// The client sends a request. Its deadline counts from the first that has got no reply.
+    fn await_reply(&mut self, id: ConnectionId) {
+        self.connections.get(id).unanswered_since.get_or_insert(self.state.now);
+        self.plan_to_give_up(id);
+    }
+
+    /// The deadline has passed. Returns the connection that the client will open next.
+    fn give_up_on_reply(&mut self, id: ConnectionId) -> ConnectionId {
+        let key = self.connections.get(id).key;
+        if discovered_at(self.state, key).is_some_and(|time| time <= self.state.now) {
+            self.connections.redirected.insert(key.ends);
+        }
+        if self.connections.get(id).phase != ConnectionPhase::Open {
+            return id;
+        }
+
+        let replies = self.connections.get(id).stream(Direction::ToClient).reset();
+        self.discard(id, &replies);
+        self.connections.abandon(id)
+    }
+
+    /// A client that is refused waits for no deadline. It turns to a successor as soon as it hears
+    /// of one.
+    fn note_refusal(&mut self, id: ConnectionId) {
+        let connection = self.connections.get(id);
+        let key = connection.key;
+        if connection.unanswered_since.take().is_some() && discovered_at(self.state, key).is_some()
+        {
+            self.connections.redirected.insert(key.ends);
+        }
+    }
+
+    // Latency that faults add.
+
+    /// When a packet leaves that is ready now, and will travel for `latency`.
+    ///
+    /// TCP mistakes a sudden delay for a loss. The retransmission timeout follows the round trip.
+    /// If that jumps, the timeout expires before the first acknowledgement is back, and the sender
+    /// sends nothing new until it is. From then on it knows the longer round trip.
+    #[cold]
+    fn departure(&mut self, id: ConnectionId, direction: Direction, latency: Span) -> Time {
+        let now = self.state.now;
+        let ends = self.ends_of(id, direction);
+        let key = self.connections.get(id).key;
+        let [there, back] = self.state.network.added_latencies(ends, key.channel);
+        let Transport::Tcp { rto } = self.state.network.transport(ends, key.channel) else {
+            return now;
+        };
+        let is_new_connection =
+            self.state.setup.network.connections.is_per_request && key.carries_heartbeats;
+        if is_new_connection || (there + back).is_zero() {
+            return now;
+        }
+
+        let is_handshake = !self.connections.get(id).phase.has_connected();
+        let delay = &mut self.connections.delays.entry(key).or_default()[direction as usize];
+        if is_handshake {
+            // The handshake measures the round trip, so the delay is no surprise.
+            delay.silence = now..now;
+        } else if now < delay.silence.end {
+            return if now < delay.silence.start { now } else { delay.silence.end };
+        } else if there + back > delay.known + rto {
+            // The acknowledgement has the same basic latency, plus what is added on the way back.
+            let acknowledged = now + latency + (latency - there) + back;
+            let timed_out = now + delay.known + rto;
+            delay.silence = timed_out..acknowledged;
+        }
+        delay.known = there + back;
+        now
+    }
+
+    /// A fault has ended. A connection that is fast again can be surprised by the next one.
+    pub(super) fn forget_ended_delays(&mut self) {
+        self.connections.delays.retain(|key, _| {
+            let ends = key.ends.map(|end| self.state.node_order.node_at(end.node));
+            self.state.network.added_latencies(ends, key.channel) != [Span::ZERO; 2]
+        });
+    }
+}
+
+/// The present process of a node.
+#[inline(always)]
+fn endpoint<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    node: NodeIndex,
+) -> Endpoint {
+    Endpoint { node, generation: state.node_states[node].generation() }
 }
 
 /// When a timer expires that the kernel of this node sets now.
@@ -405,4 +675,84 @@ fn kernel_timer<T: FullTopology>(
     timeout: Span,
 ) -> Time {
     expiry(state.now, timeout, state.node_order.random_stream_id(node), state.setup.random_streams)
+}
+
+/// Whether a probe and its reply are themselves the handshake, as in a TCP health check.
+fn probes_only_connect<T: FullTopology>(state: &SimulationState<'_, T, impl Detector>) -> bool {
+    state.setup.network.connections.is_per_request
+        && state.properties.process.host_message.is_some()
+}
+
+/// Whether each heartbeat or probe over TCP waits for a handshake.
+pub(super) fn requests_need_handshake<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+) -> bool {
+    state.setup.network.connections.is_per_request && !probes_only_connect(state)
+}
+
+/// How long a client waits now before it connects again.
+fn reconnect_delay<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    client: NodeIndex,
+    server: NodeIndex,
+) -> Span {
+    let MinMax { min, max } = state.setup.network.connections.reconnect_delay;
+    let source = state.setup.random_streams.of(RandomPurpose::Reconnect);
+    let mut random = source.at(state.link(client, server).stream_id(), state.now.nanos());
+    min + (max - min).fraction(random.fraction())
+}
+
+/// Whether a client sends to the predecessor of its server.
+fn has_old_address<T: FullTopology>(
+    connections: &Connections<T>,
+    state: &SimulationState<'_, T, impl Detector>,
+    key: ConnectionKey,
+) -> bool {
+    discovered_at(state, key)
+        .is_some_and(|time| state.now < time || !connections.redirected.contains(&key.ends))
+}
+
+/// When a client hears of the present process of its server. `None` if it has always known where
+/// that is.
+fn discovered_at<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    key: ConnectionKey,
+) -> Option<Time> {
+    let mean = state.properties.process.discovery_takes?;
+    if !key.carries_heartbeats || !state.setup.network.connections.gives_up_on_late_reply {
+        return None;
+    }
+
+    let [client, server] = key.ends;
+    if !state.node_states[server.node].is_up() {
+        return Some(Time::NEVER);
+    }
+
+    // A client that has started after its server knows the right address.
+    let scorer = &state.detectors[0].observers.scorer;
+    let takeover = scorer.last_started(state.node_order.node_at(server.node));
+    if takeover <= scorer.last_started(state.node_order.node_at(client.node)) {
+        return None;
+    }
+
+    // A client asks one server after the other, and each attempt can hit the old one. So the time
+    // is about exponential.
+    let streams = state.setup.random_streams.of(RandomPurpose::Discovery);
+    let mut random =
+        streams.at(state.link(client.node, server.node).stream_id(), server.generation.into());
+    Some(takeover + mean.scaled(-libm::log1p(-random.fraction())))
+}
+
+/// Whether a client waits for no reply, and its next request will reach a server that runs.
+pub(super) fn is_settled<T: FullTopology>(
+    connections: &Connections<T>,
+    state: &SimulationState<'_, T, impl Detector>,
+    client: NodeIndex,
+    server: NodeIndex,
+) -> bool {
+    let ends = [endpoint(state, client), endpoint(state, server)];
+    let key = ConnectionKey { ends, channel: 0, carries_heartbeats: true };
+    state.node_states[server].is_up()
+        && connections.is_idle(key)
+        && !has_old_address(connections, state, key)
 }

@@ -262,7 +262,8 @@ fn a_message_to_a_crashed_node_is_lost_and_refused_only_if_the_host_is_up() {
 #[test]
 fn messages_are_counted_by_second_and_by_node() {
     let (_, result) = run(&[], 6);
-    let (none, one_of_each) = ([0, 0], [1, 1]);
+    let none = [0, 0];
+    let one_of_each = [1, 1];
     assert_eq!(
         result.traffic.by_second,
         [none, one_of_each, none, one_of_each, none, one_of_each, none]

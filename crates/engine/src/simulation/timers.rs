@@ -62,11 +62,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         };
 
         let state = &mut self.state;
-        state.faults.paused(scope).delay(
-            node_index,
-            ScheduledEvent::Timer { node_index, generation, timer },
-            state.now,
-        );
+        state.delay(node_index, scope, ScheduledEvent::Timer { node_index, generation, timer });
         if self.topology.sends_on_timer(&timer) {
             // The pause explains the silence that others will notice.
             state.action_delayed(node_index);
@@ -136,26 +132,24 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let state = &mut self.state;
         state.action_delayed(node_index);
         if self.busy_nodes.as_ref().is_some_and(|busy| busy.has_timer(node_index, position)) {
+            // An earlier expiry still waits in the backlog.
             return;
         }
 
         let expires_later = match missed {
             MissedTimers::One => {
                 // Both pauses must know of it, because either can end last.
-                let are_first = [PauseScope::Process, PauseScope::Io].map(|scope| {
-                    state.faults.paused(scope).delay_first_timer(node_index, position)
-                });
-                are_first == [true; 2]
+                let is_first_in_pause =
+                    state.faults.paused_processes.delay_first_timer(node_index, position);
+                let is_first_in_block =
+                    state.faults.blocked_processes.delay_first_timer(node_index, position);
+                is_first_in_pause && is_first_in_block
             }
             MissedTimers::None => false,
             MissedTimers::All => true,
         };
         if expires_later {
-            state.faults.paused(scope).delay(
-                node_index,
-                ScheduledEvent::Timer { node_index, generation, timer },
-                state.now,
-            );
+            state.delay(node_index, scope, ScheduledEvent::Timer { node_index, generation, timer });
         }
     }
 }

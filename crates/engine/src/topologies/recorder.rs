@@ -6,7 +6,7 @@ use hbsim_base::units::{Span, Time};
 
 use crate::protocol::{
     Cluster, Context, Deciding, ElectionRole, EntrySet, MissedReply, MissedTimers, NodeId,
-    PayloadId, Random, RandomPurpose, RandomStreams, Succession, Surroundings, SuspicionReason,
+    NodeInfo, PayloadId, Random, RandomPurpose, RandomStreams, Succession, SuspicionReason,
     Traffic, Watching,
 };
 
@@ -86,7 +86,7 @@ impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
     }
 }
 
-impl<I: Copy + Debug> Surroundings for Recorder<I> {
+impl<I: Copy + Debug> NodeInfo for Recorder<I> {
     fn me(&self) -> NodeId {
         self.me
     }

@@ -65,7 +65,8 @@ fn deliveries(
     to: u32,
     channel: u8,
 ) -> Vec<Delivery> {
-    let (ends, link) = ([NodeId(from), NodeId(to)], link(from, to));
+    let ends = [NodeId(from), NodeId(to)];
+    let link = link(from, to);
     (0..1000)
         .map(|second| {
             network_state.attempt(first_attempt(ends, link, channel), message_key(second))

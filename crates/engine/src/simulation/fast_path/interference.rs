@@ -28,21 +28,27 @@ impl FaultTimes {
         let needs_application = properties.process.needs_application();
         let mut times = FaultTimes { of_nodes: Vec::new(), of_cluster: Vec::new() };
         let mut active = BTreeMap::new();
+
         for (time, event) in faults {
+            // An end only names its fault, so the target and the effect are kept from the start.
             let fault = match event {
                 FaultEvent::Begin { fault_id, target, effect } => {
                     Some(*active.entry(fault_id).or_insert((target, effect)))
                 }
                 FaultEvent::End { fault_id } => active.remove(fault_id),
             };
+
+            // A node leaves when its stall reaches the limit.
             if let FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. } = event
                 && let Some(limit) = properties.process.stall_limit
                 && effect.stalls_application()
             {
                 // A heartbeat at that very time comes first, and must not begin a stretch either.
-                let leaves = [*time + limit, (*time + limit).just_after()];
-                times.of_nodes.extend(leaves.map(|time| (node_order.index_of(*node), time)));
+                let node = node_order.index_of(*node);
+                let leaves_at = *time + limit;
+                times.of_nodes.extend([(node, leaves_at), (node, leaves_at.just_after())]);
             }
+
             match fault {
                 Some((_, FaultEffect::Pause(pause)))
                     if pause.scope == PauseScope::Application && !needs_application => {}
@@ -52,6 +58,7 @@ impl FaultTimes {
                 _ => times.of_cluster.push(*time),
             }
         }
+
         times.of_nodes.sort_unstable();
         times
     }
@@ -61,11 +68,14 @@ impl FaultTimes {
         let is_earlier = |&(affected, time): &(NodeIndex, Time)| {
             affected < node || affected == node && time <= now
         };
-        let own = self.of_nodes.get(self.of_nodes.partition_point(is_earlier));
-        let own =
-            own.filter(|(affected, _)| *affected == node).map_or(Time::NEVER, |(_, time)| *time);
-        let other = self.of_cluster.get(self.of_cluster.partition_point(|time| *time <= now));
-        other.map_or(own, |other| own.min(*other))
+        let of_node = match self.of_nodes.get(self.of_nodes.partition_point(is_earlier)) {
+            Some(&(affected, time)) if affected == node => time,
+            _ => Time::NEVER,
+        };
+
+        let past = self.of_cluster.partition_point(|time| *time <= now);
+        let of_cluster = self.of_cluster.get(past).copied().unwrap_or(Time::NEVER);
+        of_node.min(of_cluster)
     }
 }
 

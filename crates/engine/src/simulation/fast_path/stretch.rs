@@ -1,4 +1,7 @@
 //! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
+//!
+//! `Stretch::advance` handles one batch. It calculates when the messages of many rounds are sent
+//! and arrive, finds the first round that is lost or late, and keeps the rounds before that one.
 
 use hbsim_base::units::{Span, Time};
 
@@ -26,16 +29,23 @@ pub(super) struct QuietLink<'a> {
 }
 
 impl QuietLink<'_> {
+    /// The pair that gets the heartbeats of this link, unless the receiver is down.
+    #[inline(always)]
+    pub(super) fn pair_if_up(&self) -> Option<QuietPair> {
+        if self.is_up { self.pair } else { None }
+    }
+
     /// When the first message of a round arrives; `None` if a packet is lost.
     #[inline(always)]
     fn deliver(&self, start: Time) -> Option<Time> {
-        self.outward.deliver(match &self.handshake {
-            Some([there, back]) => back.deliver(there.deliver(start)?)?,
+        let connected = match &self.handshake {
+            Some([syn, syn_ack]) => syn_ack.deliver(syn.deliver(start)?)?,
             None => start,
-        })
+        };
+        self.outward.deliver(connected)
     }
 
-    /// The same for several rounds, as in [`StableLink::arrivals`].
+    /// When the first messages of several rounds arrive, as in [`StableLink::arrivals`].
     fn arrivals(&self, starts: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
         if self.handshake.is_none() {
             return self.outward.arrivals(starts, is_exact, arrived);
@@ -49,7 +59,7 @@ impl QuietLink<'_> {
 #[derive(Clone, Copy)]
 pub(super) struct RoundStart {
     pub(super) time: Time,
-    /// The same without jitter.
+    /// When the round would start without jitter.
     pub(super) due: Time,
 }
 
@@ -81,18 +91,22 @@ impl Stretch {
     ) {
         let mut count = self.calculate(max, links, rounds);
         if self.detectors_learn {
+            // Each heartbeat moves the deadline that the next one must meet.
             count = (0..count)
                 .take_while(|round| self.report_if_in_time(*round, links, rounds, detectors))
                 .count();
         } else if let Some(last) = count.checked_sub(1) {
+            // A fixed timeout depends only on the last heartbeat.
             make_exact(last, links, rounds);
             self.report(last, links, rounds, detectors);
         }
+
         if count > 0 {
             self.report_misses(links, &rounds.sent[..count], detectors);
             self.deadline.first = rounds.sent[count - 1] + self.deadline.after_previous;
             self.next = self.start_after(count, rounds);
         }
+
         rounds.sent.truncate(count);
         for receiver in &mut rounds.receivers {
             receiver.arrived.truncate(count);
@@ -105,8 +119,10 @@ impl Stretch {
     fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) -> usize {
         rounds.sent.clear();
         rounds.sent.push(self.next.time);
+
         match self.exchange.interval_start {
             IntervalStart::Reply | IntervalStart::Announcement => {
+                // A lost message only leaves the lists of times shorter.
                 _ = match (links, &mut rounds.receivers[..]) {
                     // The usual case is compiled separately, without the loop over the links.
                     (links @ [_], receivers @ [_]) => {
@@ -121,20 +137,22 @@ impl Stretch {
                 self.calculate_link_by_link(max, links, rounds)
             }
         }
+
         let in_time = links.iter().zip(&rounds.receivers).map(|(link, receiver)| {
-            self.rounds_in_time(
-                &rounds.sent,
-                if link.back.is_some() { &receiver.replied } else { &receiver.arrived },
-            )
+            let ends = if link.back.is_some() { &receiver.replied } else { &receiver.arrived };
+            self.rounds_in_time(&rounds.sent, ends)
         });
         in_time.min().unwrap_or(0)
     }
 
-    /// For a schedule that does not depend on replies.
+    /// Calculates the starts of all rounds first, and then the messages of one link after the
+    /// other. That requires a schedule that does not depend on replies.
     fn calculate_link_by_link(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
-        let (mut start, period) = (self.next, self.exchange.period);
+        let mut start = self.next;
+        let period = self.exchange.period;
         let intervals_left = (self.until - start.time).nanos() / period.interval.nanos();
         let max = (intervals_left + 1).min(max as u64) as usize;
+
         rounds.sent.resize(max + 1, start.time);
         if self.is_regular() {
             let mut time = start.time.nanos();
@@ -150,11 +168,14 @@ impl Stretch {
                 *sent = start.time;
             }
         }
+
+        // Upper bounds are enough, unless a detector or the protocol reads every arrival.
         let is_exact = self.detectors_learn || self.exchange.protocol_timeout.is_some();
         let mut sent = &rounds.sent[..max];
         for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
             // The latency of a reply depends on the exact time at which it is sent.
             link.arrivals(sent, is_exact || link.back.is_some(), &mut receiver.arrived);
+            // Rounds after a lost message are not counted, so the other links can skip them.
             sent = &sent[..receiver.arrived.len()];
             match &link.back {
                 Some(back) => back.arrivals(&receiver.arrived, is_exact, &mut receiver.replied),
@@ -163,8 +184,8 @@ impl Stretch {
         }
     }
 
-    /// For a schedule that waits for a reply. Returns `None` if it has stopped at a message that
-    /// does not arrive.
+    /// Calculates one round after the other, for a schedule that waits for a reply. Returns `None`
+    /// if it has stopped at a message that does not arrive.
     #[inline(always)]
     fn calculate_round_by_round(
         &self,
@@ -177,10 +198,12 @@ impl Stretch {
             receiver.arrived.clear();
             receiver.replied.clear();
         }
+
         let Exchange { period, interval_start, .. } = self.exchange;
         let mut sent = self.next.time;
         while starts.len() <= max && sent < self.until {
-            let (mut arrived, mut first_reply) = (sent, Time::NEVER);
+            let mut arrived = sent;
+            let mut first_reply = Time::NEVER;
             for (number, link) in links.iter().enumerate() {
                 let receiver = &mut receivers[number];
                 arrived = link.deliver(sent)?;
@@ -191,7 +214,9 @@ impl Stretch {
                     first_reply = first_reply.min(replied);
                 }
             }
+
             sent = if first_reply == Time::NEVER {
+                // Nobody replies, so the interval begins when the probe times out.
                 let timeout = sent + self.probe_timeout()?;
                 self.with_jitter(timeout + period.interval, timeout.just_after())
             } else if interval_start == IntervalStart::Announcement {
@@ -238,6 +263,7 @@ impl Stretch {
         if interval_start != IntervalStart::Due || self.is_regular() {
             return RoundStart { time, due: time };
         }
+
         let due = rounds.sent[..count]
             .iter()
             .fold(self.next.due, |due, sent| period.next_due(due, *sent));
@@ -249,42 +275,52 @@ impl Stretch {
     fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
         let RoundDeadline { first, after_previous } = self.deadline;
         let first_late = if self.is_regular() && ends.first() <= Some(&first) {
-            // The same test as below, with one limit for all rounds.
+            // In a regular schedule, the three conditions below are one limit on the duration.
             let interval = self.exchange.period.interval;
-            let limit =
-                self.max_duration.min(interval).min(after_previous.max(interval) - interval);
+            let until_deadline = after_previous.max(interval) - interval;
+            let limit = self.max_duration.min(interval).min(until_deadline);
             sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
         } else {
             let mut next_deadline = first;
             sent.iter().zip(&sent[1..]).zip(ends).position(|((sent, next_sent), end)| {
-                let deadline = std::mem::replace(&mut next_deadline, *sent + after_previous);
+                let deadline = next_deadline;
+                next_deadline = *sent + after_previous;
                 end >= next_sent || *end > deadline || duration(*sent, *end) >= self.max_duration
             })
         };
         let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
+
+        // The last counted round must be over within the stretch, including its reply timeout.
         let timeout = self.exchange.reply.and_then(|reply| reply.timeout).unwrap_or_default();
         let ends_in_stretch =
             |round: &usize| ends[*round].max((sent[*round] + timeout).just_after()) < self.until;
         (0..count).rfind(ends_in_stretch).map_or(0, |last| last + 1)
     }
 
+    /// After this time, the reply to a probe counts as missed.
     fn probe_timeout(&self) -> Option<Span> {
-        self.exchange.reply.filter(|reply| reply.meaning == ReplyMeaning::Reply)?.timeout
+        let reply = self.exchange.reply?;
+        if reply.meaning == ReplyMeaning::Reply { reply.timeout } else { None }
     }
 
     /// The heartbeat of a round on the link with this number.
     #[inline(always)]
     fn heartbeat(&self, round: usize, link: usize, rounds: &RoundTimes) -> HeartbeatArrival {
         let receiver = &rounds.receivers[link];
-        let (first_sent, first_arrived) = (rounds.sent[round], receiver.arrived[round]);
-        let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning)
+        let mut sent = rounds.sent[round];
+        let mut arrived = receiver.arrived[round];
+        let mut exchange_started = sent;
+
+        if let Some(reply) = self.exchange.reply
+            && reply.meaning != ReplyMeaning::Acknowledgement
         {
-            None | Some(ReplyMeaning::Acknowledgement) => (first_sent, first_sent, first_arrived),
-            Some(ReplyMeaning::Reply) => (first_sent, first_arrived, receiver.replied[round]),
-            Some(ReplyMeaning::Heartbeat) => {
-                (first_arrived, first_arrived, receiver.replied[round])
+            // The sign of life is the reply, which is sent when the first message arrives.
+            sent = arrived;
+            arrived = receiver.replied[round];
+            if reply.meaning == ReplyMeaning::Heartbeat {
+                exchange_started = sent;
             }
-        };
+        }
         HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }
     }
 
@@ -296,17 +332,19 @@ impl Stretch {
         rounds: &RoundTimes,
         detectors: &mut [FailureDetector<D>],
     ) -> bool {
-        let is_in_time = links.iter().enumerate().all(|(number, link)| {
-            let Some(pair) = link.pair.filter(|_| link.is_up) else { return true };
+        for (number, link) in links.iter().enumerate() {
+            let Some(pair) = link.pair_if_up() else { continue };
             let arrived = self.heartbeat(round, number, rounds).arrived;
-            detectors.iter().all(|detector| arrived <= detector.deadline_of(pair))
-        });
-        if is_in_time {
-            self.report(round, links, rounds, detectors);
+            if !detectors.iter().all(|detector| arrived <= detector.deadline_of(pair)) {
+                return false;
+            }
         }
-        is_in_time
+
+        self.report(round, links, rounds, detectors);
+        true
     }
 
+    /// Reports the heartbeats of a round to all detectors.
     #[inline]
     fn report<D: Detector>(
         &self,
@@ -316,13 +354,13 @@ impl Stretch {
         detectors: &mut [FailureDetector<D>],
     ) {
         for (number, link) in links.iter_mut().enumerate() {
-            let Some(pair) = link.pair.filter(|_| link.is_up) else { continue };
+            let Some(pair) = link.pair_if_up() else { continue };
             let heartbeat = self.heartbeat(round, number, rounds);
             let announced = (self.exchange.interval_start == IntervalStart::Announcement)
                 .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
-            detectors
-                .iter_mut()
-                .for_each(|detector| detector.heartbeat_counted(pair, heartbeat, announced));
+            for detector in &mut *detectors {
+                detector.heartbeat_counted(pair, heartbeat, announced);
+            }
             link.last_heartbeat = Some(heartbeat.arrived);
         }
     }
@@ -337,11 +375,10 @@ impl Stretch {
         let Some(timeout) = self.probe_timeout() else { return };
         for pair in links.iter().filter(|link| !link.is_up).filter_map(|link| link.pair) {
             for detector in &mut *detectors {
-                detector.misses_counted(
-                    pair,
-                    sent.iter()
-                        .map(|&sent| MissedReply { requested_at: sent, since: sent + timeout }),
-                );
+                let misses = sent
+                    .iter()
+                    .map(|&sent| MissedReply { requested_at: sent, since: sent + timeout });
+                detector.misses_counted(pair, misses);
             }
         }
     }
@@ -358,6 +395,7 @@ fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
     for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
         match &link.back {
             Some(back) => receiver.replied[round] = back.arrival(receiver.arrived[round]),
+            // With a handshake, all arrivals are exact already.
             None if link.handshake.is_some() => (),
             None => receiver.arrived[round] = link.outward.arrival(rounds.sent[round]),
         }

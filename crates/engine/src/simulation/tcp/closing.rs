@@ -3,8 +3,7 @@
 
 use hbsim_base::units::Span;
 
-use super::connecting::reconnect_delay;
-use super::kernel_timer;
+use super::{kernel_timer, reconnect_delay};
 use crate::network::tcp::retransmission_timeout;
 use crate::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
@@ -24,25 +23,18 @@ impl ConnectionClose {
     ) {
         let observers = if state.properties.elects_leader {
             // Followers watch their leader without the detector.
-            state
-                .setup
-                .cluster
-                .all_members()
-                .filter(|member| *member != state.node_order.node_at(subject))
-                .collect()
+            let crashed = state.node_order.node_at(subject);
+            state.setup.cluster.all_members().filter(|member| *member != crashed).collect()
         } else {
             state.current_observers_of(subject)
         };
+
+        let crashed_at = PackedTime(state.now);
         for observer in observers {
             let observer = state.node_order.index_of(observer);
             let pair = IndexPair { observer, subject };
-            ConnectionClose {
-                pair,
-                crashed_at: PackedTime(state.now),
-                previous_attempts: 0,
-                has_arrived: false,
-            }
-            .send(state);
+            ConnectionClose { pair, crashed_at, previous_attempts: 0, has_arrived: false }
+                .send(state);
         }
     }
 
@@ -55,6 +47,7 @@ impl ConnectionClose {
         let ConnectionClose { pair: IndexPair { observer, subject }, previous_attempts, .. } = self;
         let nodes = [subject, observer].map(|node_index| state.node_order.node_at(node_index));
         let Transport::Tcp { rto } = state.network.transport(nodes, 0) else { return };
+
         let message_key = MessageKey { time: state.now, kind: CLOSE_KIND, position: 0 };
         let link = state.link(subject, observer);
         let delivery = if state.partitions().blocks(nodes[0], nodes[1]) {
@@ -64,6 +57,7 @@ impl ConnectionClose {
                 SendAttempt { ends: nodes, link, channel: 0, previous_attempts, bytes: 0 };
             state.network.attempt(attempt, message_key)
         };
+
         match delivery {
             Delivery::Arrives(latency) => {
                 let delay = match state.setup.network.connections.on_disconnect {
@@ -77,7 +71,7 @@ impl ConnectionClose {
         }
     }
 
-    /// It arrives at the host of the observer. Returns whether the process reads it now.
+    /// The message arrives at the host of the observer. Returns whether the process reads it now.
     pub(in crate::simulation) fn reaches_process<T: FullTopology>(
         self,
         state: &mut SimulationState<'_, T, impl Detector>,
@@ -90,20 +84,22 @@ impl ConnectionClose {
             }
             return false;
         }
+
         let later = ScheduledEvent::ConnectionClosed(ConnectionClose { has_arrived: true, ..self });
         state.node_states[self.pair.observer].is_up() && !state.delay_io(self.pair.observer, later)
     }
 
-    fn retry<T: FullTopology>(self, state: &mut SimulationState<'_, T, impl Detector>, rto: Span) {
+    /// Sends the message again after the retransmission timeout.
+    fn retry<T: FullTopology>(
+        mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        rto: Span,
+    ) {
         let timeout = retransmission_timeout(rto, self.previous_attempts);
         let retry_at = kernel_timer(state, self.pair.subject, timeout);
         state.note_in_flight(self.pair.subject, self.pair.observer, retry_at);
-        state.schedule(
-            retry_at,
-            ScheduledEvent::CloseConnection(ConnectionClose {
-                previous_attempts: self.previous_attempts.saturating_add(1),
-                ..self
-            }),
-        );
+
+        self.previous_attempts = self.previous_attempts.saturating_add(1);
+        state.schedule(retry_at, ScheduledEvent::CloseConnection(self));
     }
 }

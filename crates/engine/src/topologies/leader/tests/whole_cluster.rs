@@ -8,7 +8,7 @@ use hbsim_base::units::MinMax;
 use super::*;
 use crate::protocol::{
     Deciding, EntrySet, MissedReply, MissedTimers, Random, RandomPurpose, RandomStreams,
-    Succession, Surroundings, SuspicionReason, Watching,
+    Succession, NodeInfo, SuspicionReason, Watching,
 };
 
 /// A small simulation of a cluster.
@@ -202,7 +202,7 @@ impl Context<Leader> for TestContext<'_> {
     }
 }
 
-impl Surroundings for TestContext<'_> {
+impl NodeInfo for TestContext<'_> {
     fn me(&self) -> NodeId {
         self.me
     }
