@@ -28,7 +28,7 @@ pub type ProgressCallback = Arc<dyn Fn(Progress) -> ControlFlow<()> + Send + Syn
 pub struct RunControl {
     counters: Arc<Counters>,
     is_stopped: Arc<AtomicBool>,
-    /// Why they were stopped, unless the user has asked for it.
+    /// Why the runs were stopped, unless the user has asked for it.
     failure: Arc<OnceLock<Failure>>,
     /// The run that this clone controls, if it belongs to a plan.
     run: Option<RunOfCell>,
@@ -117,8 +117,10 @@ impl RunControl {
 
     /// Reports the progress, and returns whether the runs must stop.
     pub fn must_stop(&self) -> bool {
-        let callback = self.callback.as_ref().filter(|_| !self.is_stopped.load(Relaxed));
-        if callback.is_some_and(|callback| callback(self.progress()).is_break()) {
+        if !self.is_stopped.load(Relaxed)
+            && let Some(callback) = &self.callback
+            && callback(self.progress()).is_break()
+        {
             self.stop();
         }
         self.is_stopped.load(Relaxed)

@@ -9,10 +9,8 @@
 
 mod channel;
 mod duration;
-mod experiments;
 mod incidents;
 mod monitor_lease;
-mod recurrence;
 mod schedule;
 mod selector;
 mod timing;
@@ -21,10 +19,10 @@ use std::ops::Range;
 
 use hbsim_base::config::{FileLoader, TableReader};
 use hbsim_base::logs::ReplayKind;
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::{MinMax, Span, Time};
 
 use crate::protocol::cluster::Region;
-use crate::protocol::{Cluster, Fault, FaultContext, FaultEvent, RandomStreams};
+use crate::protocol::{Cluster, Fault, FaultContext, FaultEvent, NodeId, RandomStreams};
 use channel::Channel;
 pub(crate) use crash::CrashProfile;
 pub use duration::FaultDuration;
@@ -51,6 +49,9 @@ hbsim_base::family! {
     "replay" => replay::Replay,
     "none" => none::NoFault,
 }
+
+/// Each occurrence of a fault has a start and an end in the plan.
+const EVENTS_PER_OCCURRENCE: f64 = 2.0;
 
 impl FaultConfig {
     /// Whether it is a crash, so that all nodes that are up behave as without faults.
@@ -81,20 +82,26 @@ impl FaultConfig {
     /// How often it starts in the whole cluster, per second, if it can start at any time of a long
     /// run. Failures at fixed times are only examples.
     pub fn starts_per_s(&self, cluster: &Cluster) -> Option<f64> {
-        let timing = self
-            .failure_timing()
-            .filter(|timing| timing.is_random())
-            .or(self.disturbance_timing())?;
+        let timing = match self.failure_timing() {
+            Some(timing) if timing.is_random() => timing,
+            _ => self.disturbance_timing()?,
+        };
         let period = timing.period()?;
-        let targets = self.implementation().expected_events(cluster, period)
-            / 2.0
-            / timing.expected_occurrences(period);
-        Some(if self.hits_all_at_once() { 1.0 } else { targets } / period.seconds())
+        if self.hits_all_at_once() {
+            return Some(1.0 / period.seconds());
+        }
+
+        // Each target has its own occurrences. The length of the plan tells how many targets exist.
+        let events = self.implementation().expected_events(cluster, period);
+        let targets = events / EVENTS_PER_OCCURRENCE / timing.expected_occurrences(period);
+        Some(targets / period.seconds())
     }
 
-    /// The same, if that stands for the long term. A fault without an end occurs only once.
+    /// How often the fault starts per second in the long term.
     pub fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
-        self.recurring_timing()?.duration().and(self.starts_per_s(cluster))
+        // A fault without an end occurs only once.
+        let has_end = self.recurring_timing()?.duration().is_some();
+        if has_end { self.starts_per_s(cluster) } else { None }
     }
 
     /// Whether all nodes have it at the same times.
@@ -183,6 +190,102 @@ impl FaultConfig {
             FaultConfig::Crash(crash) => crash.profile(),
             _ => CrashProfile::default(),
         }
+    }
+
+    // What a fault does in the long term, whatever the duration of a run.
+
+    /// The timing of a fault that occurs again and again. Failures at fixed times are only
+    /// examples.
+    pub(crate) fn recurring_timing(&self) -> Option<&FaultTiming> {
+        let timing = match self.failure_timing() {
+            Some(timing) if timing.is_random() && timing.duration().is_some() => timing,
+            _ => self.disturbance_timing()?,
+        };
+        timing.period().is_some().then_some(timing)
+    }
+
+    /// The mean time after which it occurs again, also for a log.
+    pub fn period(&self) -> Option<Span> {
+        match self {
+            FaultConfig::Replay(log) => Some(log.period),
+            _ => self.recurring_timing()?.period(),
+        }
+    }
+
+    /// The period of a fault that occurs at the same times in every run.
+    pub fn fixed_period(&self) -> Option<Span> {
+        if let FaultConfig::Replay(log) = self {
+            return log.offset.is_some().then_some(log.period);
+        }
+        let timing = self.failure_timing().or(self.disturbance_timing())?;
+        if timing.is_random() { None } else { timing.period() }
+    }
+
+    /// The same fault in the same phase, without the periods before its first start.
+    pub fn in_first_period(&self) -> FaultConfig {
+        match self.recurring_timing() {
+            Some(timing) => self.with_timing(timing.in_first_period()),
+            None => self.clone(),
+        }
+    }
+
+    /// If it lasts for the whole measured time: the same fault for a run of any duration.
+    pub fn as_permanent(&self, measured: Range<Span>) -> Option<FaultConfig> {
+        let timing = self.disturbance_timing()?;
+        if timing.period().is_some() || timing.is_one_off(measured) {
+            return None;
+        }
+        Some(self.with_timing(FaultTiming::ALWAYS))
+    }
+
+    fn with_timing(&self, timing: FaultTiming) -> FaultConfig {
+        let mut fault = self.clone();
+        match &mut fault {
+            FaultConfig::Crash(crash) => crash.schedule.timing = timing,
+            FaultConfig::Hang(hang) => hang.schedule.timing = timing,
+            FaultConfig::Leave(leave) => leave.schedule.timing = timing,
+            FaultConfig::Pause(pause) => pause.schedule.timing = timing,
+            FaultConfig::Slow(slow) => slow.schedule.timing = timing,
+            FaultConfig::ClockDrift(drift) => drift.schedule.timing = timing,
+            FaultConfig::Partition(partition) => partition.timing = timing,
+            FaultConfig::Degrade(degrade) => degrade.timing = timing,
+            FaultConfig::Surge(surge) => surge.timing = timing,
+            _ => (),
+        }
+        fault
+    }
+
+    // The faults of experiments that hbsim plans itself.
+
+    /// A pause of one member that starts within this range.
+    pub fn single_pause(member: NodeId, start: MinMax<Span>, length: Span) -> FaultConfig {
+        let timing = FaultTiming::within(start, None, length);
+        FaultConfig::Pause(Pause::of_process(FaultSchedule {
+            nodes: Target::member(member),
+            timing,
+        }))
+    }
+
+    /// A machine of any role that is down from the start.
+    pub fn dead_for(node: NodeId, name: String, length: Span) -> FaultConfig {
+        let timing = FaultTiming::within(MinMax { min: Span::ZERO, max: Span::ZERO }, None, length);
+        FaultConfig::Crash(Crash::of_machine(FaultSchedule {
+            nodes: Target::node(node, name),
+            timing,
+        }))
+    }
+
+    /// A crash that lasts for `length`. Each of the nodes has its own time within `first`, and a
+    /// new one after `every`.
+    pub fn repeated_crash(
+        nodes: Target,
+        first: MinMax<Span>,
+        every: Span,
+        length: Span,
+    ) -> FaultConfig {
+        let schedule =
+            FaultSchedule { nodes, timing: FaultTiming::within(first, Some(every), length) };
+        FaultConfig::Crash(Crash::of_machine(schedule))
     }
 }
 

@@ -79,10 +79,12 @@ impl NodeOrder {
         ranked.sort_unstable();
         let mut nodes: Vec<NodeId> = ranked.into_iter().map(|(_, node)| node).collect();
         nodes.extend((cluster.members..cluster.nodes()).map(NodeId));
+
         let mut indices = vec![NodeIndex(0); nodes.len()];
         for (node_index, node) in nodes.iter().enumerate() {
             indices[node.index()] = NodeIndex(node_index as u32);
         }
+
         let non_member_stream_ids = (cluster.members..cluster.nodes())
             .map(|node| cluster.random_stream_id(NodeId(node)))
             .collect();

@@ -20,7 +20,7 @@ pub(crate) struct RunFacts {
     pub node_order: NodeOrder,
     /// The members that have an entry in tables of heartbeats.
     pub followed: Rc<FollowedMembers>,
-    /// Only the event loop changes them.
+    /// The active and the recent partitions. Only the event loop changes them.
     pub partitions: Rc<RefCell<Partitions>>,
     /// Records events for traces and explanations, if requested.
     pub event_log: Option<Rc<RefCell<EventLog>>>,

@@ -3,7 +3,7 @@
 //! Messages that it has already sent still arrive. Messages to it are lost.
 
 use hbsim_base::config::{Keyword, default};
-use hbsim_base::units::{MinMax, Span, Time};
+use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::{FaultReadContext, FaultSchedule, StartTimes};
@@ -42,9 +42,7 @@ impl Crash {
         let start_window = match timing.start_times() {
             StartTimes::Random(_) => Span::LONGEST,
             _ if timing.is_staggered() => Span::ZERO,
-            StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, .. } => {
-                latest - earliest
-            }
+            StartTimes::Scheduled { first, .. } => first.max - first.min,
         };
         CrashProfile {
             min_duration: timing.min_duration(),

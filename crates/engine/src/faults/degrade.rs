@@ -7,7 +7,7 @@ use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::units::{Span, Time};
 
 use super::timing::fault_events;
-use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
+use super::{Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
 };
@@ -92,7 +92,7 @@ impl Fault for Degrade {
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
         let nodes: f64 =
             self.targets().into_iter().map(|target| f64::from(target.size(cluster))).sum();
-        2.0 * nodes.max(1.0) * self.timing.expected_occurrences(duration)
+        EVENTS_PER_OCCURRENCE * nodes.max(1.0) * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {

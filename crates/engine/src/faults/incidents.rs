@@ -12,7 +12,7 @@ use crate::protocol::{Cluster, Latency, NodeRole};
 
 /// Random occurrences of a fault that are alike, such as the pauses of all monitors.
 pub struct Incidents {
-    /// The nodes that one of them hits.
+    /// The nodes that one incident hits.
     pub nodes: Vec<Range<u32>>,
     /// How many occur in a second, in the whole cluster.
     pub per_s: f64,
@@ -22,12 +22,12 @@ pub struct Incidents {
 }
 
 impl Incidents {
-    /// The share of them that last longer than so many seconds.
+    /// The share of the incidents that last longer than so many seconds.
     pub fn share_longer_than(&self, seconds: f64) -> f64 {
         self.length.tail(seconds)
     }
 
-    /// By how many seconds these exceed it on average, within a run of this duration.
+    /// By how much the longer incidents exceed `seconds` on average, within a run of this duration.
     pub fn mean_excess(&self, seconds: f64, duration: Span) -> f64 {
         let excess = self.length.capped_mean(duration.seconds()) - self.length.capped_mean(seconds);
         (excess / self.share_longer_than(seconds)).clamp(0.0, duration.seconds())
@@ -35,9 +35,10 @@ impl Incidents {
 }
 
 impl FaultConfig {
-    /// Its incidents in runs of this duration. There are none if each run has the same number of them
-    /// with the same length. Neither has a fault that only delays messages, because its length does
-    /// not tell what it does.
+    /// The incidents of this fault in runs of this duration.
+    ///
+    /// There are none if the fault occurs equally often and equally long in every run. A fault that
+    /// only delays messages has none either, because its length does not tell what it does.
     pub fn random_incidents(&self, cluster: Cluster, duration: Span) -> Vec<Incidents> {
         let loss = match self {
             FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
@@ -98,6 +99,7 @@ fn by_role(
     for role in NodeRole::ALL {
         let count = cluster.count_in(&target.candidates(cluster), role).min(target.size(&cluster));
         if count > 0 {
+            // The first node of the role stands for whichever one is hit.
             let example = cluster.range(role).start;
             incidents.push(Incidents {
                 nodes: std::iter::once(example..example + 1).collect(),

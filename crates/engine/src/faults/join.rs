@@ -6,8 +6,8 @@
 use hbsim_base::config::{TableReader, optional, required};
 use hbsim_base::units::{Span, Time};
 
-use super::timing::{FaultOccurrence, StartTime, fault_events};
-use super::{FaultReadContext, FaultTiming, Target};
+use super::timing::{StartTime, fault_events};
+use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, Target};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
@@ -35,21 +35,21 @@ impl Join {
 
 impl Fault for Join {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        // A node whose turn comes after the run is away all the time. None joins at the very start,
-        // because it would not say so.
-        let joins = self
-            .timing
-            .occurrences(&self.nodes, &FaultContext { end: Time::AFTER_ANY_RUN, ..*context });
-        let until_join = |join: FaultOccurrence| FaultOccurrence {
-            start: Time::ZERO,
-            end: Some(join.start.max(Time::ZERO.just_after())),
-            ..join
-        };
-        fault_events(joins.into_iter().map(until_join).collect(), &FaultEffect::NotJoined)
+        // Joins after the run are planned, too, because such a node is away all the time.
+        let endless = FaultContext { end: Time::AFTER_ANY_RUN, ..*context };
+        let mut absences = self.timing.occurrences(&self.nodes, &endless);
+
+        // The fault is the absence before the join. No node joins at the very start, because it
+        // would not announce that.
+        for absence in &mut absences {
+            absence.end = Some(absence.start.max(Time::ZERO.just_after()));
+            absence.start = Time::ZERO;
+        }
+        fault_events(absences, &FaultEffect::NotJoined)
     }
 
     fn expected_events(&self, cluster: &Cluster, _: Span) -> f64 {
-        2.0 * f64::from(self.nodes.size(cluster))
+        EVENTS_PER_OCCURRENCE * f64::from(self.nodes.size(cluster))
     }
 
     fn affects_observers(&self, _: &Cluster) -> bool {

@@ -25,9 +25,11 @@ hbsim_base::table! {
 impl Leave {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         context.check_membership(&mut self.schedule.nodes, table);
-        let (drain, lengths) = (self.drain, self.schedule.timing().duration());
+
+        let drain = self.drain;
         if drain > Span::ZERO
-            && lengths.is_some_and(|lengths| lengths.quantile(1.0) <= drain.seconds())
+            && let Some(length) = self.schedule.timing().duration()
+            && length.quantile(1.0) <= drain.seconds()
         {
             let reason = format!(
                 "`for` includes the drain of {drain}, so the node would be back before it stops"

@@ -19,48 +19,51 @@ pub fn apply_monitor_lease(
     lease: MonitorLease,
     cluster: Cluster,
 ) {
-    let end_of = |(time, event): &(Time, FaultEvent)| match event {
-        FaultEvent::End { fault_id } => Some((*fault_id, *time)),
-        FaultEvent::Begin { .. } => None,
-    };
-    let ends: BTreeMap<u64, Time> = plan.iter().filter_map(end_of).collect();
-    let mut takeovers = BTreeMap::new();
+    let ends = FaultEvent::end_times(plan);
     let mut silenced_at: BTreeMap<Time, BTreeSet<NodeId>> = BTreeMap::new();
     for (start, event) in plan.iter() {
         if let FaultEvent::Begin { target, effect, .. } = event {
             silenced_at.entry(*start).or_default().extend(silenced_node(*target, effect));
         }
     }
+
+    let mut takeovers = BTreeMap::new();
     for (start, event) in plan.iter_mut() {
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
-        let Some(node) =
-            silenced_node(*target, effect).filter(|node| cluster.role(*node) == NodeRole::Monitor)
-        else {
+        let Some(node) = silenced_node(*target, effect) else { continue };
+        if cluster.role(node) != NodeRole::Monitor {
             continue;
-        };
-        let expiry = |duration: Option<Span>| {
-            Some(*start + duration?)
-                .filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
-        };
+        }
+
         // What silences all nodes at once, as a fault of their switch does, silences the
         // successors, too.
         let has_successor = silenced_at[start].len() < cluster.nodes() as usize;
-        let takeover = expiry(lease.replaced_after).filter(|_| has_successor);
+        let outlasts = |limit: Span| ends.get(fault_id).is_none_or(|end| *end > *start + limit);
         let exits =
-            matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
-        if takeover.is_none() && !exits {
+            matches!(effect, FaultEffect::Partition(_)) && lease.exits_after.is_some_and(outlasts);
+        if has_successor
+            && let Some(limit) = lease.replaced_after
+            && outlasts(limit)
+        {
+            takeovers.insert(*fault_id, *start + limit);
+        } else if !exits {
             continue;
         }
+
         if !matches!(effect, FaultEffect::Crash { .. }) {
-            (*target, *effect) =
-                (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
+            *target = FaultTarget::Node(node);
+            *effect = FaultEffect::Crash { refuses_connections: false };
         }
-        takeovers.extend(takeover.map(|time| (*fault_id, time)));
     }
-    plan.retain(|event| {
-        end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id))
+
+    // A takeover replaces the planned end of its fault.
+    plan.retain(|(_, event)| match event {
+        FaultEvent::Begin { .. } => true,
+        FaultEvent::End { fault_id } => !takeovers.contains_key(fault_id),
     });
-    plan.extend(takeovers.into_iter().map(|(fault_id, time)| (time, FaultEvent::End { fault_id })));
+    for (fault_id, time) in takeovers {
+        plan.push((time, FaultEvent::End { fault_id }));
+    }
     plan.sort_by_key(|(time, _)| *time);
 }
 

@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use super::selector::example_of_groups;
 use super::timing::fault_events;
-use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
+use super::{Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::protocol::cluster::Region;
 use crate::protocol::{
     BlockedDirection, Cluster, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
@@ -54,6 +54,7 @@ impl Partition {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let groups = self.groups().len();
         if groups == 0 {
+            // If only a channel is named, every node is isolated on it.
             self.isolate.get_or_insert_with(Target::all_at_once);
         }
         if self.direction != BlockedDirection::Both && groups > 2 {
@@ -62,6 +63,7 @@ impl Partition {
             );
             table.report("direction", reason, "name two groups, or write direction = \"both\"");
         }
+
         self.timing.check_nodes(self.isolate.as_ref(), table, context);
         let Some(isolated) = &self.isolate else { return };
         if isolated.set().is_some()
@@ -91,6 +93,7 @@ impl Partition {
         if self.isolate.is_some() {
             sides.push(std::iter::once(0..cluster.nodes()).collect());
         }
+
         let mut links = Vec::new();
         for (number, side) in sides.iter().enumerate() {
             let later = sides[number + 1..].concat();
@@ -106,18 +109,23 @@ impl Partition {
 
     /// Whether no side has more than half of the members.
     pub fn leaves_no_majority(&self, members: u32) -> bool {
+        if self.direction != BlockedDirection::Both
+            || self.timing.is_staggered()
+            || self.channel.is_some()
+        {
+            return false;
+        }
+
         let members_in = |side: &[Range<u32>]| -> u32 {
             side.iter().map(|range| range.end.min(members).saturating_sub(range.start)).sum()
         };
         let sides = Vec::from_iter(self.targets().filter_map(Target::set).map(members_in));
-        let (largest, others) =
-            (sides.iter().copied().max().unwrap_or(0), members - sides.iter().sum::<u32>());
+        let largest = sides.iter().copied().max().unwrap_or(0);
+        let others = members - sides.iter().sum::<u32>();
+
         // Nodes in no group reach every group. Those that are not isolated are a side of their own.
         let largest = if self.isolate.is_some() { largest.max(others) } else { largest + others };
         2 * largest <= members
-            && self.direction == BlockedDirection::Both
-            && !self.timing.is_staggered()
-            && self.channel.is_none()
     }
 
     /// The monitors and other non-members that are in no group, and therefore reach all groups.
@@ -127,33 +135,37 @@ impl Partition {
         regions: &[Region],
     ) -> impl Iterator<Item = NodeId> {
         let groups = self.groups();
-        let first = if groups.is_empty() { cluster.nodes() } else { cluster.members };
-        let named = |node: u32| {
+        let is_in_group = |node: u32| {
             groups.iter().filter_map(Target::set).flatten().any(|range| range.contains(&node))
         };
+
         // If the groups are regions, the others are left out on purpose.
         let is_undivided = |region: &Region| {
             let mut machines = region.machines.iter().cloned().flatten();
-            machines.clone().all(named) || !machines.any(named)
+            machines.clone().all(is_in_group) || !machines.any(is_in_group)
         };
         let are_regions = !regions.is_empty() && regions.iter().all(is_undivided);
-        (first..cluster.nodes()).filter(move |node| !are_regions && !named(*node)).map(NodeId)
+
+        let observers =
+            if groups.is_empty() || are_regions { 0..0 } else { cluster.members..cluster.nodes() };
+        observers.filter(move |node| !is_in_group(*node)).map(NodeId)
     }
 
     /// The value for `groups` with `others` added to the first group of named nodes.
     pub fn groups_with(&self, others: &[String]) -> String {
-        let quoted = |names: &[String]| {
-            let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
-            if names.len() == 1 { names.concat() } else { format!("[{}]", names.join(", ")) }
-        };
         // The leader must be alone in its group.
         let first = self.targets().position(|group| !group.is_leader());
-        let groups =
-            self.targets().enumerate().map(|(number, group)| match Some(number) == first {
-                true => quoted(&[group.names(), others].concat()),
-                false => quoted(group.names()),
-            });
-        format!("[{}]", groups.collect::<Vec<_>>().join(", "))
+
+        let mut groups = Vec::new();
+        for (number, group) in self.targets().enumerate() {
+            let mut names = group.names().to_vec();
+            if Some(number) == first {
+                names.extend_from_slice(others);
+            }
+            let quoted = format!("\"{}\"", names.join("\", \""));
+            groups.push(if names.len() == 1 { quoted } else { format!("[{quoted}]") });
+        }
+        format!("[{}]", groups.join(", "))
     }
 }
 
@@ -180,6 +192,7 @@ impl FromValue<FaultReadContext<'_>> for Groups {
             let reason = format!("expected at least two groups, found {}", items.len());
             return position.report_with_help(value, reason, help(context));
         }
+
         // Reads all of them first, so that every error is reported.
         let read_group = |item: &Value| match &item.kind {
             ValueKind::Text(name) if name == "leader" => position.read(item, context),
@@ -187,10 +200,12 @@ impl FromValue<FaultReadContext<'_>> for Groups {
         };
         let read: Vec<_> = items.iter().map(read_group).collect();
         let groups: Vec<Target> = read.into_iter().collect::<Option<_>>()?;
+
         for (number, group) in groups.iter().enumerate() {
             let mut earlier = groups[..number].iter();
             if let Some(other) = earlier.find(|other| other.overlaps(group) || *other == group) {
-                let (other, group) = (other.joined_names(), group.joined_names());
+                let other = other.joined_names();
+                let group = group.joined_names();
                 let reason = format!("`{other}` and `{group}` have a node in common");
                 let help = "put each node into one group, or use two [[faults]] tables; a region \
                     includes its monitors, and cluster.monitors_in places them";
@@ -207,36 +222,34 @@ fn help(context: &FaultReadContext<'_>) -> String {
 
 impl Fault for Partition {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let (sides, occurrences) = match &self.isolate {
-            None => {
-                let sides =
-                    self.groups().iter().map(|group| group.set().unwrap_or_default().to_vec());
-                let occurrences = match self.groups().iter().find(|group| group.is_leader()) {
-                    Some(leader) => self.timing.occurrences(leader, context),
-                    None => self.timing.network_occurrences(context),
-                };
-                (sides.collect(), occurrences)
+        let mut sides = Vec::new();
+        let occurrences = if let Some(isolated) = &self.isolate {
+            // Without a fixed set, there is no side, and each occurrence isolates its own node.
+            let (set, occurrences) = self.timing.occurrences_around(isolated, context);
+            if !set.is_empty() {
+                sides.push(set);
             }
-            Some(isolated) => {
-                let (set, occurrences) = self.timing.occurrences_around(isolated, context);
-                let side = (!set.is_empty()).then_some(set);
-                (side.into_iter().collect(), occurrences)
+            occurrences
+        } else {
+            // The side of the leader stays empty until the fault starts.
+            for group in self.groups() {
+                sides.push(group.set().unwrap_or_default().to_vec());
+            }
+            match self.groups().iter().find(|group| group.is_leader()) {
+                Some(leader) => self.timing.occurrences(leader, context),
+                None => self.timing.network_occurrences(context),
             }
         };
-        fault_events(
-            occurrences,
-            &FaultEffect::Partition(Arc::new(NetworkPartition {
-                sides,
-                direction: self.direction,
-                channel: self.channel.as_ref().map(|channel| channel.number),
-            })),
-        )
+
+        let channel = self.channel.as_ref().map(|channel| channel.number);
+        let partition = NetworkPartition { sides, direction: self.direction, channel };
+        fault_events(occurrences, &FaultEffect::Partition(Arc::new(partition)))
     }
 
     /// An upper limit, which assumes that each node is isolated separately.
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
         let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
-        2.0 * nodes * self.timing.expected_occurrences(duration)
+        EVENTS_PER_OCCURRENCE * nodes * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {

@@ -7,7 +7,7 @@ use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::{Span, Time};
 
-use super::{FaultReadContext, Target};
+use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, Target};
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
     NodeId, PauseScope,
@@ -71,11 +71,9 @@ impl ReplayEvent {
             ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
             ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
-                let (links, loss) =
-                    (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
                 let degradation = Degradation {
-                    links,
-                    loss,
+                    links: DegradedLinks::ToAndFrom(Vec::new()),
+                    loss: self.loss.unwrap_or_default(),
                     latency_factor: 1.0,
                     added_latency: Span::ZERO,
                     channel: None,
@@ -83,7 +81,8 @@ impl ReplayEvent {
                 (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
             }
             ReplayKind::Latency => {
-                let (sender, receivers) = (node.0..node.0 + 1, 0..cluster.nodes());
+                let sender = node.0..node.0 + 1;
+                let receivers = 0..cluster.nodes();
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
                 let added_latency = self.latency.unwrap_or_default();
                 let degradation = Degradation {
@@ -121,8 +120,11 @@ impl Replay {
                 "write nodes = \"everybody\"",
             );
         }
+
         let latest = self.events.iter().map(|event| event.at).chain(self.offset).max();
-        if let Some(latest) = latest.filter(|latest| *latest > self.period) {
+        if let Some(latest) = latest
+            && latest > self.period
+        {
             table.report(
                 "period",
                 format!("{latest} lies after the end of the log"),
@@ -137,15 +139,16 @@ impl Fault for Replay {
         let mut planned = Vec::new();
         for affected in self.nodes.affected_by(0, context) {
             let FaultTarget::Node(node) = affected else { continue };
-            let offset = self
-                .offset
-                .unwrap_or_else(|| self.period.fraction(context.time(context.entity(affected), 0)));
+            let phase = context.start_fraction(context.entity(affected), 0);
+            let offset = self.offset.unwrap_or(self.period.fraction(phase));
+
             for event in &self.events {
-                let mut start = Time::from_nanos(
-                    (event.at + self.period - offset).nanos() % self.period.nanos(),
-                );
+                // The log is a loop: an event before the offset comes in its next repetition.
+                let shifted = event.at + self.period - offset;
+                let mut start = Time::from_nanos(shifted.nanos() % self.period.nanos());
                 while start <= context.end {
-                    let fault_id = context.fault_id(planned.len() / 2);
+                    let earlier_occurrences = planned.len() / 2;
+                    let fault_id = context.fault_id(earlier_occurrences);
                     let (target, effect) = event.effect_on(node, context.cluster);
                     planned.push((start, FaultEvent::Begin { fault_id, target, effect }));
                     planned.push((start + event.r#for, FaultEvent::End { fault_id }));
@@ -158,7 +161,10 @@ impl Fault for Replay {
 
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
         let repetitions = duration.seconds() / self.period.seconds();
-        2.0 * f64::from(self.nodes.size(cluster)) * self.events.len() as f64 * repetitions
+        EVENTS_PER_OCCURRENCE
+            * f64::from(self.nodes.size(cluster))
+            * self.events.len() as f64
+            * repetitions
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {

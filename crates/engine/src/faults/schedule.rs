@@ -4,7 +4,7 @@ use hbsim_base::config::{TableReader, required};
 use hbsim_base::units::{Span, Time};
 
 use super::timing::fault_events;
-use super::{FaultReadContext, FaultTiming, Target};
+use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, Target};
 use crate::protocol::{Cluster, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
@@ -34,7 +34,9 @@ impl FaultSchedule {
 
     /// About how many events there are.
     pub(crate) fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
-        2.0 * f64::from(self.nodes.size(cluster)) * self.timing.expected_occurrences(duration)
+        EVENTS_PER_OCCURRENCE
+            * f64::from(self.nodes.size(cluster))
+            * self.timing.expected_occurrences(duration)
     }
 
     /// When, and for how long.

@@ -1,18 +1,16 @@
 //! Which nodes a fault affects: the selectors that `nodes` and similar keys accept.
 
-mod advice;
+mod parser;
 
 use std::ops::Range;
 
-use hbsim_base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType, closest_match};
-use hbsim_base::error::MisfitCause::Conflict;
-use hbsim_base::error::printable;
+use hbsim_base::config::{FromValue, Value, ValuePosition, ValueType};
 use serde::{Serialize, Serializer};
 
 use super::{FaultReadContext, HasFaultContext};
 use crate::protocol::{Cluster, FaultContext, FaultTarget, NodeId, NodeRole, RandomPurpose};
-use advice::SelectorAdvice;
-pub(super) use advice::example_of_groups;
+use parser::SelectorParser;
+pub(super) use parser::example_of_groups;
 
 /// The nodes that a fault affects.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,7 +22,7 @@ pub struct Target {
 
 /// How the affected nodes are chosen.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Selection {
+enum Selection {
     /// Nodes with these numbers, affected at the same time. The ranges are sorted and do not touch.
     /// A list of nodes could be too large before the memory is checked.
     Together(Vec<Range<u32>>),
@@ -68,13 +66,8 @@ impl FromValue<FaultReadContext<'_>> for Target {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<Target> {
-        let advice = SelectorAdvice {
-            context,
-            key: position.key(),
-            what: "the affected nodes",
-            in_list: false,
-        };
-        Target::read(value, position, advice)
+        let expected = "the affected nodes";
+        SelectorParser { value, position, context, expected, in_list: false }.target()
     }
 }
 
@@ -86,9 +79,9 @@ impl<C: HasFaultContext> FromValue<C> for NodeSet {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<NodeSet> {
         let context = context.fault_context();
-        let advice =
-            SelectorAdvice { context, key: position.key(), what: "a set of nodes", in_list: false };
-        let target = Target::read(value, position, advice)?;
+        let expected = "a set of nodes";
+        let target =
+            SelectorParser { value, position, context, expected, in_list: false }.target()?;
         if target.set().is_none() {
             let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work \
                 for the nodes of a fault";
@@ -136,28 +129,6 @@ impl Target {
         Target { names: vec![format!("random:{count}")], selection: Selection::Random(count) }
     }
 
-    /// Reads a selector: a string or a list of strings.
-    fn read(
-        value: &Value,
-        position: &ValuePosition<'_>,
-        advice: SelectorAdvice<'_>,
-    ) -> Option<Target> {
-        let ValueKind::List(items) = &value.kind else {
-            let (text, selection) = parse_selector(value, &advice, position)?;
-            return Some(Target { names: vec![text], selection });
-        };
-        if items.is_empty() {
-            let reason = format!("expected {}, found an empty list", advice.what);
-            return position.report_with_help(value, reason, advice.help());
-        }
-        let advice = SelectorAdvice { in_list: true, ..advice };
-        // Reads all of them first, so that every error is reported.
-        let read: Vec<_> = items.iter().map(|item| parse_set(item, &advice, position)).collect();
-        let some: Vec<(String, Vec<Range<u32>>)> = read.into_iter().collect::<Option<_>>()?;
-        let (names, ranges): (Vec<String>, Vec<_>) = some.into_iter().unzip();
-        Some(Target { names, selection: Selection::Together(merge_ranges(ranges.concat())) })
-    }
-
     /// Whether it includes a monitor or another non-member.
     pub(super) fn includes_observer(&self, cluster: &Cluster) -> bool {
         match &self.selection {
@@ -197,13 +168,17 @@ impl Target {
 
     /// All nodes that it can choose.
     pub(super) fn candidates(&self, cluster: Cluster) -> Vec<Range<u32>> {
+        if let Some(set) = self.set() {
+            return set.to_vec();
+        }
         let end = if self.includes_observer(&cluster) { cluster.nodes() } else { cluster.members };
-        self.set().map_or_else(|| std::iter::once(0..end).collect(), <[_]>::to_vec)
+        std::iter::once(0..end).collect()
     }
 
     /// Whether both are fixed sets with a node in common.
     pub(super) fn overlaps(&self, other: &Target) -> bool {
-        let (Some(first), Some(second)) = (self.set(), other.set()) else { return false };
+        let first = self.set().unwrap_or_default();
+        let second = other.set().unwrap_or_default();
         first.iter().any(|a| second.iter().any(|b| a.start < b.end && b.start < a.end))
     }
 
@@ -217,7 +192,7 @@ impl Target {
         self.names.join(", ")
     }
 
-    /// The nodes that are affected the given time.
+    /// The nodes that the occurrence with this number affects.
     pub(super) fn affected_by(&self, occurrence: u64, context: &FaultContext) -> Vec<FaultTarget> {
         let cluster = context.cluster;
         match &self.selection {
@@ -236,8 +211,8 @@ impl Target {
         }
     }
 
-    pub(super) fn selection(&self) -> &Selection {
-        &self.selection
+    pub(super) fn is_random(&self) -> bool {
+        matches!(self.selection, Selection::Random(_))
     }
 
     /// How many nodes are affected each time.
@@ -290,11 +265,13 @@ fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<Node
         .all_members()
         .map(|node| (source.at(entity(node), occurrence).bits(), node))
         .collect();
-    let count = (count as usize).min(candidates.len());
+
+    let count = count as usize;
     if count < candidates.len() {
         candidates.select_nth_unstable(count);
         candidates.truncate(count);
     }
+
     let mut selection: Vec<NodeId> = candidates.into_iter().map(|(_, node)| node).collect();
     selection.sort_unstable();
     selection
@@ -313,255 +290,6 @@ fn merge_ranges(mut ranges: Vec<Range<u32>>) -> Vec<Range<u32>> {
     merged
 }
 
-/// Parses an item of a list.
-fn parse_set(
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<(String, Vec<Range<u32>>)> {
-    let (text, selection) = parse_selector(value, advice, position)?;
-    let Selection::Together(ranges) = selection else {
-        let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, `hosts`, \
-            `switch` or `leader`";
-        return position.report_with_help(
-            value,
-            "a list can hold only names, ranges and regions",
-            help,
-        );
-    };
-    Some((text, ranges))
-}
-
-/// Parses a selector. Returns its text, too.
-fn parse_selector(
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<(String, Selection)> {
-    let text = match &value.kind {
-        ValueKind::Text(text) if !text.trim().is_empty() => printable(text.trim()),
-        other => {
-            let found = other.describe();
-            return position.report_with_help(
-                value,
-                format!("expected {}, found {found}", advice.what),
-                advice.help(),
-            );
-        }
-    };
-    let nodes = |range: Range<u32>| Selection::Together(vec![range]);
-    let selection = match text.as_str() {
-        "all" => Some(nodes(advice.context.cluster.range(NodeRole::Member))),
-        "each" => Some(Selection::Each),
-        "hosts" if advice.context.has_one_host => Some(Selection::AllAtOnce),
-        "everybody" | "hosts" => Some(Selection::EveryNode),
-        "switch" => Some(Selection::AllAtOnce),
-        "monitors" => observer_range(&text, NodeRole::Monitor, value, advice, position).map(nodes),
-        "coordinators" => {
-            observer_range(&text, NodeRole::Coordinator, value, advice, position).map(nodes)
-        }
-        "globals" => observer_range(&text, NodeRole::Global, value, advice, position).map(nodes),
-        "leader" if advice.context.has_leader => Some(Selection::Leader),
-        "leader" => {
-            let help =
-                format!("{}, or use a topology with a leader: kind = \"leader\"", advice.example());
-            position.report_misfit(value, Conflict, "this topology has no leader", help)
-        }
-        name => {
-            if let Some(share) = name.strip_prefix("random:") {
-                random(share.trim(), value, advice.context.cluster, position).map(Selection::Random)
-            } else if let Some(name) = name.strip_prefix("region:") {
-                region(name.trim(), value, advice, position).map(Selection::Together)
-            } else if let Some((first, last)) = name.split_once("..") {
-                range(name, (first.trim(), last.trim()), value, advice, position).map(nodes)
-            } else {
-                node(name, value, advice, position).map(|node| nodes(node.0..node.0 + 1))
-            }
-        }
-    };
-    Some((text, selection?))
-}
-
-fn range(
-    name: &str,
-    (first, last): (&str, &str),
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<Range<u32>> {
-    if !first.is_empty() && !last.is_empty() {
-        let first = node(first, value, advice, position)?;
-        let last = node(last, value, advice, position)?;
-        if first <= last && advice.context.cluster.role(first) == advice.context.cluster.role(last)
-        {
-            return Some(first.0..last.0 + 1);
-        }
-    }
-    let help = "write two nodes of the same role, the lower one first: \"n0..n9\"";
-    position.report_with_help(value, format!("`{name}` is not a range"), help)
-}
-
-fn random(
-    share: &str,
-    value: &Value,
-    cluster: Cluster,
-    position: &ValuePosition<'_>,
-) -> Option<u32> {
-    let members = cluster.members;
-    let count = match share.strip_suffix('%') {
-        Some(percent) => match percent.trim().parse::<f64>() {
-            Ok(percent) if percent > 0.0 && percent <= 100.0 => {
-                Some(((percent / 100.0 * f64::from(members) + 0.5) as u32).max(1))
-            }
-            _ => None,
-        },
-        None => share.parse::<u32>().ok().filter(|count| *count > 0),
-    };
-    match count {
-        None => position.report_with_help(
-            value,
-            format!("`random:{share}` is neither a number nor a percentage"),
-            "write \"random:5\" or \"random:2%\"",
-        ),
-        Some(count) if count > members => position.report_misfit(
-            value,
-            Conflict,
-            format!("{count} nodes are more than the {members} in the cluster"),
-            format!(
-                "use a cluster of at least {count} nodes, or choose fewer for this fault, such \
-                as \"random:10%\""
-            ),
-        ),
-        count => count,
-    }
-}
-
-fn region(
-    name: &str,
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<Vec<Range<u32>>> {
-    let regions = advice.context.regions?;
-    if let Some(region) = regions.iter().find(|region| region.name == name) {
-        return Some(merge_ranges(region.machines.clone()));
-    }
-    let known: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
-    let help = match (closest_match(name, known.iter().copied()), known.is_empty()) {
-        (Some(closest), _) => format!("did you mean \"region:{closest}\"?"),
-        (None, true) => "name the regions: [cluster] regions = { eu = 200, us = 300 }".to_owned(),
-        (None, false) => format!("the regions are {}", known.join(", ")),
-    };
-    position.report_with_help(value, format!("there is no region `{name}`"), help)
-}
-
-/// The nodes of a role other than member.
-fn observer_range(
-    name: &str,
-    role: NodeRole,
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<Range<u32>> {
-    let range = advice.context.cluster.range(role);
-    if !range.is_empty() {
-        return Some(range);
-    }
-    let reason = format!("this topology has no {name}");
-    position.report_misfit(value, Conflict, reason, available_observers(advice))
-}
-
-/// Help for an unknown monitor: the roles that exist.
-fn available_observers(advice: &SelectorAdvice<'_>) -> String {
-    let cluster = advice.context.cluster;
-    let words = [
-        (cluster.monitors, "monitors"),
-        (cluster.coordinators, "coordinators"),
-        (cluster.globals, "globals"),
-    ];
-    let available: Vec<&str> =
-        words.into_iter().filter(|(count, _)| *count > 0).map(|(_, name)| name).collect();
-    match available[..] {
-        [] => format!("its members monitor each other: {}", advice.example()),
-        _ => format!("name a role that this topology has: \"{}\"", available.join("\" or \"")),
-    }
-}
-
-fn node(
-    name: &str,
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<NodeId> {
-    if let Some(suffix) = name.strip_prefix("c-") {
-        return coordinator(name, suffix, value, advice, position);
-    }
-    let letter = name.get(..1).unwrap_or_default();
-    let digits =
-        name.get(1..).filter(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_digit()));
-    let number: Option<u32> = digits.map(|digits| digits.parse().unwrap_or(u32::MAX));
-    let role = [NodeRole::Member, NodeRole::Monitor, NodeRole::Global]
-        .into_iter()
-        .find(|role| letter == role.name_prefix().to_string());
-    let range = role.map_or(0..0, |role| advice.context.cluster.range(role));
-    let reason = || format!("there is no node `{name}`");
-    match number {
-        Some(number) if number < range.end - range.start => Some(NodeId(range.start + number)),
-        Some(_) if !range.is_empty() => {
-            let last = format!("the last one is {letter}{}", range.end - range.start - 1);
-            position.report_misfit(value, Conflict, reason(), last)
-        }
-        Some(_) if role.is_some() => {
-            position.report_misfit(value, Conflict, reason(), available_observers(advice))
-        }
-        _ => {
-            let help = match advice.closest(name) {
-                _ if name.bytes().all(|b| b.is_ascii_digit()) => format!("did you mean n{name}?"),
-                Some(closest) => format!("did you mean \"{closest}\"?"),
-                None => advice.help(),
-            };
-            position.report_with_help(value, reason(), help)
-        }
-    }
-}
-
-/// Parses the name of a coordinator, which contains its region and its number there: `c-eu-0`.
-fn coordinator(
-    name: &str,
-    suffix: &str,
-    value: &Value,
-    advice: &SelectorAdvice<'_>,
-    position: &ValuePosition<'_>,
-) -> Option<NodeId> {
-    let Range { start, end } =
-        observer_range("coordinators", NodeRole::Coordinator, value, advice, position)?;
-    let names: Vec<&str> = advice.context.groups.iter().map(|(group, _)| group.as_str()).collect();
-    // There are no groups if `[cluster]` has an error.
-    let each = (end - start).checked_div(names.len() as u32)?;
-    let (region, digits) = suffix.rsplit_once('-').unwrap_or((suffix, ""));
-    let number = digits.parse::<u32>().ok().filter(|_| digits.bytes().all(|b| b.is_ascii_digit()));
-    match (names.iter().position(|known| *known == region), number) {
-        (Some(region), Some(number)) if number < each => {
-            Some(NodeId(start + region as u32 * each + number))
-        }
-        (known, _) => {
-            let region = if known.is_some() {
-                region
-            } else {
-                closest_match(region, names.iter().copied()).unwrap_or(names[0])
-            };
-            let (reason, last) =
-                (format!("there is no coordinator `{name}`"), each.saturating_sub(1));
-            position.report_misfit(
-                value,
-                Conflict,
-                reason,
-                format!("the last one of {region} is c-{region}-{last}"),
-            )
-        }
-    }
-}
-
 impl Serialize for Target {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.names.as_slice() {
@@ -577,7 +305,7 @@ mod tests {
 
     #[test]
     fn overlapping_and_adjacent_ranges_are_merged() {
-        for (ranges, one) in [
+        for (ranges, expected) in [
             (&[][..], &[][..]),
             (&[(3, 4)], &[(3, 4)]),
             (&[(5, 8), (3, 4)], &[(3, 4), (5, 8)]),
@@ -587,7 +315,7 @@ mod tests {
             let merged = merge_ranges(ranges.iter().map(|(first, end)| *first..*end).collect());
             let merged: Vec<(u32, u32)> =
                 merged.into_iter().map(|range| (range.start, range.end)).collect();
-            assert_eq!(merged, one);
+            assert_eq!(merged, expected);
         }
     }
 }

@@ -4,7 +4,7 @@ use hbsim_base::config::{TableReader, required};
 use hbsim_base::units::{Span, Time};
 
 use super::timing::fault_events;
-use super::{FaultReadContext, FaultTiming};
+use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
@@ -31,7 +31,7 @@ impl Fault for Surge {
     }
 
     fn expected_events(&self, _: &Cluster, duration: Span) -> f64 {
-        2.0 * self.timing.expected_occurrences(duration)
+        EVENTS_PER_OCCURRENCE * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, _: &Cluster) -> bool {

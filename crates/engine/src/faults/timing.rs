@@ -9,13 +9,9 @@ use hbsim_base::units::{MinMax, Span, Time};
 use serde::Serialize;
 
 use super::duration::FaultDuration;
-use super::selector::Selection;
 use super::{FaultReadContext, Target};
 use crate::latencies::LatencyDistribution;
-use crate::protocol::{
-    Cluster, FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, NodeRole, Random,
-    RandomPurpose,
-};
+use crate::protocol::{FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, RandomPurpose};
 
 hbsim_base::table! {
     /// When a fault starts, and how long it lasts.
@@ -90,8 +86,12 @@ impl FaultTiming {
 
     /// Starts at a random time within `first`, and again within each such range after `every`.
     pub(super) fn within(first: MinMax<Span>, every: Option<Span>, length: Span) -> FaultTiming {
-        let (at, r#for) = (StartTime::Between { between: first }, FaultDuration::Fixed(length));
-        FaultTiming { at: Some(at), every, r#for: Some(r#for), ..FaultTiming::ALWAYS }
+        FaultTiming {
+            at: Some(StartTime::Between { between: first }),
+            every,
+            r#for: Some(FaultDuration::Fixed(length)),
+            ..FaultTiming::ALWAYS
+        }
     }
 
     /// Starts once at each node, and has no end.
@@ -120,26 +120,23 @@ impl FaultTiming {
         table: &TableReader<'_>,
         context: &FaultReadContext<'_>,
     ) {
-        nodes.inspect(|nodes| self.check_random_choice(nodes, table, context));
+        if let Some(nodes) = nodes {
+            self.check_random_choice(nodes, table, context);
+        }
+
         let Some(stagger) = self.stagger else { return };
-        match nodes.filter(|nodes| !nodes.is_all_at_once() && !nodes.is_leader()) {
-            _ if self.mtbf.is_some() => {
-                let reason = "with `mtbf`, each node has random times of its own";
-                table.report(
-                    "stagger",
-                    reason,
-                    "replace mtbf by `at` or `every`, or delete stagger",
-                );
-            }
-            Some(nodes) => self.spread = stagger.times(u64::from(nodes.size(&context.cluster) - 1)),
-            None => {
-                let reason = "`stagger` needs nodes that the fault can affect one by one";
-                table.report(
-                    "stagger",
-                    reason,
-                    "name nodes such as \"all\" or \"n0..n4\", or delete stagger",
-                );
-            }
+        if self.mtbf.is_some() {
+            let reason = "with `mtbf`, each node has random times of its own";
+            table.report("stagger", reason, "replace mtbf by `at` or `every`, or delete stagger");
+        } else if let Some(nodes) = nodes
+            && !nodes.is_all_at_once()
+            && !nodes.is_leader()
+        {
+            self.spread = stagger.times(u64::from(nodes.size(&context.cluster) - 1));
+        } else {
+            let reason = "`stagger` needs nodes that the fault can affect one by one";
+            let help = "name nodes such as \"all\" or \"n0..n4\", or delete stagger";
+            table.report("stagger", reason, help);
         }
     }
 
@@ -152,10 +149,11 @@ impl FaultTiming {
     ) {
         /// Drawing more random numbers would take longer than most runs.
         const MAX_RANDOM_NUMBERS: f64 = 1e10;
-        let (Selection::Random(_), Some(every)) = (target.selection(), self.every) else { return };
+
+        let Some(every) = self.every else { return };
         let count =
             context.duration.seconds() / every.seconds() * f64::from(context.cluster.members);
-        if count > MAX_RANDOM_NUMBERS {
+        if target.is_random() && count > MAX_RANDOM_NUMBERS {
             let reason =
                 format!("choosing nodes this often takes about {count:.0e} random numbers");
             let help = "choose a longer interval, or use mtbf, which needs fewer random numbers";
@@ -170,16 +168,18 @@ impl FaultTiming {
         context: &FaultContext,
     ) -> Vec<FaultOccurrence> {
         if target.is_all_at_once() {
-            let (shared, nodes) =
-                (self.network_occurrences(context), target.affected_by(0, context));
-            let of_nodes =
-                shared.iter().flat_map(|shared| nodes.iter().map(move |node| (*node, shared)));
-            let numbered =
-                |(number, (target, shared)): (usize, (FaultTarget, &FaultOccurrence))| {
-                    FaultOccurrence { fault_id: context.fault_id(number), target, ..*shared }
-                };
-            return of_nodes.enumerate().map(numbered).collect();
+            // The times are drawn once, and each node gets a copy with its own id.
+            let nodes = target.affected_by(0, context);
+            let mut occurrences = Vec::new();
+            for shared in self.network_occurrences(context) {
+                for &target in &nodes {
+                    let fault_id = context.fault_id(occurrences.len());
+                    occurrences.push(FaultOccurrence { fault_id, target, ..shared });
+                }
+            }
+            return occurrences;
         }
+
         let together = target.set().is_some() || self.is_staggered();
         self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
     }
@@ -191,9 +191,9 @@ impl FaultTiming {
         target: &Target,
         context: &FaultContext,
     ) -> (Vec<Range<u32>>, Vec<FaultOccurrence>) {
-        match target.set().filter(|_| !self.is_staggered()) {
-            Some(set) => (set.to_vec(), self.network_occurrences(context)),
-            None => (Vec::new(), self.occurrences(target, context)),
+        match target.set() {
+            Some(set) if !self.is_staggered() => (set.to_vec(), self.network_occurrences(context)),
+            _ => (Vec::new(), self.occurrences(target, context)),
         }
     }
 
@@ -217,18 +217,20 @@ impl FaultTiming {
             }
             return occurrences;
         }
-        let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
+
+        let first = self.first_start();
         for occurrence in 0.. {
-            // Stops when the offset no longer grows.
+            // The offset saturates at the longest span, which must end the loop, too.
             let offset = self.every.map_or(Span::ZERO, |every| every.times(occurrence));
             if Time::ZERO + first.earliest() + offset > context.end || offset == Span::LONGEST {
                 break;
             }
+
             for (position, target) in (0..).zip(affected(occurrence)) {
                 let offset = offset + self.stagger.unwrap_or_default().times(position);
                 let entity =
                     if together { context.shared_entity() } else { context.entity(target) };
-                let start = Time::ZERO + context.start_time(first, entity, occurrence) + offset;
+                let start = Time::ZERO + first.draw(context, entity, occurrence) + offset;
                 if start <= context.end {
                     let end = self.end_time(start, target, occurrence, context);
                     occurrences.push(FaultOccurrence {
@@ -256,12 +258,13 @@ impl FaultTiming {
     ) {
         let mut last_end = Time::ZERO;
         for occurrence in 0.. {
-            let uptime =
-                -libm::log1p(-context.time(context.entity(target), occurrence)) * mtbf.seconds();
+            let fraction = context.start_fraction(context.entity(target), occurrence);
+            let uptime = -libm::log1p(-fraction) * mtbf.seconds();
             let start = last_end + Span::from_seconds(uptime);
             if start > context.end {
                 return;
             }
+
             let end = self.end_time(start, target, occurrence, context);
             occurrences.push(FaultOccurrence {
                 fault_id: context.fault_id(occurrences.len()),
@@ -293,12 +296,18 @@ impl FaultTiming {
         Some(Span::from_seconds(self.r#for.as_ref()?.distribution().quantile(0.0)))
     }
 
+    /// Without `at`, a repeated fault first starts after one period.
+    fn first_start(&self) -> StartTime {
+        self.at.unwrap_or(StartTime::At(self.every.unwrap_or_default()))
+    }
+
     /// When it starts.
     pub(crate) fn start_times(&self) -> StartTimes {
         if let Some(mtbf) = self.mtbf {
             return StartTimes::Random(mtbf);
         }
-        let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
+
+        let first = self.first_start();
         StartTimes::Scheduled {
             first: MinMax { min: first.earliest(), max: first.latest() + self.spread },
             every: self.every,
@@ -317,7 +326,9 @@ impl FaultTiming {
 
     /// The same phase, without the whole periods before the first start.
     pub(super) fn in_first_period(&self) -> FaultTiming {
-        let (Some(at), Some(every)) = (self.at, self.every) else { return self.clone() };
+        let FaultTiming { at: Some(at), every: Some(every), .. } = *self else {
+            return self.clone();
+        };
         let skipped = every.times(at.earliest().nanos() / every.nanos());
         let between = MinMax { min: at.earliest() - skipped, max: at.latest() - skipped };
         FaultTiming { at: Some(StartTime::Between { between }), ..self.clone() }
@@ -330,13 +341,11 @@ impl FaultTiming {
 
     /// Whether it occurs once, and does not last for the whole measured time.
     pub fn is_one_off(&self, measured: Range<Span>) -> bool {
-        let StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, every: None } =
-            self.start_times()
-        else {
+        let StartTimes::Scheduled { first, every: None } = self.start_times() else {
             return false;
         };
-        latest > measured.start
-            || self.min_duration().is_some_and(|duration| earliest + duration < measured.end)
+        first.max > measured.start
+            || self.min_duration().is_some_and(|duration| first.min + duration < measured.end)
     }
 
     /// The periods in which every run has the fault; endlessly many if it repeats. There are none
@@ -351,7 +360,11 @@ impl FaultTiming {
             }
             _ => None,
         };
-        std::iter::successors(first, |last| Some(last.start + self.every?..last.end + self.every?))
+
+        std::iter::successors(first, |last| {
+            let every = self.every?;
+            Some(last.start + every..last.end + every)
+        })
     }
 
     /// How long it lasts, if that is always the same.
@@ -388,59 +401,23 @@ pub(super) fn fault_events(
     let mut events = Vec::with_capacity(2 * occurrences.len());
     for FaultOccurrence { fault_id, target, start, end } in occurrences {
         events.push((start, FaultEvent::Begin { fault_id, target, effect: effect.clone() }));
-        events.extend(end.map(|end| (end, FaultEvent::End { fault_id })));
+        if let Some(end) = end {
+            events.push((end, FaultEvent::End { fault_id }));
+        }
     }
     events
 }
 
-/// The random numbers of a fault.
-impl FaultContext {
-    pub(super) fn entity(&self, target: FaultTarget) -> u64 {
-        match target {
-            // A global monitor gets the faults that a monitor has in another topology.
-            FaultTarget::Node(node) if self.cluster.role(node) == NodeRole::Global => {
-                let other = Cluster::monitored(self.cluster.members, self.cluster.globals);
-                let monitor = other.monitor(self.cluster.number(node));
-                self.fault_index << 32 | other.random_stream_id(monitor)
-            }
-            FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
-            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => {
-                self.shared_entity()
-            }
-        }
-    }
-
-    /// The id of the occurrence after `others` earlier ones.
-    pub(super) fn fault_id(&self, others: usize) -> u64 {
-        self.fault_index << 32 | others as u64
-    }
-
-    /// The random stream id for nodes that are affected together, for the leader, and for the
-    /// network.
-    fn shared_entity(&self) -> u64 {
-        self.fault_index << 32 | u64::from(u32::MAX)
-    }
-
-    fn random(&self, purpose: RandomPurpose, entity: u64, occurrence: u64) -> Random {
-        self.random_streams.of(purpose).at(entity, occurrence)
-    }
-
-    /// A random number in [0, 1) that decides when an occurrence starts.
-    pub(super) fn time(&self, entity: u64, occurrence: u64) -> f64 {
-        self.random(RandomPurpose::FaultTime, entity, occurrence).fraction()
-    }
-
-    fn start_time(&self, start_time: StartTime, entity: u64, occurrence: u64) -> Span {
-        match start_time {
-            StartTime::At(at) => at,
-            StartTime::Between { between: MinMax { min: from, max: to } } => {
-                from + (to - from).fraction(self.time(entity, occurrence))
-            }
-        }
-    }
-}
-
 impl StartTime {
+    fn draw(self, context: &FaultContext, entity: u64, occurrence: u64) -> Span {
+        match self {
+            StartTime::At(at) => at,
+            StartTime::Between { between: MinMax { min, max } } => {
+                min + (max - min).fraction(context.start_fraction(entity, occurrence))
+            }
+        }
+    }
+
     fn earliest(self) -> Span {
         match self {
             StartTime::At(at) | StartTime::Between { between: MinMax { min: at, .. } } => at,
@@ -465,8 +442,7 @@ hbsim_base::table! {
 
 impl RandomTime {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        let MinMax { min: from, max: to } = self.between;
-        if to < from {
+        if self.between.max < self.between.min {
             let help = "write the earlier time first";
             table.report("between", "the second time is before the first", help);
         }

@@ -139,7 +139,7 @@ impl Cluster {
     /// All nodes with this role.
     #[inline]
     pub fn nodes_with_role(self, role: NodeRole) -> impl Iterator<Item = NodeId> + Clone {
-        node_ids(self.range(role))
+        self.range(role).map(NodeId)
     }
 
     /// All members.
@@ -180,7 +180,7 @@ impl Cluster {
     /// of other roles there are.
     #[inline]
     pub(crate) fn random_stream_id(self, node: NodeId) -> u64 {
-        const ROLE_BITS: u32 = 29;
+        const ROLE_SHIFT: u32 = 29;
         if self.is_member(node) {
             return u64::from(node.0);
         }
@@ -190,7 +190,7 @@ impl Cluster {
             NodeRole::Coordinator => 5,
             NodeRole::Global => 6,
         };
-        u64::from(role << ROLE_BITS | self.number(node))
+        u64::from(role << ROLE_SHIFT | self.number(node))
     }
 
     /// The name of `node`.
@@ -203,11 +203,6 @@ impl Cluster {
     pub fn rounds_to_spread(&self) -> u32 {
         self.members.next_power_of_two().ilog2() + 1
     }
-}
-
-#[inline]
-fn node_ids(range: Range<u32>) -> impl Iterator<Item = NodeId> + Clone {
-    range.map(NodeId)
 }
 
 /// The name of a node, such as `n12` or `m0`.

@@ -15,13 +15,13 @@ const INLINE_WORDS: usize = 16;
 pub(crate) struct EntrySet(SmallVec<[u64; INLINE_WORDS]>);
 
 impl EntrySet {
-    /// No entry of a table of this size.
+    /// An empty set for a table of this size.
     #[inline]
     pub(crate) fn none_of(entries: usize) -> EntrySet {
         EntrySet::with_words(entries.div_ceil(ENTRIES_PER_WORD))
     }
 
-    /// No entry of a table whose sets have this many words.
+    /// An empty set with this many words.
     #[inline(always)]
     pub(crate) fn with_words(length: usize) -> EntrySet {
         // A buffer of a known size is cleared without a call of a function.
@@ -31,10 +31,12 @@ impl EntrySet {
         })
     }
 
-    /// These entries of a table of this size.
+    /// The set of the `chosen` entries of a table of this size.
     pub(crate) fn of(entries: usize, chosen: impl IntoIterator<Item = usize>) -> EntrySet {
         let mut set = EntrySet::none_of(entries);
-        chosen.into_iter().for_each(|entry| set.insert(entry));
+        for entry in chosen {
+            set.insert(entry);
+        }
         set
     }
 
@@ -62,8 +64,9 @@ impl EntrySet {
     #[inline(always)]
     pub(crate) fn contains_all(&self, other: &EntrySet) -> bool {
         // Without an early exit, the compiler handles several words at once.
-        let (mine, theirs) = (self.words(), other.words());
-        let (theirs, mut missing) = (&theirs[..mine.len()], 0);
+        let mine = self.words();
+        let theirs = &other.words()[..mine.len()];
+        let mut missing = 0;
         for_each_word(mine.len(), |word| missing |= theirs[word] & !mine[word]);
         missing == 0
     }
@@ -83,7 +86,7 @@ impl EntrySet {
         self.insert_words(other.words());
     }
 
-    /// The same for the words of another set.
+    /// Inserts all entries of another set, which is given by its words.
     #[inline]
     pub(crate) fn insert_words(&mut self, words: &[u64]) {
         self.combine(words, |mine, theirs| mine | theirs);

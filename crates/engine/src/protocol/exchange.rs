@@ -97,7 +97,8 @@ impl JitteredInterval {
         if next > now {
             next
         } else {
-            next + self.interval.times((now - next).nanos() / self.interval.nanos() + 1)
+            let missed = (now - next).nanos() / self.interval.nanos() + 1;
+            next + self.interval.times(missed)
         }
     }
 

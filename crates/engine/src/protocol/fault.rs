@@ -2,9 +2,9 @@
 
 use hbsim_base::units::{Span, Time};
 
-use super::FaultEvent;
-use super::cluster::Cluster;
-use super::rng::RandomStreams;
+use super::cluster::{Cluster, NodeRole};
+use super::rng::{Random, RandomPurpose, RandomStreams};
+use super::{FaultEvent, FaultTarget};
 
 /// Something that goes wrong. All faults are planned before the run.
 ///
@@ -38,4 +38,42 @@ pub struct FaultContext {
     pub(crate) end: Time,
     /// The source of random numbers.
     pub(crate) random_streams: RandomStreams,
+}
+
+impl FaultContext {
+    /// The id of the random streams that this fault uses for a target.
+    pub(crate) fn entity(&self, target: FaultTarget) -> u64 {
+        match target {
+            // A global monitor gets the faults that a monitor has in another topology.
+            FaultTarget::Node(node) if self.cluster.role(node) == NodeRole::Global => {
+                let other = Cluster::monitored(self.cluster.members, self.cluster.globals);
+                let monitor = other.monitor(self.cluster.number(node));
+                self.fault_index << 32 | other.random_stream_id(monitor)
+            }
+            FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
+            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => {
+                self.shared_entity()
+            }
+        }
+    }
+
+    /// The id of the occurrence after `others` earlier ones.
+    pub(crate) fn fault_id(&self, others: usize) -> u64 {
+        self.fault_index << 32 | others as u64
+    }
+
+    /// The random stream id for nodes that are affected together, for the leader, and for the
+    /// network.
+    pub(crate) fn shared_entity(&self) -> u64 {
+        self.fault_index << 32 | u64::from(u32::MAX)
+    }
+
+    pub(crate) fn random(&self, purpose: RandomPurpose, entity: u64, occurrence: u64) -> Random {
+        self.random_streams.of(purpose).at(entity, occurrence)
+    }
+
+    /// A random number in [0, 1) that decides when an occurrence starts.
+    pub(crate) fn start_fraction(&self, entity: u64, occurrence: u64) -> f64 {
+        self.random(RandomPurpose::FaultTime, entity, occurrence).fraction()
+    }
 }

@@ -1,10 +1,11 @@
 //! What faults do to nodes and to the network.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use hbsim_base::units::Span;
+use hbsim_base::units::{Span, Time};
 use serde::Serialize;
 
 use super::Latency;
@@ -30,6 +31,15 @@ pub enum FaultEvent {
 }
 
 impl FaultEvent {
+    /// When each fault of a plan ends, by its number. Faults without an end are missing.
+    pub(crate) fn end_times(plan: &[(Time, FaultEvent)]) -> BTreeMap<u64, Time> {
+        let ends = plan.iter().filter_map(|(time, event)| match event {
+            FaultEvent::End { fault_id } => Some((*fault_id, *time)),
+            FaultEvent::Begin { .. } => None,
+        });
+        ends.collect()
+    }
+
     /// Whether links begin to lose some of their packets, but not all.
     pub fn begins_chance_loss(&self) -> bool {
         matches!(self, FaultEvent::Begin { effect: FaultEffect::Degradation(links), .. }
@@ -256,7 +266,9 @@ impl NetworkPartition {
             } else if let Some(position) = side.iter().position(|nodes| nodes.contains(&leader.0)) {
                 let Range { start, end } = side.remove(position);
                 side.extend([start..leader.0, leader.0 + 1..end]);
-                side.extend(substitute.map(only));
+                if let Some(substitute) = substitute {
+                    side.push(only(substitute));
+                }
                 side.retain(|nodes| !nodes.is_empty());
             }
         }
@@ -286,18 +298,23 @@ impl NetworkPartition {
     /// The nodes that it separates from the rest: those that are isolated, or those outside the
     /// largest side.
     pub fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+        if self.sides.is_empty() {
+            return Vec::from_iter(affected);
+        }
+
+        let mut sides = Vec::from_iter(&self.sides);
         // Of equal sides, the one with the last node counts. That is a monitor, if there is one.
-        let rank = |side: &usize| {
-            let ranges = self.sides[*side].iter();
-            (
-                ranges.clone().map(ExactSizeIterator::len).sum::<usize>(),
-                ranges.map(|range| range.end).max(),
-            )
-        };
-        let largest = (0..self.sides.len()).max_by_key(rank).filter(|_| self.sides.len() > 1);
-        let others = self.sides.iter().enumerate().filter(|(side, _)| Some(*side) != largest);
-        let nodes = others.flat_map(|(_, ranges)| ranges.iter().cloned().flatten()).map(NodeId);
-        nodes.chain(affected.filter(|_| self.sides.is_empty())).collect()
+        let largest = (0..sides.len()).max_by_key(|&side| {
+            let size: usize = sides[side].iter().map(ExactSizeIterator::len).sum();
+            let end = sides[side].iter().map(|range| range.end).max();
+            (size, end)
+        });
+        if sides.len() > 1
+            && let Some(largest) = largest
+        {
+            sides.remove(largest);
+        }
+        sides.into_iter().flatten().cloned().flatten().map(NodeId).collect()
     }
 }
 

@@ -17,9 +17,9 @@ use super::cluster::NodeId;
 use super::rng::{RandomPurpose, RandomStreams};
 use super::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 
-/// A group has at most this share of all members, and of the members that are cut off or disturbed
-/// in the same way.
+/// A group has at most one in this many of all members.
 const GROUPS_OF_ALL: usize = 32;
+/// A group also has at most one in this many members of its [`Stratum`].
 const GROUPS_OF_STRATUM: usize = 8;
 /// Where faults differ, a group is at most a third as large as all groups with longer faults
 /// together.
@@ -38,7 +38,7 @@ pub struct FollowedMembers {
     /// For each entry, the members that it stands for. The followed one comes first. Empty if all
     /// are followed.
     groups: Vec<Vec<NodeId>>,
-    /// By member.
+    /// The entry of each member, if it is followed. Empty if all are followed.
     entries: Vec<Option<u32>>,
 }
 
@@ -54,6 +54,16 @@ struct Exposure {
     disturbed: Span,
 }
 
+/// What members must have in common to stand for each other.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Stratum<Links> {
+    /// The binary logarithm of the length of their longest partition. Long ones come first.
+    partition_magnitude: Reverse<Option<u32>>,
+    side: usize,
+    is_disturbed: bool,
+    links: Links,
+}
+
 impl FollowedMembers {
     /// All members. The entry of each is its number.
     pub(crate) const ALL: FollowedMembers =
@@ -62,6 +72,7 @@ impl FollowedMembers {
     /// About how many members a sample has, besides those that crash.
     pub fn expected_sample(members: f64, kinds_of_faults: usize) -> f64 {
         let largest_group = (members / GROUPS_OF_ALL as f64).max(1.0);
+        // The groups with the longest faults grow geometrically until they have that size.
         let growing_groups = libm::log(largest_group) / libm::log(1.0 + 1.0 / GROWTH as f64);
         (GROUPS_OF_ALL as f64 + kinds_of_faults.min(2) as f64 * growing_groups).min(members)
     }
@@ -81,21 +92,18 @@ impl FollowedMembers {
         let mut strata: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         let mut groups = Vec::new();
         for (member, exposure) in (0..members).map(NodeId).zip(&exposures) {
-            let (length, side) = exposure.cut_off;
-            let is_disturbed = exposure.disturbed > Span::ZERO;
             if exposure.crashes {
                 groups.push(vec![member]);
-            } else {
-                strata
-                    .entry((
-                        Reverse(length.nanos().checked_ilog2()),
-                        side,
-                        is_disturbed,
-                        links_of(member),
-                    ))
-                    .or_default()
-                    .push(member);
+                continue;
             }
+            let (length, side) = exposure.cut_off;
+            let stratum = Stratum {
+                partition_magnitude: Reverse(length.nanos().checked_ilog2()),
+                side,
+                is_disturbed: exposure.disturbed > Span::ZERO,
+                links: links_of(member),
+            };
+            strata.entry(stratum).or_default().push(member);
         }
 
         // Each stratum is cut into groups, beginning with its worst faults, and one member of each
@@ -110,12 +118,15 @@ impl FollowedMembers {
             let largest = (members as usize)
                 .div_ceil(GROUPS_OF_ALL)
                 .min(stratum.len().div_ceil(GROUPS_OF_STRATUM));
+
             let mut start = 0;
             while start < stratum.len() {
                 let next = &stratum[start..stratum.len().min(start + largest)];
                 let are_alike = severity(&next[0]) == severity(&next[next.len() - 1]);
                 let size =
                     if are_alike { next.len() } else { (start / GROWTH).clamp(1, next.len()) };
+
+                // The followed member comes first in its group.
                 let mut group = next[..size].to_vec();
                 group.swap(0, random.below(size as u32) as usize);
                 groups.push(group);
@@ -124,7 +135,9 @@ impl FollowedMembers {
         }
 
         let mut entries = vec![None; members as usize];
-        (0..).zip(&groups).for_each(|(entry, group)| entries[group[0].index()] = Some(entry));
+        for (entry, group) in (0..).zip(&groups) {
+            entries[group[0].index()] = Some(entry);
+        }
         FollowedMembers { groups, entries }
     }
 
@@ -166,20 +179,21 @@ impl FollowedMembers {
         self.entry_of(member).map_or(0, |entry| self.weight_at(entry))
     }
 
-    /// These members.
+    /// The members for which a followed one stands, beginning with itself.
     pub fn group_of(&self, member: NodeId) -> impl Iterator<Item = NodeId> {
         let group = self.entry_of(member).and_then(|entry| self.groups.get(entry));
-        [member].into_iter().chain(group.into_iter().flat_map(|group| group[1..].iter().copied()))
+        let others = match group {
+            Some(group) => &group[1..],
+            None => &[],
+        };
+        std::iter::once(member).chain(others.iter().copied())
     }
 }
 
-/// By member.
+/// What the faults of a run do to each member.
 fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Exposure> {
-    let ended = |(time, event): &(Time, FaultEvent)| match event {
-        FaultEvent::End { fault_id } => Some((*fault_id, *time)),
-        FaultEvent::Begin { .. } => None,
-    };
-    let ends: BTreeMap<u64, Time> = faults.iter().filter_map(ended).collect();
+    let ends = FaultEvent::end_times(faults);
+
     let mut exposures = vec![Exposure::default(); members as usize];
     for (start, event) in faults.iter().filter(|(start, _)| *start <= end) {
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
@@ -210,10 +224,14 @@ fn affected(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32)> {
         },
         _ => Vec::new(),
     };
-    let numbered = sides.into_iter().enumerate();
-    numbered
-        .flat_map(|(side, nodes)| nodes.iter().cloned().flatten().map(move |node| (side, node)))
-        .collect()
+
+    let mut nodes = Vec::new();
+    for (side, ranges) in sides.into_iter().enumerate() {
+        for node in ranges.iter().cloned().flatten() {
+            nodes.push((side, node));
+        }
+    }
+    nodes
 }
 
 #[cfg(test)]

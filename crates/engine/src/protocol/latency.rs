@@ -38,11 +38,13 @@ pub trait Sampler {
 
     /// Adds to each time the latency for `random.at(time)`.
     fn add_latencies(&self, times: &mut [Time], random: RandomByTime) {
-        times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
+        for time in times {
+            *time += self.latency(random.at(*time));
+        }
     }
 
-    /// The same, but it may add an upper bound. The result must be in the same second as the exact
-    /// one.
+    /// Like `add_latencies`, but may add upper bounds instead. Each result must be in the same
+    /// second as the exact one.
     fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
         self.add_latencies(times, random);
     }

@@ -93,9 +93,12 @@ impl<V> NodeMap<V> {
                 let previous = map.insert(node, value);
                 *highest = node.max(*highest);
                 if map.len() >= MIN_ENTRIES && highest.index() < SLOTS_PER_ENTRY * map.len() {
-                    let (mut slots, entries) = (Vec::new(), map.len());
+                    let entries = map.len();
+                    let mut slots = Vec::new();
                     slots.resize_with(highest.index() + 1, || None);
-                    map.drain().for_each(|(node, value)| slots[node.index()] = Some(value));
+                    for (node, value) in map.drain() {
+                        slots[node.index()] = Some(value);
+                    }
                     *self = NodeMap::Table { slots, entries };
                 }
                 previous
@@ -103,9 +106,8 @@ impl<V> NodeMap<V> {
             NodeMap::Table { slots, entries } => {
                 if slots.capacity() <= node.index() {
                     // Doubling would waste too much in thousands of tables.
-                    slots.reserve_exact(
-                        node.index() + 1 - slots.len() + slots.len() / SLOTS_PER_ENTRY,
-                    );
+                    let missing = node.index() + 1 - slots.len();
+                    slots.reserve_exact(missing + slots.len() / SLOTS_PER_ENTRY);
                 }
                 if slots.len() <= node.index() {
                     slots.resize_with(node.index() + 1, || None);
@@ -121,13 +123,16 @@ impl<V> NodeMap<V> {
         match self {
             NodeMap::Sparse { map, .. } => map.remove(&node),
             NodeMap::Table { slots, entries } => {
-                slots.get_mut(node.index())?.take().inspect(|_| *entries -= 1)
+                let value = slots.get_mut(node.index())?.take()?;
+                *entries -= 1;
+                Some(value)
             }
         }
     }
 
     /// The values in the order of their nodes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &V)> {
+        // Both variants must return the same type of iterator, so one of its two parts is empty.
         let (mut sparse, slots) = match self {
             NodeMap::Sparse { map, .. } => {
                 (map.iter().map(|(node, value)| (*node, value)).collect(), &[][..])
@@ -155,7 +160,8 @@ mod tests {
 
     #[test]
     fn it_behaves_like_a_tree_before_and_after_it_becomes_a_table() {
-        let (mut map, mut tree) = (NodeMap::default(), BTreeMap::new());
+        let mut map = NodeMap::default();
+        let mut tree = BTreeMap::new();
         for step in 0..2000_u32 {
             let node = NodeId(step * 37 % (100 + step / 4));
             match step % 3 {

@@ -18,7 +18,7 @@ pub(crate) fn prefetch<T>(value: &T) {
     }
 }
 
-/// The same for all items of a list.
+/// Begins to load all items of a list.
 #[inline(always)]
 pub(crate) fn prefetch_all<T>(items: &[T]) {
     let start = items.as_ptr().cast::<u8>();

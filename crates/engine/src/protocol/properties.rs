@@ -166,8 +166,11 @@ impl Properties {
     /// The nodes whose opinions of `subject` count in the results, including `subject` itself.
     /// `None` if these are the nodes that watch it at the time.
     pub fn counted_observers(&self, cluster: Cluster, subject: NodeId) -> Option<[Range<u32>; 2]> {
+        if !self.counts_all_opinions() {
+            return None;
+        }
+
         let observers = match &self.watches {
-            _ if !self.counts_all_opinions() => return None,
             Watches::Groups(groups) => {
                 let position = groups.partition_point(|group| group.subjects.end <= subject.0);
                 groups.get(position).map_or(0..0, |group| group.observers.clone())
@@ -182,8 +185,11 @@ impl Properties {
     /// The members of which the opinions of `observer` count, including `observer` itself. Empty if
     /// only those of the present observers count.
     pub(crate) fn counted_subjects(&self, cluster: Cluster, observer: NodeId) -> Range<u32> {
+        if !self.counts_all_opinions() {
+            return 0..0;
+        }
+
         match (&self.watches, cluster.role(observer)) {
-            _ if !self.counts_all_opinions() => 0..0,
             (_, NodeRole::Global) => cluster.range(NodeRole::Member),
             (Watches::Groups(_), _) => self.watches.subjects_in_group(observer),
             (_, NodeRole::Member) => cluster.range(NodeRole::Member),
@@ -194,12 +200,12 @@ impl Properties {
     /// The number of pairs whose opinions count; `None` if these are the pairs in which one watches
     /// the other.
     pub(crate) fn counted_pairs(&self, cluster: Cluster) -> Option<u64> {
-        let observers = |subject: NodeId| {
-            let ranges = self.counted_observers(cluster, subject)?;
-            let others =
-                ranges.iter().map(|range| range.len() - usize::from(range.contains(&subject.0)));
-            Some(others.sum::<usize>() as u64)
-        };
-        cluster.all_members().map(observers).sum()
+        let mut pairs = 0;
+        for subject in cluster.all_members() {
+            for observers in self.counted_observers(cluster, subject)? {
+                pairs += observers.len() as u64 - u64::from(observers.contains(&subject.0));
+            }
+        }
+        Some(pairs)
     }
 }

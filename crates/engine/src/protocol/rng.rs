@@ -148,7 +148,7 @@ impl Random {
     /// A random number in [0, 1), a multiple of 2⁻⁵³.
     #[inline]
     pub fn fraction(&mut self) -> f64 {
-        (self.bits() >> 11) as f64 * (1.0 / (1u64 << 53) as f64)
+        (self.bits() >> (u64::BITS - FRACTION_BITS)) as f64 * (1.0 / (1u64 << FRACTION_BITS) as f64)
     }
 
     /// A random integer below `bound`, which must not be zero. The bias is at most 2⁻³².
@@ -175,7 +175,7 @@ pub(crate) struct Bernoulli {
 impl Bernoulli {
     /// Converts a probability.
     pub(crate) fn new(probability: f64) -> Bernoulli {
-        Bernoulli { threshold: (probability * (1u64 << 53) as f64).ceil() as u64 }
+        Bernoulli { threshold: (probability * (1u64 << FRACTION_BITS) as f64).ceil() as u64 }
     }
 
     /// Whether it is above zero.
@@ -187,7 +187,7 @@ impl Bernoulli {
     /// Returns true with this probability.
     #[inline]
     pub(crate) fn occurs(self, mut random: Random) -> bool {
-        random.bits() >> 11 < self.threshold
+        random.bits() >> (u64::BITS - FRACTION_BITS) < self.threshold
     }
 }
 
@@ -211,6 +211,9 @@ impl rand::TryRng for Random {
         Ok(())
     }
 }
+
+/// A random fraction has as many bits as an `f64` can hold exactly.
+const FRACTION_BITS: u32 = 53;
 
 /// 2⁶⁴ divided by the golden ratio. Its multiples are evenly distributed (Knuth, vol. 3, section
 /// 6.4).
@@ -236,7 +239,8 @@ mod tests {
     fn an_event_occurs_exactly_if_the_random_fraction_is_below_its_probability() {
         for index in 0..1000 {
             let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Loss).at(0, index);
-            let (start, fraction) = (random, random.fraction());
+            let start = random;
+            let fraction = random.fraction();
             for probability in [0.0, 0.01, fraction.next_down(), fraction, fraction.next_up(), 1.0]
             {
                 assert_eq!(
@@ -282,7 +286,10 @@ mod tests {
     fn first_values_of_neighbouring_streams_are_uniform_and_uncorrelated() {
         let source = RandomStreams::new(42, 5).of(RandomPurpose::Latency);
         let draw = |entity, index| source.at(entity, index).fraction();
-        let (mut sum, mut squares, mut along, mut across) = (0.0, 0.0, 0.0, 0.0);
+        let mut sum = 0.0;
+        let mut squares = 0.0;
+        let mut along = 0.0;
+        let mut across = 0.0;
         let mut cells = [0u32; 64];
         let count = 100.0 * 100.0;
         for entity in 0..100 {
@@ -295,6 +302,7 @@ mod tests {
                 cells[(x * 64.0) as usize] += 1;
             }
         }
+
         let sigma = 1.0 / f64::sqrt(12.0 * count);
         assert!((sum / count - 0.5).abs() < 4.0 * sigma);
         assert!((squares / count - 1.0 / 3.0).abs() < 4.0 * f64::sqrt(4.0 / 45.0 / count));

@@ -19,11 +19,11 @@ use super::NodeId;
 pub(crate) struct Succession {
     /// The node that took over last, even if it has crashed since.
     leader: Option<NodeId>,
-    /// When it stepped down or restarted, if it has.
+    /// When that leader stepped down or restarted, if it has.
     resigned_at: Option<Time>,
-    /// The nodes that have received a packet which it sent after that.
+    /// The nodes that have received a packet which the leader sent after its resignation.
     heard_after_resignation: BTreeSet<NodeId>,
-    /// The nodes that have exchanged a packet with it.
+    /// The nodes that have exchanged a packet with the leader.
     contacts: BTreeSet<NodeId>,
     /// A leader that was replaced without ever stepping down, and has outlasted its successor.
     /// Without a quorum, that is how a split brain ends.
@@ -42,7 +42,9 @@ impl Succession {
 
         let mut dead = std::mem::take(&mut self.dead);
         dead.remove(&leader);
-        dead.extend(missed);
+        if let Some(predecessor) = missed {
+            dead.insert(predecessor);
+        }
         *self = Succession { leader: Some(leader), dead, ..Succession::default() };
         missed
     }
@@ -52,7 +54,9 @@ impl Succession {
         if self.leader == Some(node) {
             self.resigned_at.get_or_insert(now);
         }
-        self.returning.take_if(|returning| *returning == node);
+        if self.returning == Some(node) {
+            self.returning = None;
+        }
     }
 
     /// A packet between the leader and a former one ends the verdict. Either direction counts,
@@ -77,7 +81,9 @@ impl Succession {
         if acting == Some(from) && acting != self.leader && reaches_cluster {
             self.returning = acting;
         }
-        self.contacts.extend(self.partner_of_leader(from, to));
+        if let Some(partner) = self.partner_of_leader(from, to) {
+            self.contacts.insert(partner);
+        }
     }
 
     /// The other end of a packet from or to the leader.

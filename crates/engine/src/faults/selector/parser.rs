@@ -1,0 +1,368 @@
+//! Parses selectors such as `"n0..n9"` or `"random:2%"`.
+//!
+//! The help for a wrong selector suggests only selectors that this scenario accepts.
+
+use std::ops::Range;
+
+use hbsim_base::config::{Value, ValueKind, ValuePosition, closest_match};
+use hbsim_base::error::{MisfitCause, printable};
+
+use super::{Selection, Target, merge_ranges};
+use crate::faults::FaultReadContext;
+use crate::protocol::{Cluster, NodeId, NodeRole};
+
+/// Parses one value of the scenario. Its methods return `None` after an error was reported.
+pub(super) struct SelectorParser<'a, 'p> {
+    pub(super) value: &'a Value,
+    pub(super) position: &'a ValuePosition<'p>,
+    pub(super) context: &'a FaultReadContext<'a>,
+    /// What the value stands for, in the words of an error.
+    pub(super) expected: &'static str,
+    /// Whether the value is an item of a list.
+    pub(super) in_list: bool,
+}
+
+impl SelectorParser<'_, '_> {
+    /// Parses a string or a list of strings.
+    pub(super) fn target(&self) -> Option<Target> {
+        let ValueKind::List(items) = &self.value.kind else {
+            let (name, selection) = self.selector()?;
+            return Some(Target { names: vec![name], selection });
+        };
+        if items.is_empty() {
+            let reason = format!("expected {}, found an empty list", self.expected);
+            return self.error(reason, self.help());
+        }
+
+        // Goes on after a wrong item, so that every error is reported.
+        let mut names = Vec::new();
+        let mut nodes = Vec::new();
+        for value in items {
+            let item = SelectorParser { value, in_list: true, ..*self };
+            if let Some((name, ranges)) = item.list_item() {
+                names.push(name);
+                nodes.extend(ranges);
+            }
+        }
+        if names.len() < items.len() {
+            return None;
+        }
+        Some(Target { names, selection: Selection::Together(merge_ranges(nodes)) })
+    }
+
+    /// Parses an item of a list, which must be a fixed set. Returns its text, too.
+    fn list_item(&self) -> Option<(String, Vec<Range<u32>>)> {
+        let (text, selection) = self.selector()?;
+        let Selection::Together(ranges) = selection else {
+            let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, \
+                `hosts`, `switch` or `leader`";
+            return self.error("a list can hold only names, ranges and regions", help);
+        };
+        Some((text, ranges))
+    }
+
+    /// Parses a single selector. Returns its text, too.
+    fn selector(&self) -> Option<(String, Selection)> {
+        let text = match &self.value.kind {
+            ValueKind::Text(text) if !text.trim().is_empty() => printable(text.trim()),
+            other => {
+                let reason = format!("expected {}, found {}", self.expected, other.describe());
+                return self.error(reason, self.help());
+            }
+        };
+
+        let nodes = |range: Range<u32>| Selection::Together(vec![range]);
+        let selection = match text.as_str() {
+            "all" => nodes(self.context.cluster.range(NodeRole::Member)),
+            "each" => Selection::Each,
+            "hosts" if self.context.has_one_host => Selection::AllAtOnce,
+            "everybody" | "hosts" => Selection::EveryNode,
+            "switch" => Selection::AllAtOnce,
+            "monitors" => nodes(self.observers(&text, NodeRole::Monitor)?),
+            "coordinators" => nodes(self.observers(&text, NodeRole::Coordinator)?),
+            "globals" => nodes(self.observers(&text, NodeRole::Global)?),
+            "leader" if self.context.has_leader => Selection::Leader,
+            "leader" => {
+                let example = self.example();
+                let help = format!("{example}, or use a topology with a leader: kind = \"leader\"");
+                return self.conflict("this topology has no leader", help);
+            }
+            name => {
+                if let Some(share) = name.strip_prefix("random:") {
+                    Selection::Random(self.random_count(share.trim())?)
+                } else if let Some(name) = name.strip_prefix("region:") {
+                    Selection::Together(self.region(name.trim())?)
+                } else if let Some((first, last)) = name.split_once("..") {
+                    nodes(self.range(name, first.trim(), last.trim())?)
+                } else {
+                    let NodeId(node) = self.node(name)?;
+                    nodes(node..node + 1)
+                }
+            }
+        };
+        Some((text, selection))
+    }
+
+    /// Parses a range such as `n0..n9`, which includes both ends.
+    fn range(&self, name: &str, first: &str, last: &str) -> Option<Range<u32>> {
+        let cluster = self.context.cluster;
+        if !first.is_empty() && !last.is_empty() {
+            let first = self.node(first)?;
+            let last = self.node(last)?;
+            if first <= last && cluster.role(first) == cluster.role(last) {
+                return Some(first.0..last.0 + 1);
+            }
+        }
+
+        let help = "write two nodes of the same role, the lower one first: \"n0..n9\"";
+        self.error(format!("`{name}` is not a range"), help)
+    }
+
+    /// Parses what follows `random:`, a number or a percentage of the members.
+    fn random_count(&self, share: &str) -> Option<u32> {
+        let members = self.context.cluster.members;
+        let count = if let Some(percent) = share.strip_suffix('%')
+            && let Ok(percent) = percent.trim().parse::<f64>()
+            && percent > 0.0
+            && percent <= 100.0
+        {
+            let rounded = (percent / 100.0 * f64::from(members) + 0.5) as u32;
+            rounded.max(1)
+        } else if let Ok(count) = share.parse::<u32>()
+            && count > 0
+        {
+            count
+        } else {
+            let reason = format!("`random:{share}` is neither a number nor a percentage");
+            return self.error(reason, "write \"random:5\" or \"random:2%\"");
+        };
+
+        if count > members {
+            let reason = format!("{count} nodes are more than the {members} in the cluster");
+            let help = format!(
+                "use a cluster of at least {count} nodes, or choose fewer for this fault, such \
+                as \"random:10%\""
+            );
+            return self.conflict(reason, help);
+        }
+        Some(count)
+    }
+
+    fn region(&self, name: &str) -> Option<Vec<Range<u32>>> {
+        let regions = self.context.regions?;
+        if let Some(region) = regions.iter().find(|region| region.name == name) {
+            return Some(merge_ranges(region.machines.clone()));
+        }
+
+        let known: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
+        let help = if let Some(closest) = closest_match(name, known.iter().copied()) {
+            format!("did you mean \"region:{closest}\"?")
+        } else if known.is_empty() {
+            "name the regions: [cluster] regions = { eu = 200, us = 300 }".to_owned()
+        } else {
+            format!("the regions are {}", known.join(", "))
+        };
+        self.error(format!("there is no region `{name}`"), help)
+    }
+
+    /// The nodes of a role other than member.
+    fn observers(&self, name: &str, role: NodeRole) -> Option<Range<u32>> {
+        let range = self.context.cluster.range(role);
+        if range.is_empty() {
+            return self.conflict(format!("this topology has no {name}"), self.available_roles());
+        }
+        Some(range)
+    }
+
+    /// Parses the name of a node: the letter of its role, and its number.
+    fn node(&self, name: &str) -> Option<NodeId> {
+        if let Some(suffix) = name.strip_prefix("c-") {
+            return self.coordinator(name, suffix);
+        }
+
+        let reason = format!("there is no node `{name}`");
+        for role in [NodeRole::Member, NodeRole::Monitor, NodeRole::Global] {
+            let letter = role.name_prefix();
+            if let Some(digits) = name.strip_prefix(letter)
+                && is_number(digits)
+            {
+                let Range { start, end } = self.context.cluster.range(role);
+                let count = end - start;
+                return match digits.parse::<u32>() {
+                    Ok(number) if number < count => Some(NodeId(start + number)),
+                    _ if count == 0 => self.conflict(reason, self.available_roles()),
+                    _ => self.conflict(reason, format!("the last one is {letter}{}", count - 1)),
+                };
+            }
+        }
+
+        let help = if is_number(name) {
+            format!("did you mean n{name}?")
+        } else if let Some(closest) = self.closest(name) {
+            format!("did you mean \"{closest}\"?")
+        } else {
+            self.help()
+        };
+        self.error(reason, help)
+    }
+
+    /// Parses the name of a coordinator, which contains its region and its number there: `c-eu-0`.
+    fn coordinator(&self, name: &str, suffix: &str) -> Option<NodeId> {
+        let Range { start, end } = self.observers("coordinators", NodeRole::Coordinator)?;
+        let names: Vec<&str> =
+            self.context.groups.iter().map(|(group, _)| group.as_str()).collect();
+        // There are no groups if `[cluster]` has an error.
+        let per_region = (end - start).checked_div(names.len() as u32)?;
+
+        let (mut region, digits) = suffix.rsplit_once('-').unwrap_or((suffix, ""));
+        if let Some(position) = names.iter().position(|known| *known == region)
+            && is_number(digits)
+            && let Ok(number) = digits.parse::<u32>()
+            && number < per_region
+        {
+            return Some(NodeId(start + position as u32 * per_region + number));
+        }
+
+        if !names.contains(&region) {
+            region = closest_match(region, names.iter().copied()).unwrap_or(names[0]);
+        }
+        let last = per_region.saturating_sub(1);
+        let help = format!("the last one of {region} is c-{region}-{last}");
+        self.conflict(format!("there is no coordinator `{name}`"), help)
+    }
+
+    // Errors and their help.
+
+    fn error<T>(&self, reason: impl Into<String>, help: impl Into<String>) -> Option<T> {
+        self.position.report_with_help(self.value, reason, help)
+    }
+
+    /// Reports a selector that could be right with another topology or cluster.
+    fn conflict<T>(&self, reason: impl Into<String>, help: String) -> Option<T> {
+        self.position.report_misfit(self.value, MisfitCause::Conflict, reason, help)
+    }
+
+    /// Help for an unknown monitor: the roles that exist.
+    fn available_roles(&self) -> String {
+        let cluster = self.context.cluster;
+        let counts = [
+            (cluster.monitors, "monitors"),
+            (cluster.coordinators, "coordinators"),
+            (cluster.globals, "globals"),
+        ];
+        let roles: Vec<&str> =
+            counts.into_iter().filter(|(count, _)| *count > 0).map(|(_, name)| name).collect();
+
+        if roles.is_empty() {
+            format!("its members monitor each other: {}", self.example())
+        } else {
+            format!("name a role that this topology has: \"{}\"", roles.join("\" or \""))
+        }
+    }
+
+    /// An example, and all other possibilities.
+    fn help(&self) -> String {
+        let words = self.words().join(", ");
+        match self.position.key() {
+            "groups" => format!("{}; a group can hold {words}", self.example()),
+            _ if self.in_list => format!("{}; such a list can hold {words}", self.example()),
+            _ => format!("{}, or one of {words}", self.example()),
+        }
+    }
+
+    fn example(&self) -> String {
+        match self.position.key() {
+            "groups" => format!("write groups = {}", example_of_groups(self.context)),
+            key if self.in_list => {
+                format!(
+                    "write {key} = [\"{}\", \"{}\"]",
+                    self.example_member(),
+                    self.example_members()
+                )
+            }
+            key => format!("write {key} = \"{}\"", self.example_member()),
+        }
+    }
+
+    /// The selector that `word` is probably meant to be.
+    fn closest(&self, word: &str) -> Option<String> {
+        let mut regions = self.context.regions.unwrap_or_default().iter();
+        if regions.any(|region| region.name == word) {
+            return Some(format!("region:{}", printable(word)));
+        }
+        let words = self.words();
+        closest_match(word, words.iter().map(String::as_str)).map(str::to_owned)
+    }
+
+    /// All possibilities, one of each sort.
+    fn words(&self) -> Vec<String> {
+        let FaultReadContext { cluster, regions, has_leader, .. } = *self.context;
+        let allows_random = ["nodes", "isolate"].contains(&self.position.key()) && !self.in_list;
+        let region = regions.and_then(|regions| regions.first()).map(|region| region.name.as_str());
+
+        // Each selector, and whether this scenario accepts it here.
+        let words = [
+            (true, "all".to_owned()),
+            (allows_random, "each".to_owned()),
+            (allows_random && cluster.non_members() > 0, "everybody".to_owned()),
+            (allows_random, "hosts".to_owned()),
+            (allows_random, "switch".to_owned()),
+            (cluster.monitors > 0, "monitors".to_owned()),
+            (cluster.coordinators > 0, "coordinators".to_owned()),
+            (cluster.globals > 0, "globals".to_owned()),
+            (allows_random && has_leader, "leader".to_owned()),
+            (allows_random, format!("random:{}", cluster.members.min(5))),
+            (allows_random && cluster.members >= 25, "random:2%".to_owned()),
+            (region.is_some(), format!("region:{}", region.unwrap_or_default())),
+            (true, self.example_member()),
+            (true, self.example_members()),
+            (cluster.monitors > 0, "m0".to_owned()),
+            (
+                cluster.coordinators > 0 && regions.is_some(),
+                format!("c-{}-0", region.unwrap_or("0")),
+            ),
+            (cluster.globals > 0, "g0".to_owned()),
+        ];
+        words.into_iter().filter(|(is_available, _)| *is_available).map(|(_, word)| word).collect()
+    }
+
+    fn example_member(&self) -> String {
+        format!("n{}", last_member(self.context.cluster).min(3))
+    }
+
+    fn example_members(&self) -> String {
+        format!("n0..n{}", last_member(self.context.cluster).min(9))
+    }
+}
+
+fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Two groups that exist in this cluster.
+pub(in crate::faults) fn example_of_groups(context: &FaultReadContext<'_>) -> String {
+    let cluster = context.cluster;
+    let observer = match (cluster.monitors, cluster.globals) {
+        (0, 0) => "",
+        (0, _) => "g0",
+        (_, _) => "m0",
+    };
+    match (last_member(cluster).min(9), observer) {
+        (0 | 1, "") => "[\"n0\", \"n1\"]".to_owned(),
+        (0, observer) => format!("[\"n0\", \"{observer}\"]"),
+        (1, observer) => format!("[\"n0\", [\"n1\", \"{observer}\"]]"),
+        (last, observer) => {
+            let half = last / 2;
+            let others = format!("\"n{}..n{last}\"", half + 1);
+            match observer {
+                "" => format!("[\"n0..n{half}\", {others}]"),
+                observer => format!("[\"n0..n{half}\", [{others}, \"{observer}\"]]"),
+            }
+        }
+    }
+}
+
+/// The number of the last member.
+fn last_member(cluster: Cluster) -> u32 {
+    cluster.members.saturating_sub(1)
+}
