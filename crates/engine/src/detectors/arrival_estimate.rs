@@ -56,10 +56,13 @@ impl ArrivalEstimate {
         self.last_arrival = arrival.counts_from;
         let sent = nanos_of(arrival.sent);
         if self.has_no_heartbeat() {
-            (self.first_arrival, self.newest_due) = (arrival.counts_from, sent);
+            self.first_arrival = arrival.counts_from;
+            self.newest_due = sent;
             self.lateness.push(0, max_values);
             return None;
         }
+
+        // Heartbeats can be lost or overtaken, so their number follows from their timestamp.
         let steps = intervals_in(sent - self.newest_due, interval);
         let number = self.newest_number + steps;
         if steps >= 0 {
@@ -67,9 +70,10 @@ impl ArrivalEstimate {
             self.newest_due += steps * value_of(interval);
             self.newest_due += (sent - self.newest_due) / SCHEDULE_SMOOTHING;
         }
+
         let due = number.saturating_mul(value_of(interval));
-        let late =
-            (nanos_of(arrival.counts_from) - nanos_of(self.first_arrival)).saturating_sub(due);
+        let arrived = nanos_of(arrival.counts_from) - nanos_of(self.first_arrival);
+        let late = arrived.saturating_sub(due);
         let unexpected = late as f64 - self.lateness.mean();
         self.lateness.push(late, max_values);
         Some(unexpected)
@@ -83,10 +87,8 @@ impl ArrivalEstimate {
             return self.last_arrival.saturating_add(interval);
         }
         let due = (self.newest_number + 1).saturating_mul(value_of(interval));
-        offset_time(
-            self.first_arrival,
-            due.saturating_add(libm::round(self.lateness.mean()) as i64),
-        )
+        let mean_lateness = libm::round(self.lateness.mean()) as i64;
+        offset_time(self.first_arrival, due.saturating_add(mean_lateness))
     }
 
     /// Heap memory after so many heartbeats.
@@ -128,7 +130,8 @@ mod tests {
     fn expected(max_values: u32, heartbeats: &[(u64, u64)]) -> Time {
         let mut expected = ArrivalEstimate::start(Time::ZERO);
         for (sent, arrived) in heartbeats {
-            let (sent, arrived) = (at(*sent), at(*arrived));
+            let sent = at(*sent);
+            let arrived = at(*arrived);
             expected.heartbeat_received(
                 HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started: sent },
                 SECOND,

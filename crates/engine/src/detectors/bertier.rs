@@ -97,8 +97,7 @@ impl DetectorFacts for Bertier {
 
     /// With a constant latency the margin is zero. Otherwise it depends on the heartbeats received.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        let silence_timeout = self.interval;
-        (steady.latency_deviation == 0.0).then_some(SilenceBeforeSuspicion::of(silence_timeout))
+        (steady.latency_deviation == 0.0).then_some(SilenceBeforeSuspicion::of(self.interval))
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
@@ -131,69 +130,69 @@ mod tests {
 
     /// Expected arrival of the next heartbeat, margin, deadline.
     type ExpectedEstimate = [f64; 3];
-    /// Arrivals, and the estimate after each of them.
-    type Case = (&'static [f64], &'static [ExpectedEstimate]);
 
-    /// interval, window, phi, (arrivals, expected values)
-    const BE_01: [(u64, u32, f64, Case); 3] = [
-        (
-            1,
-            1000,
-            4.0,
-            (
-                &[0.1, 1.12, 2.08, 3.3, 4.11, 5.1, 6.45, 7.09],
-                &[
-                    [1.1, 0.0, 1.1],
-                    [2.11, 0.01, 2.12],
-                    [3.1, 0.0188, 3.1188],
-                    [4.15, 0.1174, 4.2674],
-                    [5.142, 0.125_228, 5.267_228],
-                    [6.135, 0.130_516_4, 6.265_516_4],
-                    [7.18, 0.271_954_68, 7.451_954_68],
-                    [8.168_75, 0.287_068_284, 8.455_818_284],
-                ],
-            ),
-        ),
-        (
-            1,
-            1000,
-            4.0,
-            (
-                &[0.1, 1.1, 2.1, 3.1, 4.1, 5.1],
-                &[
-                    [1.1, 0.0, 1.1],
-                    [2.1, 0.0, 2.1],
-                    [3.1, 0.0, 3.1],
-                    [4.1, 0.0, 4.1],
-                    [5.1, 0.0, 5.1],
-                    [6.1, 0.0, 6.1],
-                ],
-            ),
-        ),
-        (
-            2,
-            3,
-            2.0,
-            (
-                &[0.05, 2.05, 4.25, 6.05, 8.05],
-                &[
-                    [2.05, 0.0, 2.05],
-                    [4.05, 0.0, 4.05],
-                    [6.116_666_667, 0.06, 6.176_666_667],
-                    [8.116_666_667, 0.064_666_667, 8.181_333_333],
-                    [10.116_666_667, 0.067_133_333, 10.183_8],
-                ],
-            ),
-        ),
+    struct Case {
+        interval: u64,
+        window: u32,
+        phi: f64,
+        arrivals: &'static [f64],
+        /// The estimate after each arrival.
+        estimates: &'static [ExpectedEstimate],
+    }
+
+    const BE_01: [Case; 3] = [
+        Case {
+            interval: 1,
+            window: 1000,
+            phi: 4.0,
+            arrivals: &[0.1, 1.12, 2.08, 3.3, 4.11, 5.1, 6.45, 7.09],
+            estimates: &[
+                [1.1, 0.0, 1.1],
+                [2.11, 0.01, 2.12],
+                [3.1, 0.0188, 3.1188],
+                [4.15, 0.1174, 4.2674],
+                [5.142, 0.125_228, 5.267_228],
+                [6.135, 0.130_516_4, 6.265_516_4],
+                [7.18, 0.271_954_68, 7.451_954_68],
+                [8.168_75, 0.287_068_284, 8.455_818_284],
+            ],
+        },
+        Case {
+            interval: 1,
+            window: 1000,
+            phi: 4.0,
+            arrivals: &[0.1, 1.1, 2.1, 3.1, 4.1, 5.1],
+            estimates: &[
+                [1.1, 0.0, 1.1],
+                [2.1, 0.0, 2.1],
+                [3.1, 0.0, 3.1],
+                [4.1, 0.0, 4.1],
+                [5.1, 0.0, 5.1],
+                [6.1, 0.0, 6.1],
+            ],
+        },
+        Case {
+            interval: 2,
+            window: 3,
+            phi: 2.0,
+            arrivals: &[0.05, 2.05, 4.25, 6.05, 8.05],
+            estimates: &[
+                [2.05, 0.0, 2.05],
+                [4.05, 0.0, 4.05],
+                [6.116_666_667, 0.06, 6.176_666_667],
+                [8.116_666_667, 0.064_666_667, 8.181_333_333],
+                [10.116_666_667, 0.067_133_333, 10.183_8],
+            ],
+        },
     ];
 
     #[test]
     fn be_01_the_margin_follows_the_errors() {
-        for (interval, window, phi, (arrivals, expected_value)) in BE_01 {
+        for Case { interval, window, phi, arrivals, estimates } in BE_01 {
             let detector = bertier(interval, window, phi);
             let mut history = detector.start(Time::ZERO);
             for (number, (arrived, [expected, margin, deadline])) in
-                arrivals.iter().zip(expected_value).enumerate()
+                arrivals.iter().zip(estimates).enumerate()
             {
                 detector.heartbeat_received(
                     &mut history,
@@ -217,14 +216,35 @@ mod tests {
         }
     }
 
-    /// Draws a latency in seconds.
-    type DrawLatency = fn(&mut Random) -> f64;
+    struct LongRun {
+        /// Draws a latency in seconds.
+        latency: fn(&mut Random) -> f64,
+        phi: f64,
+        /// The mean of `phi` × deviation.
+        expected_value: f64,
+        /// The standard error of that mean.
+        error: f64,
+    }
 
-    /// Latency distribution, phi; the expected value of `phi` × deviation, and its standard error.
-    const BE_02: [(DrawLatency, f64, f64, f64); 3] = [
-        (|stream| -0.02 * libm::log1p(-stream.fraction()), 4.0, 0.060_436_06, 0.000_12),
-        (|stream| -0.02 * libm::log1p(-stream.fraction()), 2.0, 0.030_218_03, 0.000_061),
-        (|stream| 0.1 * stream.fraction(), 4.0, 0.101_808_4, 0.000_094),
+    const BE_02: [LongRun; 3] = [
+        LongRun {
+            latency: |stream| -0.02 * libm::log1p(-stream.fraction()),
+            phi: 4.0,
+            expected_value: 0.060_436_06,
+            error: 0.000_12,
+        },
+        LongRun {
+            latency: |stream| -0.02 * libm::log1p(-stream.fraction()),
+            phi: 2.0,
+            expected_value: 0.030_218_03,
+            error: 0.000_061,
+        },
+        LongRun {
+            latency: |stream| 0.1 * stream.fraction(),
+            phi: 4.0,
+            expected_value: 0.101_808_4,
+            error: 0.000_094,
+        },
     ];
 
     /// The window is so large that the estimate is almost exact.
@@ -233,17 +253,20 @@ mod tests {
         const RUNS: u64 = 40;
         const HEARTBEATS: u64 = 30_000;
         const WARMUP: u64 = 10_000;
-        for (row, (delay, phi, expected_value, error)) in (0..).zip(BE_02) {
+        for (row, case) in (0..).zip(BE_02) {
+            let LongRun { latency, phi, expected_value, error } = case;
             let detector = bertier(1, 1 << 20, phi);
-            let (mut spreads, mut biases) = (Vec::new(), Vec::new());
+            let mut spreads = Vec::new();
+            let mut biases = Vec::new();
             for run in 0..RUNS {
                 let mut history = detector.start(Time::ZERO);
-                let (mut spread, mut bias) = (0.0, 0.0);
+                let mut spread = 0.0;
+                let mut bias = 0.0;
                 let mut stream = RandomStreams::new(1, run).of(RandomPurpose::Latency).at(row, 0);
                 for number in 0..HEARTBEATS {
                     detector.heartbeat_received(
                         &mut history,
-                        heartbeat(number as f64, number as f64 + delay(&mut stream)),
+                        heartbeat(number as f64, number as f64 + latency(&mut stream)),
                     );
                     if number >= WARMUP {
                         spread += phi * history.error_deviation * 1e-9;
@@ -253,6 +276,7 @@ mod tests {
                 spreads.push(spread / (HEARTBEATS - WARMUP) as f64);
                 biases.push(bias / (HEARTBEATS - WARMUP) as f64);
             }
+
             for (what, runs, expected_value, error) in
                 [("margin", spreads, expected_value, error), ("bias", biases, 0.0, 0.0)]
             {

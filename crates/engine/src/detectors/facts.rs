@@ -9,7 +9,7 @@ pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
 
 /// What is known about a detector without a run. Every method has a default.
 pub trait DetectorFacts: DynDetector {
-    /// Its key `timeout`, if it has one.
+    /// The value of the key `timeout`, if the detector has one.
     fn timeout(&self) -> Option<Span> {
         None
     }
@@ -42,7 +42,8 @@ pub trait DetectorFacts: DynDetector {
         0.0
     }
 
-    /// Whether it still needs them if it knows that no more heartbeats will arrive.
+    /// Whether a history needs that memory even if it is told in advance that at most this many
+    /// heartbeats will arrive.
     fn needs_history_bytes_for(&self, _heartbeats: f64) -> bool {
         true
     }
@@ -52,7 +53,7 @@ pub trait DetectorFacts: DynDetector {
         false
     }
 
-    /// Whether it first expects heartbeats at another interval than this one.
+    /// Whether the interval that the detector assumes at the start differs from the real one.
     fn starts_with_other_interval(&self, _interval: Span) -> bool {
         false
     }
@@ -67,8 +68,8 @@ pub trait DetectorFacts: DynDetector {
         interval.times(HEARTBEATS_TO_LEARN)
     }
 
-    /// How many probes must be unanswered before its time starts. `None` if that starts with the
-    /// last heartbeat.
+    /// How many probes must be unanswered before the timeout starts. `None` if the timeout starts
+    /// with the last heartbeat.
     fn probes_to_miss(&self) -> Option<u32> {
         None
     }

@@ -98,7 +98,7 @@ pub struct History {
 
 impl Misses {
     fn check(&mut self, table: &TableReader<'_>, heartbeats: &HeartbeatTiming) {
-        let report = |key: &str, reason: &str, help: &str| {
+        let reject_if_given = |key: &str, reason: &str, help: &str| {
             if table.has(key) {
                 table.report(key, format!("`{key}` {reason}"), help);
             }
@@ -106,12 +106,13 @@ impl Misses {
         if heartbeats.probe_timeout.is_some() {
             for key in ["count_by", "phase"] {
                 let help = "leave it out: a miss is a probe that timed out";
-                report(key, "has no meaning where nodes are probed", help);
+                reject_if_given(key, "has no meaning where nodes are probed", help);
             }
             return;
         }
+
         let help = "leave it out: each heartbeat resets the count of misses";
-        report("on_success", "has no meaning where nodes send heartbeats", help);
+        reject_if_given("on_success", "has no meaning where nodes send heartbeats", help);
         match self.count_by {
             Some(MissCounting::Ticks) if heartbeats.announced.is_some() => {
                 let reason = "ticks are periodic, but here each heartbeat announces when the next \
@@ -119,7 +120,7 @@ impl Misses {
                 table.report("count_by", reason, "write count_by = \"elapsed\", or leave it out");
             }
             Some(MissCounting::Ticks) => {}
-            _ => report(
+            _ => reject_if_given(
                 "phase",
                 "needs count_by = \"ticks\"",
                 "write count_by = \"ticks\", or leave phase out",
@@ -129,7 +130,7 @@ impl Misses {
 
     /// If misses are counted by ticks, one of the deadlines. All others are whole intervals later.
     pub fn tick_deadline(&self) -> Option<Time> {
-        (self.count_by == Some(MissCounting::Ticks)).then(|| self.deadline(&self.start(Time::ZERO)))
+        self.counts_ticks().then(|| self.deadline(&self.start(Time::ZERO)))
     }
 
     /// Whether it counts the ticks of a watchdog.
@@ -200,6 +201,7 @@ impl Detector for Misses {
 
     #[inline]
     fn deadline(&self, history: &History) -> Time {
+        // Where nodes are probed, only failed probes lead to a suspicion, and silence does not.
         if self.probe_timeout.is_some() {
             return if history.misses < self.misses {
                 Time::NEVER
@@ -207,7 +209,8 @@ impl Detector for Misses {
                 history.last + self.margin
             };
         }
-        let last_tick = match self.count_by {
+
+        let counted_from = match self.count_by {
             None | Some(MissCounting::Elapsed) => history.last,
             Some(MissCounting::Announced) => return history.last + history.reference.since_start(),
             Some(MissCounting::Ticks) => {
@@ -215,7 +218,7 @@ impl Detector for Misses {
                 grid_at_or_after(first_tick.since_start(), self.interval, history.last)
             }
         };
-        last_tick + self.missed_time() + self.margin
+        counted_from + self.missed_time() + self.margin
     }
 }
 
@@ -229,32 +232,22 @@ impl DetectorFacts for Misses {
     }
 
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        let silence_timeout = self.missed_time() + self.margin;
-        Some(match (self.probe_timeout, self.count_by) {
-            (Some(timeout), _) => SilenceBeforeSuspicion {
-                since: SilenceStart::LastAnsweredRequest,
-                min: silence_timeout + timeout,
-                max: silence_timeout + timeout,
-            },
-            (None, None | Some(MissCounting::Elapsed)) => {
-                SilenceBeforeSuspicion::of(silence_timeout)
-            }
-            (None, Some(MissCounting::Announced)) => {
-                let MinMax { min, max } =
-                    self.announced.unwrap_or(MinMax { min: self.interval, max: self.interval });
-                let silence = |period| self.missed_time_of(period) + self.margin;
-                SilenceBeforeSuspicion {
-                    since: SilenceStart::LastHeartbeat,
-                    min: silence(min),
-                    max: silence(max),
-                }
-            }
-            (None, Some(MissCounting::Ticks)) => SilenceBeforeSuspicion {
-                since: SilenceStart::LastHeartbeat,
-                min: silence_timeout,
-                max: silence_timeout + self.interval,
-            },
-        })
+        let mut silence = SilenceBeforeSuspicion::of(self.missed_time() + self.margin);
+        if let Some(probe_timeout) = self.probe_timeout {
+            // The last probe only counts as a miss once it has timed out.
+            silence.since = SilenceStart::LastAnsweredRequest;
+            silence.min += probe_timeout;
+            silence.max += probe_timeout;
+        } else if self.counts_ticks() {
+            // Counting starts with the next tick, which is up to an interval away.
+            silence.max += self.interval;
+        } else if self.count_by == Some(MissCounting::Announced)
+            && let Some(announced) = self.announced
+        {
+            silence.min = self.missed_time_of(announced.min) + self.margin;
+            silence.max = self.missed_time_of(announced.max) + self.margin;
+        }
+        Some(silence)
     }
 
     fn timeout_key(&self) -> TimeoutKey {

@@ -64,6 +64,7 @@ impl DetectorConfig {
             let help = "write check = { every = \"5s\" } too, or leave timestamp out";
             table.report("timestamp", "timestamp = \"noticed\" needs periodic checks", help);
         }
+
         if !self.kind.implementation().counts_probes() {
             return;
         }
@@ -165,9 +166,10 @@ impl<C> FromValue<C> for CheckSchedule {
                     ScanPhase::Keyword(PhaseWord::Aligned) => Some(Span::ZERO),
                     ScanPhase::At(phase) => Some(phase),
                 };
-                every
-                    .map(|interval| CheckSchedule::Scan { interval, phase })
-                    .or(bucket.map(CheckSchedule::Grid))
+                match every {
+                    Some(interval) => Some(CheckSchedule::Scan { interval, phase }),
+                    None => bucket.map(CheckSchedule::Grid),
+                }
             }
             ValueKind::Text(text) if text.parse::<Span>().is_err() => {
                 position.read(value, context).map(|CheckWord::Timer| CheckSchedule::Timer)
@@ -191,6 +193,7 @@ impl Serialize for CheckSchedule {
             Every { every: Span, phase: ScanPhase },
             Bucket { bucket: Span },
         }
+
         let value = match *self {
             CheckSchedule::Timer => Written::Keyword(CheckWord::Timer),
             CheckSchedule::Scan { interval: every, phase } => {

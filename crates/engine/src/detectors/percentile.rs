@@ -81,6 +81,7 @@ impl Percentile {
             let reason = format!("window {window} is too short: heartbeats come every {interval}");
             table.report("window", reason, format!("write window = \"{}\"", interval.times(60)));
         }
+
         let max_values = LatencyWindow::MAX_VALUES;
         if window.nanos() / interval.nanos() > u64::from(max_values) {
             let reason = format!(
@@ -91,9 +92,10 @@ impl Percentile {
         }
     }
 
-    /// The new timeout, if the high percentile and the median are these (in nanoseconds).
+    /// The new timeout, given the high percentile and the median of the latencies in nanoseconds.
     fn adapted(&self, timeout: Span, slow: u64, median: u64) -> Span {
-        let (slow, median) = (slow as f64, median as f64);
+        let slow = slow as f64;
+        let median = median as f64;
         if slow > RAISE_ABOVE * median {
             timeout.scaled(1.0 + RAISE_BY).min(self.max)
         } else if slow < LOWER_BELOW * median {
@@ -122,6 +124,8 @@ impl Detector for Percentile {
         if self.min == self.max {
             return;
         }
+
+        // After a silence that has emptied the window, the hold starts again.
         let now = arrival.arrived;
         if history.empty_at <= now {
             history.last_change = now;
@@ -141,8 +145,9 @@ impl Detector for Percentile {
         if now < end_of_hold {
             return;
         }
-        let (slow, median) =
-            (history.latencies.quantile(PERCENTILE), history.latencies.quantile(0.5));
+
+        let slow = history.latencies.quantile(PERCENTILE);
+        let median = history.latencies.quantile(0.5);
         let timeout = self.adapted(history.timeout, slow, median);
         if timeout != history.timeout {
             history.timeout = timeout;
@@ -177,10 +182,11 @@ impl DetectorFacts for Percentile {
     }
 
     fn time_to_learn(&self, _: Span) -> Span {
-        let steps = |limit: Span, factor: f64| {
+        // How many changes by `factor` lead from the initial timeout to `limit`.
+        let steps_to = |limit: Span, factor: f64| {
             libm::log(limit.seconds() / self.timeout.seconds()) / libm::log(factor)
         };
-        let steps = steps(self.min, 1.0 - LOWER_BY).max(steps(self.max, 1.0 + RAISE_BY));
+        let steps = steps_to(self.min, 1.0 - LOWER_BY).max(steps_to(self.max, 1.0 + RAISE_BY));
         // After the hold, a change may have to wait for a window with enough slow messages.
         (self.window + self.hold).scaled(steps.ceil().min(MAX_STEPS_TO_LEARN))
     }
@@ -192,8 +198,8 @@ impl DetectorFacts for Percentile {
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
-        let fit = 1.0 + self.window.seconds() / self.interval.seconds();
-        if self.min == self.max { 0.0 } else { LatencyWindow::bytes(heartbeats.min(fit)) }
+        let per_window = 1.0 + self.window.seconds() / self.interval.seconds();
+        if self.min == self.max { 0.0 } else { LatencyWindow::bytes(heartbeats.min(per_window)) }
     }
 
     fn shortest_time_to_suspicion(&self, _: Span) -> Option<SilenceBeforeSuspicion> {

@@ -100,8 +100,11 @@ impl Phi {
                 help,
             );
         }
+
         let interval = heartbeats.interval;
-        if let Some(max) = self.max_interval.filter(|max| *max < interval) {
+        if let Some(max) = self.max_interval
+            && max < interval
+        {
             let reason = format!(
                 "heartbeats come every {interval}, but intervals above {max} are ignored, so \
                  nothing is learned"
@@ -123,7 +126,7 @@ impl Phi {
             None => self.factor * mean,
         };
         let nanos = silence_timeout + self.acceptable_pause.nanos() as f64;
-        // The cast saturates: below zero becomes 0.
+        // Rounds to the nearest nanosecond. The cast saturates: below zero becomes 0.
         Span::from_nanos((nanos + 0.5) as u64).min(Span::LONGEST)
     }
 
@@ -143,17 +146,17 @@ impl Phi {
         interval: i64,
         arrival: &HeartbeatArrival,
     ) -> bool {
-        let too_long = self.max_interval.is_some_and(|max| interval > value_of(max));
-        let is_skipped =
-            || self.outages == Outages::Skip && arrival.arrived > self.deadline(history);
-        !too_long && !is_skipped()
+        if self.max_interval.is_some_and(|max| interval > value_of(max)) {
+            return false;
+        }
+        self.outages == Outages::Learn || arrival.arrived <= self.deadline(history)
     }
 }
 
 impl Detector for Phi {
     type History = IntervalHistory;
 
-    /// It only looks at the gaps between replies, and does not match them with probes.
+    /// Phi only looks at the gaps between replies, and does not match them with probes.
     fn counts_late_replies(&self) -> bool {
         true
     }
@@ -233,28 +236,33 @@ impl DetectorFacts for Phi {
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         /// Above this many standard deviations per interval, overtaking heartbeats are too rare to
         /// matter.
-        const MAX_OVERTAKING: f64 = 3.0;
+        const MIN_DEVIATIONS_PER_INTERVAL: f64 = 3.0;
         /// Above this many standard deviations, a limit is reached too rarely to matter.
-        const MARGIN: f64 = 5.0;
-        let (interval, arriving) = (steady.interval.seconds(), 1.0 - steady.loss);
+        const RARE_DEVIATIONS: f64 = 5.0;
+
+        let interval = steady.interval.seconds();
+        let delivered_share = 1.0 - steady.loss;
         let latency_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
-        let (mean, loss_deviation) =
-            (interval / arriving, interval * steady.loss.sqrt() / arriving);
+        // The number of heartbeats until one arrives has a geometric distribution.
+        let mean = interval / delivered_share;
+        let loss_deviation = interval * steady.loss.sqrt() / delivered_share;
         if !mean.is_finite()
             || !steady.mean_latency.is_finite()
-            || MAX_OVERTAKING * latency_deviation > interval
+            || MIN_DEVIATIONS_PER_INTERVAL * latency_deviation > interval
         {
             return None;
         }
         let deviation =
             (loss_deviation * loss_deviation + latency_deviation * latency_deviation).sqrt();
         let silence_timeout = self.timeout_after(mean, deviation);
-        let limits =
-            [self.max_interval, (self.outages == Outages::Skip).then_some(silence_timeout)];
-        let is_never_reached =
-            |limit: Span| steady.loss == 0.0 && limit.seconds() >= mean + MARGIN * deviation;
-        let is_known = limits.into_iter().flatten().all(is_never_reached);
-        is_known.then_some(SilenceBeforeSuspicion::of(silence_timeout))
+
+        // This only holds if all intervals are learned, so none may be ignored as too long.
+        let is_never_reached = |limit: Span| {
+            steady.loss == 0.0 && limit.seconds() >= mean + RARE_DEVIATIONS * deviation
+        };
+        let learns_all = self.max_interval.is_none_or(is_never_reached)
+            && (self.outages == Outages::Learn || is_never_reached(silence_timeout));
+        learns_all.then_some(SilenceBeforeSuspicion::of(silence_timeout))
     }
 
     fn needs_history_bytes_for(&self, heartbeats: f64) -> bool {

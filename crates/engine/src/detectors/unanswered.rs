@@ -134,7 +134,8 @@ mod tests {
         ] {
             let mut history = detector.start(Time::ZERO);
             for (second, probe) in (1..).zip(probes.chars()) {
-                let (sent, end) = (at(second), at(second + 1));
+                let sent = at(second);
+                let end = at(second + 1);
                 if probe == '+' {
                     let arrival = HeartbeatArrival {
                         sent,

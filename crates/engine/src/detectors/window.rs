@@ -7,7 +7,7 @@ use hbsim_base::units::Span;
 /// The last durations, in nanoseconds. Values beyond ±[`Window::MAX_VALUE`] are clamped.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Window {
-    /// Empty if none of them will ever be removed.
+    /// A ring buffer. It stays empty if `never_fills`, because then no value is ever removed.
     values: Vec<i64>,
     count: u32,
     never_fills: bool,
@@ -33,9 +33,9 @@ impl Window {
     #[inline]
     pub(super) fn push(&mut self, value: i64, max_values: u32) {
         let value = value.clamp(-Self::MAX_VALUE, Self::MAX_VALUE);
-        let (signed, square) = (i128::from(value), product(value.into(), value.into()));
-        self.sum += signed;
-        self.squares += square;
+        self.sum += i128::from(value);
+        self.squares += product(value.into(), value.into());
+
         if self.len() < max_values {
             self.count += 1;
             if !self.never_fills {
@@ -44,6 +44,7 @@ impl Window {
             }
             return;
         }
+
         let old = i128::from(std::mem::replace(&mut self.values[self.oldest as usize], value));
         self.sum -= old;
         self.squares -= product(old, old);
@@ -54,7 +55,8 @@ impl Window {
     #[inline]
     fn grow(&mut self, max_values: u32) {
         const MIN_CAPACITY: usize = 8;
-        let (length, capacity) = (self.values.len(), self.values.capacity());
+        let length = self.values.len();
+        let capacity = self.values.capacity();
         if length == capacity {
             self.values
                 .reserve_exact((capacity.max(MIN_CAPACITY)).min(max_values as usize - length));
@@ -78,15 +80,16 @@ impl Window {
         if self.count == 0 {
             return 0.0;
         }
+
         // Computed around an integer near the mean, so that large numbers are subtracted exactly.
         let count = i128::from(self.len());
         let centre = i128::from(self.mean() as i64);
         let count_times_centre = product(count, centre);
-        let about_centre =
+        let squares_about_centre =
             self.squares - product(2 * centre, self.sum) + product(count_times_centre, centre);
         let offset = to_f64(self.sum - count_times_centre);
         let count = f64::from(self.len());
-        ((to_f64(about_centre) - offset * offset / count) / count).max(0.0)
+        ((to_f64(squares_about_centre) - offset * offset / count) / count).max(0.0)
     }
 
     /// Heap memory of a window of `max_values` after `pushed` values.

@@ -105,7 +105,9 @@ fn the_margin_starts_at_the_last_tolerated_miss() {
 #[test]
 fn the_announced_interval_replaces_the_configured_one() {
     let announced = Some(MinMax { min: Span::from_secs(4), max: Span::from_secs(6) });
-    let (counted, on_success, probe_timeout) = (Some(MissCounting::Announced), None, None);
+    let counted = Some(MissCounting::Announced);
+    let on_success = None;
+    let probe_timeout = None;
     let interval = Span::from_secs(5);
     let detector = Misses {
         count_by: counted,

@@ -46,6 +46,7 @@ impl LatencyWindow {
             self.remove(oldest);
         }
         self.arrivals.push_back((now, latency));
+
         if self.chunks.is_empty() {
             self.chunks.push(Vec::new());
         }
@@ -64,6 +65,7 @@ impl LatencyWindow {
         /// Corrects rounding errors such as 0.07 × 100 ≠ 7.
         const ROUNDING: f64 = 1e-9;
         let rank = libm::ceil(level * self.len() as f64 - ROUNDING).max(1.0) as usize;
+
         let mut index = rank - 1;
         for chunk in &self.chunks {
             match chunk.get(index) {
@@ -96,8 +98,8 @@ impl LatencyWindow {
     pub(super) fn bytes(values: f64) -> f64 {
         /// Capacity that just doubled, or chunks that are half full.
         const SLACK: f64 = 2.0;
-        const EACH: f64 = (size_of::<(Time, u64)>() + size_of::<u64>()) as f64;
-        values.min(f64::from(Self::MAX_VALUES)) * EACH * SLACK
+        const BYTES_PER_VALUE: f64 = (size_of::<(Time, u64)>() + size_of::<u64>()) as f64;
+        values.min(f64::from(Self::MAX_VALUES)) * BYTES_PER_VALUE * SLACK
     }
 }
 
@@ -122,7 +124,9 @@ mod tests {
             [(0, 7, 1 << 30), (1, 7, 3), (2, 2000, 1 << 30), (3, 2000, 40)]
         {
             let mut stream = RandomStreams::new(1, 0).of(RandomPurpose::Latency).at(row, 0);
-            let (mut latencies, mut all, mut now) = (LatencyWindow::default(), Vec::new(), 0);
+            let mut latencies = LatencyWindow::default();
+            let mut all = Vec::new();
+            let mut now = 0;
             for heartbeat in 0..5000 {
                 // Sometimes a silence empties the window.
                 now += if stream.chance(0.001) { 2 * window } else { u64::from(stream.below(3)) };

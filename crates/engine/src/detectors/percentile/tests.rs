@@ -167,27 +167,75 @@ fn log_normal(mean: f64, deviation: f64) -> LatencyDistribution {
     .expect("it is a distribution")
 }
 
-/// heartbeats in the window; mean and standard deviation of latencies in milliseconds; how often a
-/// check raises and lowers the timeout
-const AD_01: [(u32, (f64, f64), f64, f64); 6] = [
-    (30, (50.0, 20.0), 0.334_538_5, 0.044_216_59),
-    (60, (50.0, 20.0), 0.197_967_6, 0.015_245_07),
-    (600, (50.0, 20.0), 0.037_826_95, 3.799_244e-14),
-    (30, (50.0, 10.0), 6.679_457e-5, 0.845_018_6),
-    (30, (50.0, 30.0), 0.857_888_8, 0.001_819_335),
-    (60, (50.0, 12.5), 4.475_534e-5, 0.619_550_4),
+struct Case {
+    /// How many heartbeats the window holds.
+    heartbeats: u32,
+    /// The mean latency in milliseconds.
+    mean: f64,
+    deviation: f64,
+    /// The share of checks that raise the timeout.
+    raised: f64,
+    lowered: f64,
+}
+
+const AD_01: [Case; 6] = [
+    Case {
+        heartbeats: 30,
+        mean: 50.0,
+        deviation: 20.0,
+        raised: 0.334_538_5,
+        lowered: 0.044_216_59,
+    },
+    Case {
+        heartbeats: 60,
+        mean: 50.0,
+        deviation: 20.0,
+        raised: 0.197_967_6,
+        lowered: 0.015_245_07,
+    },
+    Case {
+        heartbeats: 600,
+        mean: 50.0,
+        deviation: 20.0,
+        raised: 0.037_826_95,
+        lowered: 3.799_244e-14,
+    },
+    Case {
+        heartbeats: 30,
+        mean: 50.0,
+        deviation: 10.0,
+        raised: 6.679_457e-5,
+        lowered: 0.845_018_6,
+    },
+    Case {
+        heartbeats: 30,
+        mean: 50.0,
+        deviation: 30.0,
+        raised: 0.857_888_8,
+        lowered: 0.001_819_335,
+    },
+    Case {
+        heartbeats: 60,
+        mean: 50.0,
+        deviation: 12.5,
+        raised: 4.475_534e-5,
+        lowered: 0.619_550_4,
+    },
 ];
 
 #[test]
 fn ad_01_how_often_chance_changes_the_timeout() {
     const VALUES: u32 = 1_200_000;
-    for (row, (heartbeats, (mean, deviation), raised, lowered)) in (0..).zip(AD_01) {
+    for (row, case) in (0..).zip(AD_01) {
+        let Case { heartbeats, mean, deviation, raised, lowered } = case;
         let distribution = log_normal(mean, deviation);
         let window = INTERVAL.times(u64::from(heartbeats));
         let detector = Percentile { window, hold: window, ..minutely() };
         let source = RandomStreams::new(1, 0).of(RandomPurpose::Latency);
         let windows = VALUES / heartbeats;
-        let (mut raises, mut lowers) = (0_u32, 0_u32);
+
+        let mut raises = 0_u32;
+        let mut lowers = 0_u32;
         for number in 0..windows {
             let mut stream = source.at(row, u64::from(number));
             let mut history = detector.start(at(0));
@@ -207,6 +255,7 @@ fn ad_01_how_often_chance_changes_the_timeout() {
             raises += u32::from(history.timeout > detector.timeout);
             lowers += u32::from(history.timeout < detector.timeout);
         }
+
         for (what, known, found) in [("raised", raised, raises), ("lowered", lowered, lowers)] {
             let count = f64::from(windows);
             // Of rare events, a few may occur by chance.

@@ -40,23 +40,67 @@ fn assert_within(errors: f64, found: f64, known: f64, error: f64, what: &str) {
     assert!((found - known).abs() <= errors * error, "{what}: {found} ± {error}, not {known}");
 }
 
-/// distribution, threshold; share of intervals above the timeout, seconds between two of them, mean
-/// excess in seconds
-const KNOWN_DISTRIBUTIONS: [(IntervalDistribution, f64, [f64; 3]); 6] = [
-    (Normal(1.0, 0.1), 1.0, [0.1, 10.0, 0.047_343_18]),
-    (Normal(1.0, 0.1), 2.0, [0.01, 100.0, 0.033_886_63]),
-    (Normal(1.0, 0.1), 3.0, [0.001, 1000.0, 0.027_685_78]),
-    (Exponential(1.0), 1.0, [0.1, 10.0, 1.0]),
-    (Exponential(1.0), 2.0, [0.01, 100.0, 1.0]),
-    (Exponential(2.0), 3.0, [0.001, 2000.0, 2.0]),
+struct Known {
+    distribution: IntervalDistribution,
+    threshold: f64,
+    /// The share of intervals that exceed the timeout.
+    share: f64,
+    /// The seconds between two such intervals.
+    recurrence: f64,
+    /// By how many seconds they exceed it on average.
+    excess: f64,
+}
+
+const KNOWN_DISTRIBUTIONS: [Known; 6] = [
+    Known {
+        distribution: Normal(1.0, 0.1),
+        threshold: 1.0,
+        share: 0.1,
+        recurrence: 10.0,
+        excess: 0.047_343_18,
+    },
+    Known {
+        distribution: Normal(1.0, 0.1),
+        threshold: 2.0,
+        share: 0.01,
+        recurrence: 100.0,
+        excess: 0.033_886_63,
+    },
+    Known {
+        distribution: Normal(1.0, 0.1),
+        threshold: 3.0,
+        share: 0.001,
+        recurrence: 1000.0,
+        excess: 0.027_685_78,
+    },
+    Known {
+        distribution: Exponential(1.0),
+        threshold: 1.0,
+        share: 0.1,
+        recurrence: 10.0,
+        excess: 1.0,
+    },
+    Known {
+        distribution: Exponential(1.0),
+        threshold: 2.0,
+        share: 0.01,
+        recurrence: 100.0,
+        excess: 1.0,
+    },
+    Known {
+        distribution: Exponential(2.0),
+        threshold: 3.0,
+        share: 0.001,
+        recurrence: 2000.0,
+        excess: 2.0,
+    },
 ];
 
 #[test]
 fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
     const INTERVALS: u32 = 2_000_000;
-    for (row, (distribution, threshold, [share, recurrence, excess])) in
-        (0..).zip(KNOWN_DISTRIBUTIONS)
-    {
+    for (row, case) in (0..).zip(KNOWN_DISTRIBUTIONS) {
+        let Known { distribution, threshold, share, recurrence, excess } = case;
         let (mean, deviation) = match distribution {
             Normal(mean, deviation) => (mean, deviation),
             Exponential(mean) => (mean, 0.0),
@@ -65,8 +109,12 @@ fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
             .detector(&format!("threshold = {threshold:?}"))
             .timeout_after(mean, deviation)
             .seconds();
+
         let mut stream = RandomStreams::new(4, 0).of(RandomPurpose::Latency).at(row, 0);
-        let (mut time, mut count, mut sum, mut squares) = (0.0, 0.0, 0.0, 0.0);
+        let mut time = 0.0;
+        let mut count = 0.0;
+        let mut sum = 0.0;
+        let mut squares = 0.0;
         for _ in 0..INTERVALS {
             let interval = distribution.draw(&mut stream);
             time += interval;
@@ -76,27 +124,80 @@ fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
                 squares += (interval - silence_timeout) * (interval - silence_timeout);
             }
         }
-        let (all, what) = (f64::from(INTERVALS), format!("{distribution:?} at {threshold}"));
+
+        let all = f64::from(INTERVALS);
+        let what = format!("{distribution:?} at {threshold}");
         assert_within(4.0, count / all, share, (share / all).sqrt(), &what);
         assert_within(4.0, time / count, recurrence, recurrence / (share * all).sqrt(), &what);
-        let (found, square): (f64, f64) = (sum / count, squares / count);
+        let found: f64 = sum / count;
+        let square: f64 = squares / count;
         assert_within(4.0, found, excess, ((square - found * found) / count).sqrt(), &what);
     }
 }
 
-/// distribution, window, threshold; share of intervals above the timeout; number of intervals
-///
+struct SmallWindow {
+    distribution: IntervalDistribution,
+    window: u32,
+    threshold: f64,
+    /// The share of intervals that exceed the timeout.
+    share: f64,
+    /// How many intervals the test draws.
+    intervals: u32,
+}
+
 /// The share is higher than 10^−threshold, because mean and standard deviation are only estimates.
 /// With a normal distribution, the next interval follows Student's t distribution (Hahn, "Factors
 /// for calculating two-sided prediction intervals", 1969).
-const SMALL_WINDOWS: [(IntervalDistribution, u32, f64, f64, u32); 7] = [
-    (Normal(1.0, 0.1), 10, 2.0, 0.032_334_76, 300_000),
-    (Normal(1.0, 0.1), 10, 3.0, 0.010_437_51, 300_000),
-    (Normal(1.0, 0.1), 100, 3.0, 0.001_426_432, 1_000_000),
-    (Normal(1.0, 0.1), 1000, 3.0, 0.001_038_314, 1_000_000),
-    (Exponential(1.0), 10, 3.0, 0.005_237_698, 300_000),
-    (Exponential(1.0), 100, 3.0, 0.001_256_258, 1_000_000),
-    (Exponential(1.0), 1000, 3.0, 0.001_024_033, 1_000_000),
+const SMALL_WINDOWS: [SmallWindow; 7] = [
+    SmallWindow {
+        distribution: Normal(1.0, 0.1),
+        window: 10,
+        threshold: 2.0,
+        share: 0.032_334_76,
+        intervals: 300_000,
+    },
+    SmallWindow {
+        distribution: Normal(1.0, 0.1),
+        window: 10,
+        threshold: 3.0,
+        share: 0.010_437_51,
+        intervals: 300_000,
+    },
+    SmallWindow {
+        distribution: Normal(1.0, 0.1),
+        window: 100,
+        threshold: 3.0,
+        share: 0.001_426_432,
+        intervals: 1_000_000,
+    },
+    SmallWindow {
+        distribution: Normal(1.0, 0.1),
+        window: 1000,
+        threshold: 3.0,
+        share: 0.001_038_314,
+        intervals: 1_000_000,
+    },
+    SmallWindow {
+        distribution: Exponential(1.0),
+        window: 10,
+        threshold: 3.0,
+        share: 0.005_237_698,
+        intervals: 300_000,
+    },
+    SmallWindow {
+        distribution: Exponential(1.0),
+        window: 100,
+        threshold: 3.0,
+        share: 0.001_256_258,
+        intervals: 1_000_000,
+    },
+    SmallWindow {
+        distribution: Exponential(1.0),
+        window: 1000,
+        threshold: 3.0,
+        share: 0.001_024_033,
+        intervals: 1_000_000,
+    },
 ];
 
 /// Windows overlap, so intervals above the timeout are correlated. The error is therefore estimated
@@ -104,11 +205,13 @@ const SMALL_WINDOWS: [(IntervalDistribution, u32, f64, f64, u32); 7] = [
 #[test]
 fn a_small_window_causes_more_false_positives() {
     const BATCHES: u32 = 50;
-    for (row, (distribution, window, threshold, share, intervals)) in (0..).zip(SMALL_WINDOWS) {
+    for (row, case) in (0..).zip(SMALL_WINDOWS) {
+        let SmallWindow { distribution, window, threshold, share, intervals } = case;
         let detector =
             distribution.detector(&format!("window = {window}\nthreshold = {threshold:?}"));
         let mut stream = RandomStreams::new(5, 0).of(RandomPurpose::Latency).at(row, 0);
-        let (mut history, mut now) = (detector.start(Time::ZERO), Time::ZERO);
+        let mut history = detector.start(Time::ZERO);
+        let mut now = Time::ZERO;
         let mut heartbeat = || {
             now += Span::from_seconds(distribution.draw(&mut stream));
             let too_late = now > detector.deadline(&history);
@@ -123,6 +226,7 @@ fn a_small_window_causes_more_false_positives() {
             );
             too_late
         };
+
         // The initial estimates leave the window.
         for _ in 0..window + 2 {
             heartbeat();
@@ -131,6 +235,7 @@ fn a_small_window_causes_more_false_positives() {
         let shares: Vec<f64> = (0..BATCHES)
             .map(|_| (0..per_batch).filter(|_| heartbeat()).count() as f64 / f64::from(per_batch))
             .collect();
+
         let batches = f64::from(BATCHES);
         let mean = shares.iter().sum::<f64>() / batches;
         let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>()

@@ -36,8 +36,10 @@ impl Model {
     /// many means after the last heartbeat. Always finite.
     pub(crate) fn factor(self, threshold: f64) -> f64 {
         /// The cube of the result must fit into a double.
-        const DEEPEST: f64 = 1e300;
-        let depth = (threshold * LN_10).min(DEEPEST);
+        const MAX_DEPTH: f64 = 1e300;
+
+        // φ is −log₁₀ of a probability. The depth is −ln of the same probability.
+        let depth = (threshold * LN_10).min(MAX_DEPTH);
         match self {
             Model::Normal => normal_quantile_of_depth(depth),
             // ln(10^threshold − 1) without overflow.
@@ -48,10 +50,12 @@ impl Model {
     }
 }
 
+// The coefficients of Akka's approximation.
+const LINEAR: f64 = 1.5976;
+const CUBIC: f64 = 0.070_566;
+
 /// Akka's y(1.5976 + 0.070566 y²), and its derivative.
 fn logistic_exponent(y: f64) -> (f64, f64) {
-    const LINEAR: f64 = 1.5976;
-    const CUBIC: f64 = 0.070_566;
     (y * (LINEAR + CUBIC * y * y), LINEAR + 3.0 * CUBIC * y * y)
 }
 
@@ -61,7 +65,9 @@ fn logistic_root(exponent: f64) -> f64 {
     /// A safe limit; a few steps are enough.
     const MAX_STEPS: u32 = 100;
     let target = exponent.abs();
-    let mut y = libm::cbrt(target / 0.070_566).min(target / 1.5976);
+
+    // Either term alone reaches the target later than their sum, so this is above the root.
+    let mut y = libm::cbrt(target / CUBIC).min(target / LINEAR);
     for _ in 0..MAX_STEPS {
         let (found, slope) = logistic_exponent(y);
         let next = y - (found - target) / slope;

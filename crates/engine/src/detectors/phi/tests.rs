@@ -229,7 +229,8 @@ fn intervals_of_overtaken_heartbeats_keep_the_mean() {
     let phi = phi("threshold = 0.3010299956639812\nwindow = 4");
     let mut history = phi.start(Time::ZERO);
     for (sent, arrived) in [(0, 10), (1000, 1010), (3000, 3010), (2000, 3020), (4000, 4010)] {
-        let (sent, arrived) = (at(sent), at(arrived));
+        let sent = at(sent);
+        let arrived = at(arrived);
         phi.heartbeat_received(
             &mut history,
             HeartbeatArrival { sent, arrived, counts_from: sent, exchange_started: sent },

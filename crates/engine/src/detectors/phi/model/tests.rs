@@ -35,7 +35,7 @@ fn phi_of_a_silence() {
     for (silence, mean, deviation, known) in SUSPICION_LEVELS {
         for (model, known) in MODELS.into_iter().zip(known) {
             let what = format!("{model:?} after {silence}, mean {mean}, deviation {deviation}");
-            // What is lost is lost in (silence − mean) / deviation.
+            // The only loss of precision is in (silence − mean) / deviation.
             assert_near(model.phi(silence, mean, deviation), known, &what);
         }
     }
