@@ -117,7 +117,7 @@ impl TopologyConfig {
             return Own::read(table, protocol, &context).map(TopologyConfig::Own);
         }
 
-        // If it is invalid, the other keys are read, too, to find all errors.
+        // Even if the schedule is invalid, the other keys are read, to find all errors.
         if let Some(schedule) = HeartbeatSchedule::read(table, &()) {
             context.heartbeat_schedule = schedule;
         }
@@ -131,7 +131,7 @@ impl TopologyConfig {
         TopologyConfig::declaration().with_part(<HeartbeatSchedule as Table>::declaration())
     }
 
-    /// The names of the kinds of messages that it sends.
+    /// The names of the kinds of messages that the topology sends.
     pub fn message_kinds(&self) -> &'static [&'static str] {
         struct MessageKinds;
         impl TopologyVisitor for MessageKinds {
@@ -155,7 +155,7 @@ impl TopologyConfig {
         self.visit(ClusterOf(members))
     }
 
-    /// What the engine needs to know about it in this cluster.
+    /// What the engine needs to know about the topology in this cluster.
     pub fn properties(&self, cluster: Cluster) -> Properties {
         struct PropertiesIn(Cluster);
         impl TopologyVisitor for PropertiesIn {
@@ -172,12 +172,12 @@ impl TopologyConfig {
         if let TopologyConfig::Own(own) = self { Some(own) } else { None }
     }
 
-    /// The timeout that such a protocol states, if it needs no detector.
+    /// The timeout that the user's protocol states, if it needs no detector.
     pub fn own_timeout(&self) -> Option<Span> {
         self.own()?.own_timeout()
     }
 
-    /// How it behaves in this cluster, for predictions.
+    /// How the topology behaves in this cluster, for predictions.
     pub fn model(&self, cluster: Cluster) -> TopologyModel {
         self.implementation().model(cluster)
     }

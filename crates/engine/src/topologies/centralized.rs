@@ -9,32 +9,32 @@
 //! This needs the fewest messages: one per member, interval and monitor. But each monitor must
 //! handle the messages of all members, and a single monitor is a single point of failure.
 //!
-//! Real systems add `acknowledgements` and `standbys`, and several monitors can vote
+//! Real systems add acknowledgements and standbys, and several monitors can vote
 //! (`shared::monitors`). The protocol is *plain* if there are neither acknowledgements nor
 //! standbys. This file only passes their messages and timers on to `member` and `monitor`.
 
-mod acknowledgements;
-mod keys;
 mod member;
 mod monitor;
 mod packing;
-mod predictions;
-mod standbys;
 #[cfg(test)]
 mod tests;
-mod traffic;
 
+use hbsim_base::config::{TableReader, default, optional};
 use hbsim_base::units::{Span, Time};
 
-use super::DueTime;
-use super::shared::monitors::MonitorMessage;
-use crate::protocol::{
-    Cluster, ConnectionEvent, Context, NodeId, Opinion, Properties, ResumeOrder, Topology,
+use super::shared::monitors::{MonitorMessage, Monitors};
+use super::{
+    Cost, DueTime, HeartbeatSchedule, Initiator, IntervalMode, NodePart, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern, WaitsFor,
 };
-pub use keys::Centralized;
+use crate::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
+use crate::protocol::{
+    Cluster, ClusterView, ConnectionEvent, Context, Exchange, NodeId, Opinion, Properties,
+    ResumeOrder, RoundTimes, Shortcuts, Topology, Traffic,
+};
 use member::Member;
 use monitor::Monitor;
-use packing::{PackedMessage, PackedTimer};
+use packing::{MESSAGE_KINDS, PackedMessage, PackedTimer};
 
 /// Messages and timers wait in the event queue by the million. So `packing` stores a message in
 /// four bytes and a timer in eight, and each new variant needs its bits there.
@@ -118,7 +118,7 @@ impl Topology for Centralized {
         match message.unpack() {
             // The detector does the rest: it moves the deadline of the sender.
             Message::Heartbeat(_) if self.is_plain() => context.heartbeat_received(from, sent),
-            message => self.on_other_message(state, context, (from, sent), message),
+            message => self.on_other_message(state, context, from, sent, message),
         }
     }
 
@@ -180,9 +180,10 @@ impl Topology for Centralized {
     ) {
         // A member that has read no reply for too long gives up. If its timers come first, it
         // notices that before it reads the replies that have arrived during its pause.
-        if let Some(Role::Member(Member { acknowledgements: Some(known), .. })) = state.as_deref()
+        if let Some(Role::Member(Member { acknowledgements: Some(acknowledgements), .. })) =
+            state.as_deref()
             && order == ResumeOrder::TimersFirst
-            && known.is_giving_up(self, context)
+            && acknowledgements.is_giving_up(self, context)
         {
             self.leave(state, context);
         }
@@ -193,7 +194,18 @@ impl Topology for Centralized {
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
-        self.properties_of_keys(cluster)
+        let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
+        // The fast path does not know that a heartbeat can be too late for the connection.
+        properties.speed.has_exchanges &= self.connection_check.is_none();
+        properties.reacts_to_opinions = self.monitors.need_votes() || self.monitors.have_standbys();
+        properties.heartbeats.expiry_is_final = self.expiry_is_final;
+        properties.heartbeats.are_acknowledged = self.acknowledge && !self.monitors.are_watched();
+        properties.process.discovery_takes = self.discovery_takes;
+        properties.process.stall_limit = self.stall_limit;
+        properties.process.leave_takes = Some(Span::ZERO);
+        // Otherwise members also receive messages from monitors.
+        properties.heartbeats.are_one_way = !self.acknowledge && !self.monitors.have_standbys();
+        properties
     }
 }
 
@@ -220,16 +232,17 @@ impl Centralized {
         &self,
         state: &mut State,
         context: &mut impl Context<Self>,
-        (from, sent): (NodeId, Time),
+        from: NodeId,
+        sent: Time,
         message: Message,
     ) {
         match (message, state.as_deref_mut()) {
             (Message::Leave, _) => context.subject_left(from, sent),
             (_, Some(Role::Member(member))) => {
-                member.on_message(self, context, (from, sent), message)
+                member.on_message(self, context, from, sent, message)
             }
             (_, Some(Role::Monitor(monitor))) => {
-                monitor.on_message(self, context, (from, sent), message)
+                monitor.on_message(self, context, from, sent, message)
             }
             // Nobody sends these to a plain member.
             (Message::Heartbeat(_) | Message::Reply(_) | Message::Monitor(_), None) => (),
@@ -246,4 +259,216 @@ fn heartbeat_timer(due_time: DueTime) -> PackedTimer {
 #[inline(never)]
 fn send(context: &mut impl Context<Centralized>, to: NodeId, message: Message) {
     context.send(to, message.packed());
+}
+
+// The protocol ends here. What follows are its keys, its description for traffic counts and the
+// fast path, and the model for predictions.
+
+hbsim_base::table! {
+    /// Every node sends heartbeats to one or more monitors.
+    pub struct Centralized(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        #[serde(flatten)]
+        monitors: Monitors,
+        /// Whether monitors acknowledge each heartbeat, as when a lease is renewed. Doubles the
+        /// messages.
+        acknowledge: bool = default(false),
+        /// How long a node waits for the acknowledgement. Only with `schedule = "fixed-delay"`.
+        ack_timeout: Option<Span> = optional::<Span>().above(0).or("`interval`")
+            => (acknowledge && heartbeat_schedule.schedule == IntervalMode::FixedDelay)
+                .then_some(ack_timeout.unwrap_or(heartbeat_schedule.interval)),
+        /// Whether the monitor chooses the time of the next heartbeat, and announces it in its
+        /// acknowledgement.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        announce: bool = default(false),
+        /// Whether a heartbeat after the timeout is refused, even before the next check. Only with
+        /// `acknowledge`.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        expiry_is_final: bool = default(false),
+        /// A node leaves if its application does no work for this long. It returns when the
+        /// application works again.
+        stall_limit: Option<Span> = optional().above(0),
+        /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its
+        /// connection.
+        connection_check: Option<Span> = optional().above(0),
+        /// The mean time that a node needs to learn the address of a monitor that has taken over.
+        /// Only with `reconnect_on = "late-reply"` in `[network]`.
+        discovery_takes: Option<Span> = optional().or("the address stays"),
+        #[serde(skip)]
+        has_leaves: bool
+            => context.has_leaves || stall_limit.is_some() || connection_check.is_some(),
+    }
+    check Centralized::check;
+}
+
+impl Centralized {
+    fn check(&mut self, table: &TableReader<'_>, context: &TopologyReadContext<'_>) {
+        let waits_for_reply = self.ack_timeout.is_some();
+        if table.has("ack_timeout") && !waits_for_reply {
+            let reason =
+                "`ack_timeout` has no effect, because the next heartbeat does not wait for a reply";
+            let help =
+                "write acknowledge = true and schedule = \"fixed-delay\", or remove ack_timeout";
+            table.report_unused("ack_timeout", reason, help);
+        }
+
+        if self.expiry_is_final && !self.acknowledge {
+            let reason = "without replies, a monitor cannot refuse a heartbeat";
+            table.report(
+                "expiry_is_final",
+                reason,
+                "write acknowledge = true, or remove expiry_is_final",
+            );
+        }
+
+        if context.heartbeats_by == NodePart::Application && self.stall_limit.is_some() {
+            let reason = "only a thread that goes on in a stall can notice its length";
+            table.report("stall_limit", reason, "remove stall_limit or cluster.heartbeats_by");
+        }
+
+        if let Some(check) = self.connection_check
+            && (!self.acknowledge || check <= self.heartbeat_schedule.interval_range().max)
+        {
+            let reason = "no acknowledgement would arrive between two checks";
+            let help = "write acknowledge = true, and make connection_check longer than interval";
+            table.report("connection_check", reason, help);
+        }
+
+        if self.announce && (!waits_for_reply || self.heartbeat_schedule.has_no_jitter()) {
+            let reason = "`announce` needs jitter, and heartbeats that wait for a reply";
+            let help = "write acknowledge = true, schedule = \"fixed-delay\" and jitter = [-0.1, \
+                0.1], or remove announce";
+            table.report("announce", reason, help);
+        } else if self.announce && self.monitors.active_count() > 1 {
+            let reason = "with several active monitors, each would announce a different time";
+            table.report("announce", reason, "write monitors = 1, or redundancy = \"standby\"");
+        }
+    }
+
+    /// Whether there are neither acknowledgements nor standbys. Then a member needs no memory.
+    #[inline]
+    fn is_plain(&self) -> bool {
+        !self.acknowledge && !self.monitors.have_standbys()
+    }
+}
+
+impl Traffic for Centralized {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        // The last kind is that of a leave.
+        if self.has_leaves { MESSAGE_KINDS } else { &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1] }
+    }
+
+    #[inline]
+    fn message_kind(message: &PackedMessage) -> usize {
+        message.kind()
+    }
+}
+
+impl Shortcuts for Centralized {
+    #[inline]
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, State>,
+        timer: PackedTimer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let timer = timer.unpack();
+        let (Timer::Heartbeat(due_time) | Timer::AckTimeout(due_time)) = timer else { return None };
+        let mut exchange = self.heartbeat_schedule.exchange(view.me, due_time);
+
+        match view.state.as_deref() {
+            None => receivers.extend(view.cluster.all_monitors()),
+            Some(Role::Monitor(_)) => receivers.extend(view.cluster.all_members()),
+            Some(Role::Member(member)) if member.is_outdated(self, timer) => return None,
+            // With standbys there is no fast path, so this member gets acknowledgements.
+            Some(Role::Member(_)) => {
+                receivers.extend(view.cluster.all_monitors());
+                exchange.reply = Some(Reply {
+                    kind: Message::Reply(0).packed().kind(),
+                    meaning: ReplyMeaning::Acknowledgement,
+                    timeout: self.ack_timeout,
+                });
+                let complete =
+                    if self.announce { IntervalStart::Announcement } else { IntervalStart::Reply };
+                exchange.interval_start = self.heartbeat_schedule.interval_start(complete);
+            }
+        }
+        Some(exchange)
+    }
+
+    fn postpone(&self, state: &mut State, _: PackedTimer, due: Time) -> PackedTimer {
+        let timer = Timer::Heartbeat(DueTime(due));
+        if let Some(Role::Member(member)) = state.as_deref_mut()
+            && let Some(acknowledgements) = &mut member.acknowledgements
+        {
+            acknowledgements.expect(timer);
+        }
+        timer.packed()
+    }
+
+    fn on_rounds_counted(
+        &self,
+        state: &mut State,
+        _: &mut impl Context<Self>,
+        rounds: &RoundTimes,
+    ) {
+        // The numbers matter after a restart, when a late reply to the earlier process can arrive.
+        if let Some(Role::Member(member)) = state.as_deref_mut()
+            && let Some(acknowledgements) = &mut member.acknowledgements
+        {
+            acknowledgements.skip(rounds.sent.len() as u32);
+        }
+    }
+
+    fn timer_rank(timer: &PackedTimer) -> u64 {
+        u64::from(timer.unpack() == Timer::Monitor)
+    }
+}
+
+impl Predictable for Centralized {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let traffic = self.monitors.traffic_pattern(cluster, Initiator::Subject);
+        let active = f64::from(self.monitors.active_count());
+        TopologyModel {
+            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
+            longest_delay: self
+                .connection_check
+                .map(|check| check - self.heartbeat_schedule.interval),
+            announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
+            next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
+            traffic: Some(TrafficPattern {
+                replies: if self.acknowledge { active } else { 0.0 },
+                // Monitors send heartbeats to all members, whether they are up or not.
+                observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member()
+                    - active,
+                ..traffic
+            }),
+            detection: self.monitors.detection_model(false),
+            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
+        }
+    }
+}
+
+impl Centralized {
+    fn cost(&self, cluster: Cluster) -> Cost {
+        let members = f64::from(cluster.members);
+        let active = f64::from(self.monitors.active_count());
+        let standbys = f64::from(self.monitors.standby_count());
+
+        let handled = self.monitors.handled_share(members, self.heartbeat_schedule.interval);
+        let replies = if self.acknowledge { active * handled.unwrap_or(1.0) } else { 0.0 };
+        // From the active monitor to the standbys.
+        let announcements = standbys / members;
+        let watches = self.monitors.watches_per_member();
+
+        Cost {
+            messages: watches + replies + announcements,
+            timers: if self.ack_timeout.is_some() { 2.0 } else { 0.0 },
+            bytes: if self.is_plain() { 0.0 } else { size_of::<Role>() as f64 },
+            watches,
+            reserved_watches: standbys,
+            ..Cost::default()
+        }
+    }
 }

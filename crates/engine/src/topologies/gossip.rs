@@ -21,28 +21,28 @@
 
 mod counters;
 mod digests;
-mod exchanges;
-mod keys;
-mod leaves;
 mod partners;
-mod predictions;
 #[cfg(test)]
 mod tests;
-mod traffic;
 
-use hbsim_base::units::Time;
+use hbsim_base::config::{Keyword, TableReader, default, optional};
+use hbsim_base::units::{Span, Time};
+use serde::{Deserialize, Serialize};
 
-use super::DueTime;
+use super::shared::verdict_by::VerdictBy;
+use super::{
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern, WaitsFor,
+};
 use crate::protocol::{
-    Cluster, Context, NodeId, Opinion, PayloadId, Properties, RandomPurpose, Topology,
+    Cluster, Context, EntrySet, NodeId, Opinion, PayloadId, Properties, RandomPurpose, Shortcuts,
+    Topology, Traffic, Watches,
 };
 use counters::Counters;
 use digests::EntryCount;
-pub use keys::Gossip;
-use keys::{ExchangeMode, ExcludedPartners};
-use partners::Partners;
+use partners::{Partners, Seeds};
 
-/// Plain gossip only sends `Table`. The others belong to the variants in `exchanges`.
+/// Plain gossip only sends `Table`. The others belong to the other values of [`ExchangeMode`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Message {
     /// The table of the sender.
@@ -82,7 +82,8 @@ impl Topology for Gossip {
     type PayloadItem = u16;
 
     fn start(&self, context: &mut impl Context<Self>) -> Member {
-        let (me, members) = (context.me(), context.cluster().members);
+        let me = context.me();
+        let members = context.cluster().members;
         context.watch_all();
         self.heartbeat_schedule.start(context, me, RoundTimer);
 
@@ -96,7 +97,8 @@ impl Topology for Gossip {
     }
 
     fn on_timer(&self, state: &mut Member, context: &mut impl Context<Self>, timer: RoundTimer) {
-        let (me, Member { counters, partners }) = (context.me(), state);
+        let me = context.me();
+        let Member { counters, partners } = state;
         self.heartbeat_schedule.repeat_at_fixed_rate(context, me, timer.0, RoundTimer);
 
         if let Some(entry) = my_entry(context) {
@@ -108,7 +110,7 @@ impl Topology for Gossip {
             }
         }
 
-        // In plain gossip, that is the table.
+        // In plain gossip, this message is the table.
         let message = self.first_message(context, counters.words());
         self.send_to_partners(partners, context, message);
 
@@ -144,12 +146,12 @@ impl Topology for Gossip {
 
         match message {
             Message::Table(table) => {
-                self.merge_table(state, context, (table, 0), sent);
+                self.merge_table(state, context, table, 0, sent);
                 if self.exchange == ExchangeMode::PushPullAck {
                     context.send(from, Message::Ack);
                 }
             }
-            _ => self.continue_exchange(state, context, (from, sent), message),
+            _ => self.continue_exchange(state, context, from, sent, message),
         }
     }
 
@@ -172,7 +174,8 @@ impl Topology for Gossip {
 
     // The rest is about planned leaves, and what the engine must know before the run.
 
-    /// It does not wait for its next round, because it may stop before.
+    /// A member announces its leave at once, because it may stop before its next round. The news
+    /// is a special value of its counter, so it spreads like a heartbeat.
     fn leave(&self, state: &mut Member, context: &mut impl Context<Self>) {
         let Member { counters, partners } = state;
         if let Some(entry) = my_entry(context) {
@@ -193,7 +196,21 @@ impl Topology for Gossip {
     }
 
     fn properties(&self, _: Cluster) -> Properties {
-        self.properties_of_keys()
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::AllMembers;
+        properties.reacts_to_opinions = self.avoid == ExcludedPartners::Dead;
+        properties.heartbeats.are_replies = self.exchange == ExchangeMode::Pull;
+        properties.authority = self.verdict_by.authority();
+        properties.heartbeats.are_relayed = true;
+        properties.process.leave_takes = Some(Span::ZERO);
+        properties.speed.follows_sample = self.follow == Follow::Sample;
+        if !self.counts_messages {
+            // At a fixed rate, jitter only shifts the rounds.
+            let schedule = &self.heartbeat_schedule;
+            properties.speed.shortest_interval =
+                Some(schedule.interval_range().min.min(schedule.interval));
+        }
+        properties
     }
 }
 
@@ -204,7 +221,8 @@ impl Gossip {
         &self,
         state: &mut Member,
         context: &mut impl Context<Self>,
-        (payload_id, offset): (PayloadId, usize),
+        payload_id: PayloadId,
+        offset: usize,
         sent: Time,
     ) {
         let mut risen = state.counters.merge(&context.payload(payload_id)[offset..]);
@@ -219,6 +237,85 @@ impl Gossip {
         }
 
         context.heartbeats_received(&risen, sent);
+    }
+
+    /// The message that a member sends to the partners of a round.
+    #[inline]
+    fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
+        match self.exchange {
+            ExchangeMode::Push => Message::Table(context.store_payload(counters)),
+            ExchangeMode::PushPull | ExchangeMode::PushPullAck => {
+                Message::TableExchange(context.store_payload(counters))
+            }
+            ExchangeMode::Pull => Message::TableRequest,
+            ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
+        }
+    }
+
+    /// Handles the messages of the variants in which a member also asks for the table of its
+    /// partner, or compares digests first.
+    #[inline]
+    fn continue_exchange(
+        &self,
+        state: &mut Member,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        match message {
+            Message::TableExchange(table) | Message::Delta(_, table) => {
+                self.merge_table(state, context, table, 0, sent)
+            }
+            Message::Digest(theirs) => {
+                digests::reply_to_digest(&mut state.counters, context, from, theirs)
+            }
+            Message::DigestReply(_, payload_id) => {
+                // The table follows the marks that say which entries are wanted.
+                let offset = state.counters.members();
+                self.merge_table(state, context, payload_id, offset, sent);
+                digests::send_wanted_entries(&state.counters, context, from, payload_id);
+            }
+            Message::Table(_) | Message::TableRequest | Message::Ack => (),
+        }
+
+        if let Message::TableExchange(_) | Message::TableRequest = message {
+            let table = Message::Table(context.store_payload(state.counters.words()));
+            context.send(from, table);
+        }
+    }
+
+    /// Reports the members whose counter has risen to say that they have left. Returns the others.
+    fn follow_leaves(
+        &self,
+        state: &mut Member,
+        context: &mut impl Context<Self>,
+        risen: &EntrySet,
+        sent: Time,
+    ) -> EntrySet {
+        // Nearly all counters rise in each round, so only the members that are away are visited.
+        let alive = risen.without(&state.counters.left());
+        if self.avoid == ExcludedPartners::Nobody {
+            let followed = context.followed();
+            let is_back =
+                |member| followed.entry_of(member).is_some_and(|entry| alive.contains(entry));
+            state.partners.include_again(is_back);
+        }
+
+        for entry in risen.without(&alive).iter() {
+            let member = context.followed().member_at(entry);
+            self.set_away(state, member);
+            context.subject_left(member, sent);
+        }
+        alive
+    }
+
+    /// Members that are away as planned are no partners. If all dead ones are avoided, their
+    /// verdicts see to that.
+    fn set_away(&self, state: &mut Member, member: NodeId) {
+        if self.avoid == ExcludedPartners::Nobody {
+            state.partners.set_excluded(member, true);
+        }
     }
 
     #[inline]
@@ -239,4 +336,245 @@ impl Gossip {
 /// The entry of this member in the tables, if it is followed.
 fn my_entry(context: &impl Context<Gossip>) -> Option<usize> {
     context.followed().entry_of(context.me())
+}
+
+// The protocol ends here. What follows are its keys, the sizes of its messages, and the model for
+// predictions.
+
+hbsim_base::table! {
+    /// In every interval, each node exchanges what it knows about all nodes with a few random ones.
+    pub struct Gossip(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// How many nodes a node contacts in each interval. More nodes spread changes faster, but
+        /// each costs a table.
+        fanout: u32 = optional::<u32>().at_least(1).or("`3`, fewer in a small cluster")
+            => fanout.unwrap_or(context.up_to_three_others()),
+        /// Sends the own table, requests the other one, does both without or with a last
+        /// acknowledgement, or compares digests first.
+        exchange: ExchangeMode = default(ExchangeMode::Push),
+        /// Whether a node also raises its counter with each message that it receives, as chitchat
+        /// does. Others then get news of it more often.
+        counts_messages: bool = default(false),
+        /// The size of one node in a table or a digest: its name, its counter, and whatever else
+        /// the system sends about it.
+        entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
+        /// How many nodes are seeds, which all others contact now and then.
+        seeds: u32 = default(0),
+        /// Which nodes are no longer contacted.
+        avoid: ExcludedPartners = default(ExcludedPartners::Nobody),
+        /// When a node counts as dead for the cluster: when any node considers it dead, or when
+        /// most living ones do. It changes no message.
+        verdict_by: VerdictBy = default(VerdictBy::Majority),
+        /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a
+        /// sample of the others.
+        follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, and with \
+            clients, actions or a `limit`; otherwise `\"sample\"`")
+            => follow.unwrap_or(Follow::default_for(context)),
+        #[serde(skip)]
+        members: u32 => context.members?,
+        #[serde(skip)]
+        has_leaves: bool => context.has_leaves,
+    }
+    check Gossip::check;
+}
+
+/// In which direction tables are sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ExchangeMode {
+    /// A member sends its table.
+    Push,
+    /// A member requests the table of the other.
+    Pull,
+    /// Both. Updates spread in both directions, for twice the messages.
+    PushPull,
+    /// Like `PushPull`, with a third message. That carries the changed values of the application,
+    /// and no counters.
+    PushPullAck,
+    /// A member sends a digest. Then both send each other only what is newer.
+    Digests,
+}
+
+/// Whom members do not choose as a random partner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ExcludedPartners {
+    Nobody,
+    /// Members that they consider dead. They still contact one of them now and then.
+    Dead,
+}
+
+/// Which members have an entry in the tables of the simulation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Follow {
+    All,
+    Sample,
+}
+
+impl Follow {
+    fn default_for(context: &TopologyReadContext<'_>) -> Follow {
+        if context.members > Some(1000) && !context.needs_all_verdicts {
+            Follow::Sample
+        } else {
+            Follow::All
+        }
+    }
+}
+
+impl Keyword for Follow {}
+impl Keyword for ExchangeMode {}
+impl Keyword for ExcludedPartners {}
+
+impl Gossip {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let Gossip { fanout, seeds, members, .. } = *self;
+        if fanout >= members {
+            let reason =
+                format!("a fanout of {fanout} needs more than the {} other nodes", members - 1);
+            table.report(
+                "fanout",
+                reason,
+                "make fanout smaller than the number of nodes, or add nodes",
+            );
+        }
+        if seeds > members {
+            let reason = format!("there are {seeds} seeds, but only {members} nodes");
+            let help = "make seeds at most the number of nodes: seeds are the first of them";
+            table.report("seeds", reason, help);
+        }
+    }
+
+    fn seeds(&self) -> Seeds {
+        Seeds { seeds: self.seeds, members: self.members }
+    }
+
+    /// A counter grows by less than this in an average round.
+    fn most_counts_per_round(&self) -> u32 {
+        /// An exchange has up to three messages. One more leaves room for chance.
+        const COUNTS_PER_PARTNER: u32 = 4;
+        /// A seed and a dead member.
+        const EXTRA_PARTNERS: u32 = 2;
+        if self.counts_messages { COUNTS_PER_PARTNER * (self.fanout + EXTRA_PARTNERS) } else { 1 }
+    }
+}
+
+impl Traffic for Gossip {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        match self.exchange {
+            ExchangeMode::Digests => &["table", "offer", "request", "digest", "answer", "delta"],
+            ExchangeMode::PushPullAck => &["table", "offer", "request", "ack"],
+            _ => &["table", "offer", "request"],
+        }
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Table(_) => 0,
+            Message::TableExchange(_) => 1,
+            Message::TableRequest => 2,
+            // No exchange has both.
+            Message::Digest(_) | Message::Ack => 3,
+            Message::DigestReply(..) => 4,
+            Message::Delta(..) => 5,
+        }
+    }
+
+    fn extra_bytes(&self, message: &Message) -> u64 {
+        let entries = match message {
+            Message::TableRequest | Message::Ack => 0,
+            Message::Table(_) | Message::TableExchange(_) | Message::Digest(_) => {
+                u64::from(self.members)
+            }
+            Message::DigestReply(entries, _) | Message::Delta(entries, _) => entries.get(),
+        };
+        u64::from(self.entry_bytes) * entries
+    }
+
+    fn payload_of(message: &Message) -> Option<PayloadId> {
+        match *message {
+            Message::TableRequest | Message::Ack => None,
+            Message::Table(payload_id)
+            | Message::TableExchange(payload_id)
+            | Message::Digest(payload_id) => Some(payload_id),
+            Message::DigestReply(_, payload_id) | Message::Delta(_, payload_id) => Some(payload_id),
+        }
+    }
+}
+
+impl Shortcuts for Gossip {
+    #[inline]
+    fn prefetch(state: &Member, _: &[u16]) {
+        state.counters.prefetch();
+    }
+}
+
+impl Predictable for Gossip {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let on_events = match (self.avoid, self.exchange) {
+            (ExcludedPartners::Dead, _) => {
+                EventTraffic::Other("opinions change how many partners a member contacts")
+            }
+            (ExcludedPartners::Nobody, ExchangeMode::PushPullAck | ExchangeMode::Digests) => {
+                EventTraffic::Fewer(
+                    "an exchange ends early if a reply is lost, or contains no request",
+                )
+            }
+            _ => EventTraffic::Nothing,
+        };
+        TopologyModel {
+            table_bytes: u64::from(cluster.members) * u64::from(self.entry_bytes),
+            next_heartbeat_waits_for: WaitsFor::Nothing,
+            traffic: Some(TrafficPattern {
+                replies: self.partners_per_round() * self.replies_per_message(),
+                on_events,
+                ..TrafficPattern::HEARTBEATS_ONLY
+            }),
+            detection: DetectionModel::Unknown("the time that gossip needs to spread is random"),
+            no_false_positive_formula: "other members pass heartbeats on",
+            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
+        }
+    }
+}
+
+impl Gossip {
+    /// How many members a member contacts in each round, on average.
+    fn partners_per_round(&self) -> f64 {
+        f64::from(self.fanout) + self.seeds().extra_contact_probability(self.fanout)
+    }
+
+    /// How many replies follow a first message, without packet loss and if both sides have newer
+    /// entries.
+    fn replies_per_message(&self) -> f64 {
+        match self.exchange {
+            ExchangeMode::Push => 0.0,
+            ExchangeMode::Pull | ExchangeMode::PushPull => 1.0,
+            ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
+        }
+    }
+
+    fn cost(&self, cluster: Cluster) -> Cost {
+        let partners = self.partners_per_round();
+        let messages = partners * (1.0 + self.replies_per_message());
+        let entries = f64::from(cluster.members);
+        let bytes = entries * size_of::<u16>() as f64;
+        // Replies also say which entries are wanted.
+        let payload_bytes =
+            if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
+        let directions = match self.exchange {
+            ExchangeMode::Push | ExchangeMode::Pull => 1.0,
+            ExchangeMode::PushPull | ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
+        };
+
+        Cost {
+            messages,
+            timers: 1.0,
+            tables: partners * directions,
+            table_entries: entries,
+            bytes,
+            payload_bytes,
+            ..Cost::default()
+        }
+    }
 }

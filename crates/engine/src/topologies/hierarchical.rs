@@ -22,27 +22,32 @@
 
 mod coordinator;
 mod global;
-mod keys;
 mod member;
-mod predictions;
 mod reported_deaths;
 #[cfg(test)]
 mod tests;
-mod traffic;
 mod uplink;
 
-use hbsim_base::units::Time;
+use std::ops::Range;
 
-use super::DueTime;
-use super::shared::quorum::Vote;
+use hbsim_base::config::{TableReader, default, keys_of, optional};
+use hbsim_base::units::{Span, Time, counted};
+
+use super::shared::failover::Failover;
+use super::shared::quorum::{Quorum, Vote};
+use super::{
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, MAX_ENTRY_BYTES,
+    Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
+};
 use crate::protocol::{
-    Cluster, Context, NodeId, NodeRole, Opinion, PayloadId, Properties, Topology,
+    Authority, Capacity, Cluster, ClusterView, Context, Exchange, NodeId, NodeRole, ObserverGroup,
+    Opinion, PayloadId, Properties, Shortcuts, Topology, Traffic, Watches,
 };
 pub(crate) use coordinator::Coordinator;
 pub(crate) use global::Global;
 pub use global::SilentRegion;
-pub use keys::Hierarchical;
 use member::Member;
+use uplink::{Reporting, Uplink};
 
 /// The messages.
 #[derive(Clone, Copy, Debug)]
@@ -104,7 +109,8 @@ impl Topology for Hierarchical {
     type PayloadItem = NodeId;
 
     fn start(&self, context: &mut impl Context<Self>) -> Node {
-        let (me, cluster) = (context.me(), context.cluster());
+        let me = context.me();
+        let cluster = context.cluster();
         match cluster.role(me) {
             NodeRole::Monitor => unreachable!("a hierarchy has no plain monitors"),
             NodeRole::Member => {
@@ -247,6 +253,250 @@ impl Topology for Hierarchical {
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
-        self.properties_of_keys(cluster)
+        let region = |members: &Range<u32>| ObserverGroup {
+            observers: self.coordinators_of(cluster, NodeId(members.start)),
+            subjects: members.clone(),
+        };
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::Groups(self.regions.iter().map(region).collect());
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_opinions = true;
+        properties.relays_opinions = true;
+        // Otherwise members also receive messages from coordinators.
+        properties.heartbeats.are_one_way = self.failover.is_none();
+        properties.speed.has_exchanges = self.failover.is_none();
+        properties.process.leave_takes = Some(Span::ZERO);
+        properties
+    }
+}
+
+// The protocol ends here. What follows are its keys, its description for traffic counts and the
+// fast path, and the model for predictions.
+
+hbsim_base::table! {
+    /// Each region has a coordinator that watches its nodes. Coordinators report dead nodes to
+    /// global monitors.
+    pub struct Hierarchical(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// The number of equal groups that a cluster without regions is divided into. Each group
+        /// takes the place of a region.
+        groups: Option<u32> = optional().at_least(1).such_as("4")
+            .or("the square root of the number of nodes"),
+        /// The number of coordinators per region: one is active, the others are standbys.
+        coordinators: u32 = default(1).between(1, 100),
+        /// When a standby takes over; `None` with one coordinator per region.
+        #[serde(flatten)]
+        failover: Option<Failover> = keys_of::<Failover>()
+            => (coordinators > 1).then_some(failover),
+        /// The number of global monitors. Each receives all reports.
+        globals: u32 = default(1).between(1, 100),
+        /// How many global monitors must consider a node dead; at most `globals`.
+        quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
+        /// How coordinators report.
+        uplink: Uplink = optional::<Uplink>()
+            => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
+        /// What a global monitor does with the nodes of a region that no longer reports: it keeps
+        /// its last opinion of them, or declares them dead.
+        pub silent_region: SilentRegion = default(SilentRegion::Keep),
+        /// How much each dead node adds to the size of a report.
+        entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
+        #[serde(skip)]
+        capacity: Option<Capacity> => context.capacity,
+        #[serde(skip)]
+        has_leaves: bool => context.has_leaves,
+        /// When reports are sent.
+        #[serde(skip)]
+        report_schedule: HeartbeatSchedule
+            => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
+        /// The regions or the groups, with their names.
+        #[serde(skip)]
+        pub named_groups: Vec<(String, Range<u32>)> => match context.regions {
+            [] => equal_groups(context.members.unwrap_or(1), groups),
+            regions => regions.to_vec(),
+        },
+        /// The members of each of them.
+        #[serde(skip)]
+        regions: Vec<Range<u32>>
+            => named_groups.iter().map(|(_, members)| members.clone()).collect(),
+    }
+    check Hierarchical::check;
+}
+
+/// Divides a cluster without regions among the coordinators. With the usual √N groups, a
+/// coordinator has about as much to do as the global monitor.
+fn equal_groups(members: u32, count: Option<u32>) -> Vec<(String, Range<u32>)> {
+    let count = count.unwrap_or(libm::sqrt(members.into()).round() as u32).min(members);
+    // The first groups get one member more, until the remainder is used up.
+    let start = |group: u32| group * (members / count) + group.min(members % count);
+    (0..count).map(|group| (group.to_string(), start(group)..start(group + 1))).collect()
+}
+
+impl Hierarchical {
+    fn check(&mut self, table: &TableReader<'_>, context: &TopologyReadContext<'_>) {
+        if let Some(groups) = self.groups
+            && let Some(members) = context.members
+        {
+            if !context.regions.is_empty() {
+                let reason = "`groups` has no effect, because each region is one group";
+                table.report_unused(
+                    "groups",
+                    reason,
+                    "delete groups, or write cluster.nodes instead of regions",
+                );
+            } else if groups > members {
+                let reason = format!("{groups} groups are more than the {members} nodes");
+                table.report("groups", reason, format!("write groups = {members} or fewer"));
+            }
+        }
+
+        let globals = self.globals;
+        let quorum = self.quorum.size;
+        if quorum > globals {
+            let reason = format!(
+                "{} cannot reach a quorum of {quorum}",
+                counted(globals.into(), "global monitor")
+            );
+            table.report("quorum", reason, "make quorum at most globals; a majority is usual");
+        }
+
+        if self.failover.is_none() {
+            let help = "remove it, or write coordinators = 2";
+            Failover::reject(table, "with one coordinator per region", help);
+        }
+    }
+
+    /// After which silence of a region its nodes are declared dead, if they are.
+    pub fn region_timeout(&self) -> Option<Span> {
+        (self.silent_region == SilentRegion::Dead).then(|| self.uplink.report_timeout())
+    }
+
+    /// The region of a coordinator.
+    fn region_number(&self, cluster: Cluster, coordinator: NodeId) -> usize {
+        (cluster.number(coordinator) / self.coordinators) as usize
+    }
+
+    /// The coordinators of a member's region. Earlier ones take over first.
+    fn coordinators_of(&self, cluster: Cluster, member: NodeId) -> Range<u32> {
+        let region = self.regions.partition_point(|members| members.end <= member.0) as u32;
+        let first = cluster.range(NodeRole::Coordinator).start + region * self.coordinators;
+        first..first + self.coordinators
+    }
+}
+
+/// The names of the kinds of messages. That of a leave comes last.
+const MESSAGE_KINDS: &[&str] = &["heartbeat", "report", "verdict", "vote", "role", "leave"];
+
+impl Traffic for Hierarchical {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        if self.has_leaves { MESSAGE_KINDS } else { &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1] }
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Heartbeat | Message::HeartbeatQuery => 0,
+            Message::Report(_) => 1,
+            Message::Change(_) => 2,
+            Message::Vote(_) | Message::VoteList(_) => 3,
+            Message::ActiveCoordinator(_) => 4,
+            Message::Leave => 5,
+        }
+    }
+
+    fn extra_bytes(&self, message: &Message) -> u64 {
+        let nodes = match message {
+            Message::Report(list) | Message::VoteList(list) => list.count,
+            _ => 0,
+        };
+        u64::from(nodes) * u64::from(self.entry_bytes)
+    }
+
+    fn payload_of(message: &Message) -> Option<PayloadId> {
+        match message {
+            Message::Report(list) | Message::VoteList(list) => Some(list.dead),
+            _ => None,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Periodic(_))
+    }
+}
+
+impl Shortcuts for Hierarchical {
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, Node>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let (Timer::Periodic(due_time), Node::Member(member)) = (timer, view.state) else {
+            return None;
+        };
+        receivers.push(member.active_coordinator()?);
+        Some(self.heartbeat_schedule.exchange(view.me, due_time))
+    }
+
+    fn postpone(&self, _: &mut Node, _: Timer, due: Time) -> Timer {
+        Timer::Periodic(DueTime(due))
+    }
+}
+
+impl Predictable for Hierarchical {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let cost = self.cost(cluster);
+        let largest_region = self.regions.iter().map(|members| members.len()).max().unwrap_or(0);
+        let Uplink { interval, report, .. } = self.uplink;
+        let detection = if self.globals > 1 {
+            DetectionModel::Unknown("several global monitors learn of a crash at different times")
+        } else if self.capacity.is_some() {
+            DetectionModel::Unknown("heartbeats and reports wait in a queue")
+        } else {
+            DetectionModel::Reports { interval, waits_for_next: report == Reporting::Periodic }
+        };
+
+        TopologyModel {
+            traffic: Some(TrafficPattern {
+                initiator: Initiator::Subject,
+                observer_initiated: cost.messages - 1.0,
+                on_events: EventTraffic::More("coordinators report each change at once"),
+                received_per_observer: Some(largest_region as f64),
+                ..TrafficPattern::HEARTBEATS_ONLY
+            }),
+            detection,
+            no_false_positive_formula: "coordinators and global monitors both detect failures",
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
+        }
+    }
+}
+
+impl Hierarchical {
+    fn cost(&self, cluster: Cluster) -> Cost {
+        let members = f64::from(cluster.members);
+        let coordinators = f64::from(cluster.coordinators);
+        let globals = f64::from(cluster.globals);
+        let regions = self.regions.len() as f64;
+        let per_region = f64::from(self.coordinators);
+
+        // Costs are per member and heartbeat interval. Reports have an interval of their own.
+        let report_share =
+            self.heartbeat_schedule.interval.seconds() / self.uplink.interval.seconds() / members;
+
+        let voters = if self.quorum.needs_votes() { globals } else { 0.0 };
+        let votes = voters * (globals - 1.0);
+        let reports = (regions * (globals + per_region - 1.0) + votes) * report_share;
+        let announcements = regions * (per_region - 1.0) / members;
+        let messages = 1.0 + reports + announcements;
+
+        let observer_bytes = coordinators * size_of::<Coordinator>() as f64
+            + globals * (size_of::<Global>() as f64 + regions * Global::BYTES_PER_REGION);
+
+        Cost {
+            messages,
+            timers: (2.0 * coordinators + voters + regions * globals) / members,
+            watches: per_region,
+            bytes: per_region + observer_bytes / members,
+            ..Cost::default()
+        }
     }
 }

@@ -13,14 +13,7 @@
 //!
 //! The leader watches the followers with the detector of the scenario. Its heartbeats contain the
 //! nodes that it considers dead.
-//!
-//! - `election`: the election timeout, pre-votes and votes.
-//! - `leading`: heartbeats, replies, and lists of dead nodes.
-//! - `exchange`: the heartbeats, described for the fast path.
 
-mod election;
-mod exchange;
-mod leading;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -32,37 +25,40 @@ use hbsim_base::units::{MinMax, Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
-    TopologyModel, TopologyReadContext, TrafficPattern,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Phase,
+    Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
 };
+use crate::protocol::exchange::{Reply, ReplyMeaning, RoundDeadline};
 use crate::protocol::{
     Authority, Cluster, ClusterView, ConnectionEvent, Context, ElectionRole, Exchange,
-    MissedTimers, NodeId, NodeRole, Opinion, PayloadId, Properties, ResumeOrder, RoundTimes,
-    Shortcuts, Topology, Traffic, Watches,
+    MissedTimers, NodeId, NodeRole, Opinion, PayloadId, Properties, RandomPurpose, ResumeOrder,
+    RoundTimes, Shortcuts, SuspicionReason, Topology, Traffic, Watches,
 };
-use crate::topologies::shared::heartbeat_schedule::Phase;
 use state::MemberState;
 
-/// The messages. The number is the term of the sender, unless stated otherwise.
+/// The number of an election, and of the leadership that follows it.
+type Term = u32;
+
+/// The messages. Each has the term of its sender, unless stated otherwise.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Message {
     /// From the leader, with the nodes that it considers dead.
-    Heartbeat(u32, Option<DeadNodes>),
+    Heartbeat(Term, Option<DeadNodes>),
     /// The reply to a heartbeat.
-    HeartbeatReply(u32),
+    HeartbeatReply(Term),
     /// A heartbeat from a member that is not the leader, if all members send them.
-    MemberHeartbeat(u32),
+    MemberHeartbeat(Term),
     /// The reply of the leader to such a heartbeat.
-    LeaderReply(u32),
+    LeaderReply(Term),
     /// From a candidate in this term.
-    VoteRequest(u32),
+    VoteRequest(Term),
     /// The answer to a vote request: whether the vote is granted.
-    Vote(u32, bool),
+    Vote(Term, bool),
     /// Asks for a pre-vote. The term is the next one, which has not started yet.
-    PreVoteRequest(u32),
+    PreVoteRequest(Term),
     /// The answer to a pre-vote request. If the pre-vote is granted, the term is that of the
     /// request.
-    PreVote(u32, bool),
+    PreVote(Term, bool),
 }
 
 /// A list of dead nodes, and its length.
@@ -79,7 +75,7 @@ pub(crate) enum Timer {
     /// A leader must check whether a majority still replies.
     CheckQuorum,
     /// The election delay of this term has passed.
-    ElectionDelay(u32),
+    ElectionDelay(Term),
 }
 
 impl Topology for Leader {
@@ -131,16 +127,16 @@ impl Topology for Leader {
         }
         match message {
             Message::Heartbeat(term, dead_nodes) => {
-                self.on_heartbeat(state, context, (from, sent), term, dead_nodes)
+                self.on_heartbeat(state, context, from, sent, term, dead_nodes)
             }
             Message::HeartbeatReply(term) => self.on_heartbeat_reply(state, context, from, term),
             Message::MemberHeartbeat(term) => self.on_member_heartbeat(state, context, from, term),
-            Message::LeaderReply(term) => self.on_leader_reply(state, context, (from, sent), term),
+            Message::LeaderReply(term) => self.on_leader_reply(state, context, from, sent, term),
             Message::VoteRequest(term) => self.on_vote_request(state, context, from, term),
-            Message::Vote(term, granted) => self.on_vote(state, context, from, (term, granted)),
+            Message::Vote(term, granted) => self.on_vote(state, context, from, term, granted),
             Message::PreVoteRequest(term) => self.on_pre_vote_request(state, context, from, term),
             Message::PreVote(term, granted) => {
-                self.on_pre_vote(state, context, from, (term, granted))
+                self.on_pre_vote(state, context, from, term, granted)
             }
         }
     }
@@ -167,7 +163,10 @@ impl Topology for Leader {
         _: ResumeOrder,
     ) {
         // Of the ticks that were due during the pause, only one is counted.
-        let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
+        let Some(tick) = self.tick else { return };
+        if pause <= tick {
+            return;
+        }
         state.postpone_timeouts(pause - tick);
         if self.check_quorum && state.role == ElectionRole::Leader {
             state.next_quorum_check = context.wake_at(state.next_quorum_check, Timer::CheckQuorum);
@@ -208,12 +207,624 @@ impl Topology for Leader {
         properties.relays_opinions = true;
         properties.elects_leader = true;
         properties.speed.has_exchanges = !all_send;
-        properties.speed.phase_interval = properties.speed.phase_interval.filter(|_| all_send);
+        if !all_send {
+            properties.speed.phase_interval = None;
+        }
         properties
     }
 }
 
-/// A member does not lead, or no longer.
+/// Elections: the election timeout, pre-votes and votes.
+impl Leader {
+    /// Starts the election timeout again, with a new random duration.
+    fn reset_election_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.election_deadline = self.election_deadline(context, context.now());
+        self.schedule_election_check(state, context);
+    }
+
+    /// When an election timeout expires that starts at this time.
+    fn election_deadline(&self, context: &impl Context<Self>, start: Time) -> Time {
+        let MinMax { min, max } = self.election_timeout;
+        let random =
+            context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
+        start + min + (max - min).fraction(random)
+    }
+
+    /// Sets a timer for the election timeout, unless one expires sooner. A heartbeat exactly at the
+    /// timeout is in time.
+    fn schedule_election_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let check_at = state.election_deadline.just_after();
+        if check_at < state.next_election_check {
+            state.next_election_check = context.wake_at(check_at, Timer::ElectionTimeout);
+        }
+    }
+
+    /// Starts an election if the election timeout has expired. The leader is then considered dead.
+    fn on_election_timeout(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if context.now() < state.next_election_check {
+            return; // This timer is outdated.
+        }
+        state.next_election_check = Time::NEVER;
+        if state.role == ElectionRole::Leader {
+            return;
+        }
+
+        // A heartbeat may have moved the deadline since the timer was set.
+        if context.now() <= state.election_deadline {
+            self.schedule_election_check(state, context);
+            return;
+        }
+        self.look_for_leader(state, context);
+    }
+
+    /// Gives up the present leader, and tries to replace it.
+    fn look_for_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if let Some(leader) = state.leader.take() {
+            state.dead.add(leader);
+            context.consider_dead(leader, SuspicionReason::Silence(state.leader_sent_at));
+        }
+        if self.pre_vote {
+            self.start_pre_vote(state, context);
+        } else {
+            self.start_election(state, context);
+        }
+    }
+
+    /// Asks the others for a pre-vote. A new term starts only if a majority agrees.
+    fn start_pre_vote(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        self.become_follower(state, context);
+        state.in_pre_vote = true;
+        self.reset_election_timer(state, context);
+
+        state.votes_received.clear();
+        if self.count_vote(state, context, context.me()) {
+            self.start_election(state, context);
+        } else {
+            for other in others(context.cluster(), context.me()) {
+                context.send(other, Message::PreVoteRequest(state.term + 1));
+            }
+        }
+    }
+
+    /// Starts a new term as candidate, and requests votes.
+    fn start_election(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.store_vote(context.disk(), state.term + 1, true);
+        state.in_pre_vote = false;
+        state.role = ElectionRole::Candidate;
+        context.set_election_role(ElectionRole::Candidate);
+        self.reset_election_timer(state, context);
+
+        state.votes_received.clear();
+        if self.count_vote(state, context, context.me()) {
+            self.become_leader(state, context);
+        } else if self.candidate == CandidateRule::First && self.election_delay > Span::ZERO {
+            context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
+        } else {
+            request_votes(state, context);
+        }
+    }
+
+    /// The candidate has stored its own vote, or has waited long enough for a higher candidate.
+    fn after_election_delay(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        term: Term,
+    ) {
+        if term != state.term {
+            return; // This timer is outdated.
+        }
+
+        let voters = state.votes_received.as_slice();
+        let is_highest =
+            voters.len() >= majority(context.cluster()) && voters.last() == Some(&context.me());
+        match self.candidate {
+            CandidateRule::First if state.role == ElectionRole::Candidate => {
+                request_votes(state, context)
+            }
+            CandidateRule::Highest if state.in_pre_vote && is_highest => {
+                self.start_election(state, context)
+            }
+            CandidateRule::First | CandidateRule::Highest => (),
+        }
+    }
+
+    /// Counts a member that has no leader either. A majority of them allows an election.
+    fn count_pre_vote(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        voter: NodeId,
+    ) {
+        if !self.count_vote(state, context, voter) {
+            return;
+        }
+        match self.candidate {
+            CandidateRule::First => self.start_election(state, context),
+            CandidateRule::Highest => {
+                context
+                    .wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
+            }
+        }
+    }
+
+    /// Counts a vote, and returns whether there is a majority.
+    fn count_vote(
+        &self,
+        state: &mut MemberState,
+        context: &impl Context<Self>,
+        voter: NodeId,
+    ) -> bool {
+        state.votes_received.add(voter);
+        state.votes_received.as_slice().len() >= majority(context.cluster())
+    }
+
+    fn on_vote_request(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        term: Term,
+    ) {
+        if self.check_quorum && self.has_live_leader(state, context) {
+            return;
+        }
+        self.observe_term(state, context, term);
+        let granted = term == state.term && !state.has_voted;
+        if granted {
+            state.store_vote(context.disk(), term, true);
+            self.reset_election_timer(state, context);
+        }
+        context.send(from, Message::Vote(state.term, granted));
+    }
+
+    fn on_vote(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        term: Term,
+        granted: bool,
+    ) {
+        self.observe_term(state, context, term);
+        let counts = granted && term == state.term && state.role == ElectionRole::Candidate;
+        if counts && self.count_vote(state, context, from) {
+            self.become_leader(state, context);
+        }
+    }
+
+    fn on_pre_vote_request(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        term: Term,
+    ) {
+        let is_possible = term > state.term || (term == state.term && !state.has_voted);
+        let granted = is_possible && !self.has_live_leader(state, context);
+        context.send(from, Message::PreVote(if granted { term } else { state.term }, granted));
+
+        // The request shows that its sender has no leader, so it also counts as a pre-vote.
+        if granted && self.candidate == CandidateRule::Highest {
+            if !state.in_pre_vote {
+                self.look_for_leader(state, context);
+            }
+            self.count_pre_vote(state, context, from);
+        }
+    }
+
+    fn on_pre_vote(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        term: Term,
+        granted: bool,
+    ) {
+        if !granted {
+            // The others may be waiting for this node, so it asks again with their term.
+            let asks_again =
+                self.candidate == CandidateRule::Highest && state.in_pre_vote && term > state.term;
+            self.observe_term(state, context, term);
+            if asks_again {
+                self.start_pre_vote(state, context);
+            }
+        } else if state.in_pre_vote && term == state.term + 1 {
+            self.count_pre_vote(state, context, from);
+        }
+    }
+
+    /// Becomes a follower if another member knows a newer term.
+    fn observe_term(&self, state: &mut MemberState, context: &mut impl Context<Self>, term: Term) {
+        if term > state.term {
+            state.store_vote(context.disk(), term, false);
+            self.become_follower(state, context);
+        }
+    }
+
+    /// Whether this member is the leader, or has recently received a message of its leader.
+    fn has_live_leader(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
+        state.role == ElectionRole::Leader
+            || (state.leader.is_some() && context.now() <= self.leader_lease_end(state))
+    }
+
+    /// Until when a follower refuses to vote against its leader. That is about the minimum election
+    /// timeout.
+    fn leader_lease_end(&self, state: &MemberState) -> Time {
+        let received = state.leader_received_at;
+        let min = self.election_timeout.min;
+        if self.heartbeats == HeartbeatSenders::All {
+            // A candidate may have had its last reply an interval earlier, without having missed
+            // anything.
+            return received + (min - self.heartbeat_schedule.interval);
+        }
+
+        let end = received + min;
+        let Some(tick) = self.tick else { return end };
+        // The follower waits for its next tick. Its election timeout also ends with a tick, so that
+        // deadline gives the phase of the ticks.
+        let until_deadline = state.election_deadline.nanos().saturating_sub(end.nanos());
+        end + Span::from_nanos(until_deadline % tick.nanos())
+    }
+
+    fn become_follower(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.in_pre_vote = false;
+        let previous_role = std::mem::replace(&mut state.role, ElectionRole::Follower);
+        if previous_role != ElectionRole::Follower {
+            context.set_election_role(ElectionRole::Follower);
+        }
+        if previous_role == ElectionRole::Leader {
+            resign(context);
+            self.stop_leading(state, context);
+            self.reset_election_timer(state, context);
+        }
+    }
+}
+
+fn request_votes(state: &MemberState, context: &mut impl Context<Leader>) {
+    for other in others(context.cluster(), context.me()) {
+        context.send(other, Message::VoteRequest(state.term));
+    }
+}
+
+/// Heartbeats of the leader, replies of the followers, and lists of dead nodes.
+impl Leader {
+    /// Every message shows that its sender is alive.
+    fn on_any_message(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+    ) {
+        if state.role != ElectionRole::Leader {
+            if state.dead.remove(from) {
+                self.trust_again(state, context, from);
+            }
+            return;
+        }
+
+        // The detector only withdraws its own opinions, and not those that the leader inherited.
+        if state.dead.contains(from) && !state.detected_dead.contains(from) {
+            state.dead.remove(from);
+            context.trust(from);
+            context.declare_alive(from);
+            context.watch(from);
+        }
+        context.heartbeat_received(from, sent);
+    }
+
+    /// As follower: trusts a node that it considered dead.
+    fn trust_again(&self, state: &mut MemberState, context: &mut impl Context<Self>, node: NodeId) {
+        context.trust(node);
+        if state.verdicts_stand {
+            context.declare_alive(node);
+        }
+        if state.detected_dead.remove(node) {
+            context.unwatch(node);
+        }
+    }
+
+    /// Becomes leader. The nodes that it considers dead are now declared dead for the cluster, and
+    /// it watches all others. It watches a dead node again as soon as a message arrives from it,
+    /// unless its own detector has declared it dead.
+    fn become_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.role = ElectionRole::Leader;
+        state.leader = None;
+        state.verdicts_stand = true;
+
+        // The leader that it replaces is dead for the cluster, even if this node has never missed
+        // it. It may have restarted since, or have won before its own timeout had expired.
+        let me = context.me();
+        context.succession().take_over(me);
+        for replaced in context.succession().dead.clone() {
+            if !state.dead.contains(replaced) {
+                state.dead.add(replaced);
+                context.consider_dead(replaced, SuspicionReason::Silence(state.leader_sent_at));
+            }
+        }
+
+        for other in others(context.cluster(), context.me()) {
+            if state.dead.contains(other) {
+                context.declare_dead(other);
+            } else {
+                context.watch(other);
+            }
+        }
+        context.set_election_role(ElectionRole::Leader);
+
+        if self.check_quorum {
+            state.last_replies.clear();
+            state.last_replies.resize(context.cluster().members as usize, context.now());
+            // The leader always counts towards its own majority.
+            state.last_replies[me.index()] = Time::NEVER;
+            self.schedule_quorum_check(state, context, context.now());
+        }
+
+        self.broadcast_leadership(state, context);
+        if self.heartbeats == HeartbeatSenders::Leader {
+            self.schedule_next_heartbeat(state, context, DueTime(context.now()));
+        }
+    }
+
+    /// Stops watching the followers. Declared deaths stay in force until there is another leader.
+    fn stop_leading(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        for other in others(context.cluster(), context.me()) {
+            if !state.dead.contains(other) {
+                context.unwatch(other);
+            }
+        }
+    }
+
+    /// Sends a heartbeat to all followers, and schedules the next one.
+    fn send_leader_heartbeat(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        due_time: DueTime,
+    ) {
+        self.broadcast_leadership(state, context);
+        self.schedule_next_heartbeat(state, context, due_time);
+    }
+
+    fn schedule_next_heartbeat(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        due_time: DueTime,
+    ) {
+        let me = context.me();
+        state.next_heartbeat =
+            Some(self.heartbeat_schedule.schedule_next(context, me, due_time, Timer::Heartbeat));
+    }
+
+    /// Sends a heartbeat with the list of dead nodes to all followers.
+    fn broadcast_leadership(&self, state: &MemberState, context: &mut impl Context<Self>) {
+        let dead = state.dead.as_slice();
+        let count = dead.len() as u32;
+        let dead_nodes =
+            if count == 0 { None } else { Some(DeadNodes(context.store_payload(dead), count)) };
+        for other in others(context.cluster(), context.me()) {
+            context.send(other, Message::Heartbeat(state.term, dead_nodes));
+        }
+    }
+
+    /// Sends a heartbeat to all others, if all members do that.
+    fn send_member_heartbeat(
+        &self,
+        state: &MemberState,
+        context: &mut impl Context<Self>,
+        due_time: DueTime,
+    ) {
+        let me = context.me();
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Heartbeat);
+        if state.role == ElectionRole::Leader {
+            self.broadcast_leadership(state, context);
+        } else {
+            for other in others(context.cluster(), me) {
+                context.send(other, Message::MemberHeartbeat(state.term));
+            }
+        }
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
+    }
+
+    /// Whether a message is no reason to trust its sender. If all members send heartbeats, a
+    /// follower may receive those of a node that the leader considers dead. Then the opinion of the
+    /// leader counts.
+    fn defers_to_leader(&self, state: &MemberState, message: Message) -> bool {
+        self.heartbeats == HeartbeatSenders::All
+            && state.leader.is_some()
+            && matches!(
+                message,
+                Message::MemberHeartbeat(_) | Message::HeartbeatReply(_) | Message::LeaderReply(_)
+            )
+    }
+
+    /// Replies to the heartbeat of a member that is not the leader.
+    fn on_member_heartbeat(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        term: Term,
+    ) {
+        self.observe_term(state, context, term);
+        self.record_reply(state, context, from, term);
+        let reply = match state.role {
+            ElectionRole::Leader => Message::LeaderReply(state.term),
+            ElectionRole::Follower | ElectionRole::Candidate => Message::HeartbeatReply(state.term),
+        };
+        context.send(from, reply);
+    }
+
+    /// A reply of the leader restarts the election timeout. Only a heartbeat can establish a new
+    /// leader.
+    fn on_leader_reply(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        term: Term,
+    ) {
+        self.observe_term(state, context, term);
+        if term == state.term && state.leader == Some(from) {
+            state.leader_received_at = context.now();
+            state.leader_sent_at = state.leader_sent_at.max(sent);
+            self.reset_election_timer(state, context);
+        }
+    }
+
+    /// Follows the sender of a heartbeat, unless its term is over.
+    fn on_heartbeat(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        term: Term,
+        dead_nodes: Option<DeadNodes>,
+    ) {
+        self.observe_term(state, context, term);
+        if term == state.term && state.role != ElectionRole::Leader {
+            self.become_follower(state, context);
+            // It follows this leader now, so it does not vote in this term any more.
+            if !state.has_voted {
+                state.store_vote(context.disk(), term, true);
+            }
+
+            let is_new_leader = state.leader != Some(from);
+            let is_newest = is_new_leader || sent >= state.dead_nodes_sent_at;
+            state.leader = Some(from);
+            // If all members send heartbeats, only the replies of a known leader count, as in
+            // MongoDB.
+            if is_new_leader || self.heartbeats == HeartbeatSenders::Leader {
+                state.leader_received_at = context.now();
+                state.leader_sent_at =
+                    if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
+                self.reset_election_timer(state, context);
+            }
+
+            // A former leader withdraws its verdicts, because those of the new one count now.
+            if state.verdicts_stand {
+                state.verdicts_stand = false;
+                for &node in state.dead.as_slice() {
+                    context.declare_alive(node);
+                }
+            }
+
+            if is_newest {
+                state.dead_nodes_sent_at = sent;
+                self.adopt_dead_nodes(state, context, dead_nodes);
+            }
+        }
+        context.send(from, Message::HeartbeatReply(state.term));
+    }
+
+    /// Takes over the list of dead nodes from the leader.
+    fn adopt_dead_nodes(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        dead_nodes: Option<DeadNodes>,
+    ) {
+        state.received_dead.clear();
+        if let Some(DeadNodes(payload_id, _)) = dead_nodes {
+            let me = context.me();
+            for &node in context.payload(payload_id) {
+                if node != me {
+                    state.received_dead.add(node);
+                }
+            }
+        }
+        if state.received_dead == state.dead {
+            return;
+        }
+
+        let previous = std::mem::take(&mut state.dead);
+        state.dead = std::mem::take(&mut state.received_dead);
+        for &node in state.dead.as_slice() {
+            if !previous.contains(node) {
+                context.consider_dead(node, SuspicionReason::ReportedByOther);
+            }
+        }
+        for &node in previous.as_slice() {
+            if !state.dead.contains(node) {
+                self.trust_again(state, context, node);
+            }
+        }
+        // The old list is the buffer for the next heartbeat.
+        state.received_dead = previous;
+    }
+
+    fn on_heartbeat_reply(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        term: Term,
+    ) {
+        self.observe_term(state, context, term);
+        self.record_reply(state, context, from, term);
+    }
+
+    /// As leader: remembers that a member has replied in this term.
+    fn record_reply(
+        &self,
+        state: &mut MemberState,
+        context: &impl Context<Self>,
+        from: NodeId,
+        term: Term,
+    ) {
+        if self.check_quorum && state.role == ElectionRole::Leader && term == state.term {
+            state.last_replies[from.index()] = context.now();
+        }
+    }
+
+    /// Sets the timer for the next quorum check. `replied_at` is the last time at which a majority
+    /// had replied. A reply exactly at the timeout is in time.
+    fn schedule_quorum_check(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        replied_at: Time,
+    ) {
+        state.next_quorum_check =
+            context.wake_at(self.next_quorum_check(replied_at, context.now()), Timer::CheckQuorum);
+    }
+
+    /// A leader that counts ticks checks once in each period. Others check as soon as the replies
+    /// are too old.
+    fn next_quorum_check(&self, replied_at: Time, now: Time) -> Time {
+        let start = if self.tick.is_some() { now } else { replied_at };
+        (start + self.quorum_period()).just_after()
+    }
+
+    /// How long a leader waits for a majority. That is a tick more than the minimum election
+    /// timeout of a follower, which begins between two ticks.
+    fn quorum_period(&self) -> Span {
+        self.election_timeout.min + self.tick.unwrap_or_default()
+    }
+
+    /// Steps down if no majority has replied within the minimum election timeout.
+    fn on_quorum_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if state.role != ElectionRole::Leader || context.now() < state.next_quorum_check {
+            return; // This timer is outdated.
+        }
+
+        let replied_at = state.majority_replied_since(majority(context.cluster()));
+        if replied_at == Time::NEVER {
+            return; // The leader is the only member.
+        }
+        if context.now() > replied_at + self.quorum_period() {
+            self.become_follower(state, context);
+        } else {
+            self.schedule_quorum_check(state, context, replied_at);
+        }
+    }
+}
+
+/// Records that this member is not the leader.
 fn resign(context: &mut impl Context<Leader>) {
     let me = context.me();
     let now = context.now();
@@ -290,7 +901,7 @@ impl Keyword for CandidateRule {}
 const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> =
     MinMax { min: Span::from_millis(150), max: Span::from_millis(300) };
 
-/// A range, or its minimum. A sweep needs single values.
+/// The value of `election_timeout`: a range, or only its minimum, which a sweep can vary.
 #[derive(Serialize)]
 struct ElectionTimeout(MinMax<Span>);
 
@@ -314,8 +925,8 @@ impl<C> FromValue<C> for ElectionTimeout {
 
 impl Leader {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let (MinMax { min, max }, interval) =
-            (self.election_timeout, self.heartbeat_schedule.interval);
+        let MinMax { min, max } = self.election_timeout;
+        let interval = self.heartbeat_schedule.interval;
         if min > max {
             let reason =
                 format!("the minimum election timeout {min} is longer than the maximum {max}");
@@ -325,13 +936,15 @@ impl Leader {
                 "an election timeout of {min} is not longer than the interval of {interval}: \
                  followers would start an election between two heartbeats"
             );
-            let [min, max] = [interval.times(3), interval.times(6)];
+            let min = interval.times(3);
+            let max = interval.times(6);
             table.report(
                 "election_timeout",
                 reason,
                 format!("write election_timeout = [\"{min}\", \"{max}\"]"),
             );
         }
+
         if self.tick.is_some_and(|tick| tick > min) {
             table.report(
                 "tick",
@@ -344,10 +957,12 @@ impl Leader {
                 "with this election_delay, an election can time out before the votes are requested";
             table.report("election_delay", reason, format!("write less than \"{min}\""));
         }
+
         if self.candidate == CandidateRule::Highest && !self.pre_vote {
             let reason = "without pre-votes, a node cannot know which others have no leader";
             table.report("candidate", reason, "write pre_vote = true, or remove candidate");
         }
+
         if self.heartbeat_schedule.phase == Phase::Aligned
             && self.heartbeats == HeartbeatSenders::Leader
         {
@@ -375,8 +990,7 @@ impl Traffic for Leader {
 
     fn message_kind(message: &Message) -> usize {
         match message {
-            Message::Heartbeat(..) => 0,
-            Message::MemberHeartbeat(_) => 0,
+            Message::Heartbeat(..) | Message::MemberHeartbeat(_) => 0,
             Message::HeartbeatReply(_) | Message::LeaderReply(_) => 1,
             Message::VoteRequest(_) => 2,
             Message::Vote(..) => 3,
@@ -395,9 +1009,7 @@ impl Traffic for Leader {
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
         match message {
-            Message::Heartbeat(_, dead_nodes) => {
-                dead_nodes.map(|DeadNodes(payload_id, _)| payload_id)
-            }
+            Message::Heartbeat(_, Some(DeadNodes(payload_id, _))) => Some(*payload_id),
             _ => None,
         }
     }
@@ -443,6 +1055,127 @@ impl Shortcuts for Leader {
             Timer::CheckQuorum => 1,
             Timer::Heartbeat(_) => 2,
             Timer::ElectionDelay(_) => 3,
+        }
+    }
+}
+
+/// The heartbeats of an established leader, described for the fast path.
+impl Leader {
+    /// The exchange of a leader whom all living members follow, if they agree which members are
+    /// dead.
+    fn heartbeat_exchange(
+        &self,
+        view: &ClusterView<'_, MemberState>,
+        due_time: DueTime,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let leader = view.state;
+        let MinMax { min, max } = self.election_timeout;
+        if leader.role != ElectionRole::Leader || leader.next_heartbeat != Some(due_time) {
+            return None;
+        }
+
+        // The earliest timeout that expires unless the next heartbeat or its reply arrives.
+        let mut first_deadline = Time::NEVER;
+        let mut living = 1;
+        for node in others(view.cluster, view.me) {
+            receivers.push(node);
+            let Some(follower) = (view.state_of)(node) else { continue };
+            let follows = follower.role == ElectionRole::Follower
+                && follower.term == leader.term
+                && follower.leader == Some(view.me)
+                && follower.has_voted
+                && !follower.in_pre_vote
+                && !follower.verdicts_stand;
+            if !follows
+                || follower.dead != leader.dead
+                || leader.dead.contains(node)
+                || leader.dead.contains(view.me)
+            {
+                return None;
+            }
+
+            living += 1;
+            first_deadline = first_deadline.min(follower.election_deadline);
+            if self.check_quorum {
+                first_deadline = first_deadline.min(leader.last_replies[node.index()] + min);
+            }
+        }
+        if living < majority(view.cluster) {
+            return None;
+        }
+
+        let kind = Self::message_kind(&Message::HeartbeatReply(leader.term));
+        Some(Exchange {
+            extra_bytes: u64::from(self.entry_bytes) * leader.dead.as_slice().len() as u64,
+            // An election timer starts when the heartbeat arrives, or when a restarted member may
+            // vote again.
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Heartbeat, timeout: Some(max + max) }),
+            protocol_timeout: Some(RoundDeadline { first: first_deadline, after_previous: min }),
+            ..self.heartbeat_schedule.exchange(view.me, due_time)
+        })
+    }
+
+    /// Leaves a follower in the state that these heartbeats and its election timer would cause.
+    fn apply_rounds_to_follower(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        rounds: &RoundTimes,
+    ) {
+        let me = rounds.receivers.partition_point(|receiver| receiver.node < context.me());
+        let arrivals = &rounds.receivers[me].arrived;
+
+        // Replay the heartbeats. A timer that expires before one of them is only set again.
+        let mut next_check = state.next_election_check;
+        for (&sent, &arrived) in rounds.sent.iter().zip(arrivals) {
+            if next_check <= arrived {
+                next_check = state.election_deadline.just_after();
+            }
+            state.election_deadline = self.election_deadline(context, arrived);
+            next_check = next_check.min(state.election_deadline.just_after());
+            state.leader_received_at = arrived;
+            state.leader_sent_at = sent;
+            state.dead_nodes_sent_at = sent;
+        }
+
+        if next_check != state.next_election_check {
+            state.next_election_check = context.wake_at(next_check, Timer::ElectionTimeout);
+        }
+    }
+
+    /// Leaves the leader in the state that these replies and its quorum checks would cause.
+    fn apply_rounds_to_leader(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        rounds: &RoundTimes,
+    ) {
+        if !self.check_quorum {
+            return;
+        }
+
+        // Replay the quorum checks, each with the replies that had arrived before it.
+        let mut next_check = state.next_quorum_check;
+        loop {
+            let mut are_all_recorded = true;
+            for receiver in &rounds.receivers {
+                let before_check =
+                    receiver.replied.partition_point(|replied| *replied < next_check);
+                are_all_recorded &= before_check == receiver.replied.len();
+                if let Some(replied) = receiver.replied[..before_check].last() {
+                    state.last_replies[receiver.node.index()] = *replied;
+                }
+            }
+            if are_all_recorded {
+                break;
+            }
+            let replied_at = state.majority_replied_since(majority(context.cluster()));
+            next_check = self.next_quorum_check(replied_at, next_check);
+        }
+
+        if next_check != state.next_quorum_check {
+            state.next_quorum_check = context.wake_at(next_check, Timer::CheckQuorum);
         }
     }
 }

@@ -40,14 +40,14 @@ pub(crate) struct Record {
 /// The messages.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Message {
-    /// From the holder.
+    /// The holder renews its lease.
     Renew,
     /// The reply of the store to all other messages.
     Record(Record),
-    /// From a candidate.
+    /// A candidate asks for the record.
     Read,
-    /// Asks for the lease, unless the record has changed. The time alone would not show that if
-    /// messages take none.
+    /// Asks for the lease, provided that the store still has this record (compare-and-swap). Its
+    /// timestamp alone would not show a change on a network without latency.
     Acquire(Record),
 }
 
@@ -110,7 +110,8 @@ impl Topology for Lease {
 
     #[inline]
     fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
-        let (Node::Member(member), me) = (node, context.me()) else { return };
+        let Node::Member(member) = node else { return };
+        let me = context.me();
         match timer {
             Timer::Heartbeat(due_time) => {
                 self.heartbeat_schedule.repeat_at_fixed_rate(
@@ -128,17 +129,23 @@ impl Topology for Lease {
             }
             Timer::Poll => {
                 self.schedule_poll(context);
-                match member.record {
-                    _ if member.leads || member.is_demoting => (),
-                    Some(record) if self.may_take(member, context, record) => {
-                        self.acquire(member, context, record)
-                    }
-                    _ => send_to_store(context, Message::Read),
+                if member.leads || member.is_demoting {
+                    return;
+                }
+                if let Some(record) = member.record
+                    && self.may_take(member, context, record)
+                {
+                    self.acquire(member, context, record);
+                } else {
+                    send_to_store(context, Message::Read);
                 }
             }
             Timer::RenewDeadline(since) if member.leads && member.trying_since == Some(since) => {
-                (member.leads, member.trying_since, member.is_demoting) = (false, None, true);
+                member.leads = false;
+                member.trying_since = None;
+                member.is_demoting = true;
                 context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
+
                 // A living leader has lost its role. That is a false positive, even before the
                 // lease expires.
                 member.has_given_up = member.record.is_some_and(|record| record.holder == Some(me));
@@ -163,7 +170,7 @@ impl Topology for Lease {
             (Node::Member(member), Message::Record(record)) => {
                 self.on_record(member, context, record)
             }
-            (Node::Store(store), message) => store.on_message(self, context, (from, sent), message),
+            (Node::Store(store), message) => store.on_message(self, context, from, sent, message),
             (Node::Member(_), _) => (),
         }
     }
@@ -239,39 +246,52 @@ impl Lease {
     /// former process to stop.
     fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
         let is_mine = record.holder == Some(context.me());
-        member.has_expired || is_mine && context.now() - member.seen_at > self.time_to_stop()
+        member.has_expired || (is_mine && context.now() - member.seen_at > self.time_to_stop())
     }
 
     /// A member receives the record of the store.
     fn on_record(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
-        let (me, previous) = (context.me(), member.record);
+        let me = context.me();
+        let previous = member.record;
         if previous.is_some_and(|previous| previous.written > record.written) {
-            return;
+            return; // A newer record has overtaken this one.
         }
-        let (is_mine, is_new) = (record.holder == Some(me), previous != Some(record));
+
+        let is_mine = record.holder == Some(me);
+        let is_new = previous != Some(record);
         if is_new {
-            (member.record, member.seen_at) = (Some(record), context.now());
+            member.record = Some(record);
+            member.seen_at = context.now();
         }
-        let is_answer = is_mine && member.trying_since.is_some_and(|since| since <= record.written);
-        if is_answer {
+
+        // Only a record that was written after the request can be the answer to it.
+        let is_granted =
+            is_mine && member.trying_since.is_some_and(|since| since <= record.written);
+        if is_granted {
             self.on_lease_granted(member, context);
         } else if member.leads && !is_mine && self.store_watches() {
             stop_leading(member, context);
         } else if !member.leads && !is_mine && is_new {
+            // The record has changed, so a request that names the old record fails.
             member.trying_since = None;
         }
+
+        // A holder that gave up has declared itself dead. That ends when it leads again, or when
+        // the lease is no longer in its name.
         if member.has_given_up && (member.leads || !is_mine) {
             member.has_given_up = false;
             context.declare_alive(me);
         }
+
         if !self.store_watches() && is_new {
             watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
         }
+
         // A store that ends leases itself also gives one back to the node in whose name it still
         // is. One request for that is enough.
         let wants_it_back =
             is_mine && self.store_watches() && self.pending_request(member, context).is_none();
-        let is_candidate = !member.leads && !member.is_demoting && !is_answer;
+        let is_candidate = !member.leads && !member.is_demoting && !is_granted;
         if is_candidate && (record.holder.is_none() || wants_it_back) {
             self.acquire(member, context, record);
         }
@@ -279,10 +299,8 @@ impl Lease {
 
     /// The store has renewed the lease, or given it to this member.
     fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
-        let is_in_time = member
-            .trying_since
-            .take()
-            .is_some_and(|since| context.now() - since < self.renew_deadline);
+        let is_in_time = self.pending_request(member, context).is_some();
+        member.trying_since = None;
         if !member.leads && is_in_time {
             member.leads = true;
             context.set_election_role(ElectionRole::Candidate);
@@ -296,7 +314,9 @@ fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
 }
 
 fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
-    (member.leads, member.trying_since, member.is_demoting) = (false, None, false);
+    member.leads = false;
+    member.trying_since = None;
+    member.is_demoting = false;
     context.set_election_role(ElectionRole::Follower);
 }
 
@@ -309,13 +329,23 @@ fn watch_holder(
 ) {
     member.has_expired = false;
     let me = context.me();
-    let [previous, holder] =
-        [previous, record.holder].map(|holder| holder.filter(|holder| *holder != me));
-    if previous != holder {
-        previous.into_iter().for_each(|previous| context.unwatch(previous));
-        holder.into_iter().for_each(|holder| context.watch(holder));
+    let is_new_holder = previous != record.holder;
+
+    // A member does not watch itself.
+    if is_new_holder
+        && let Some(previous) = previous
+        && previous != me
+    {
+        context.unwatch(previous);
     }
-    holder.into_iter().for_each(|holder| context.heartbeat_received(holder, record.written));
+    if let Some(holder) = record.holder
+        && holder != me
+    {
+        if is_new_holder {
+            context.watch(holder);
+        }
+        context.heartbeat_received(holder, record.written);
+    }
 }
 
 hbsim_base::table! {
@@ -337,7 +367,9 @@ hbsim_base::table! {
 
 impl Lease {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        if let Some(MinMax { min, max }) = self.poll_every.filter(|range| range.min > range.max) {
+        if let Some(MinMax { min, max }) = self.poll_every
+            && min > max
+        {
             let reason = format!("the shortest time {min} is longer than the longest {max}");
             table.report("poll_every", reason, "write the shorter one first");
         }
@@ -374,10 +406,13 @@ impl Predictable for Lease {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let members = f64::from(cluster.members);
         let interval = self.heartbeat_schedule.interval.seconds();
-        let reads = self
-            .poll_every
-            .map_or(1.0, |MinMax { min, max }| 2.0 * interval / (min + max).seconds());
-        let messages = 2.0 * (1.0 + (members - 1.0) * reads) / members;
+        let reads_per_interval = match self.poll_every {
+            Some(MinMax { min, max }) => 2.0 * interval / (min + max).seconds(),
+            None => 1.0,
+        };
+        // The holder renews once, all others read, and each of these messages gets a reply.
+        let messages = 2.0 * (1.0 + (members - 1.0) * reads_per_interval) / members;
+
         let observers = if self.store_watches() { 1.0 } else { members };
         let cost = Cost {
             messages,

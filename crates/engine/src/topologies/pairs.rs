@@ -92,7 +92,7 @@ impl Shortcuts for Pairs {
 impl Predictable for Pairs {
     fn model(&self, Cluster { members, .. }: Cluster) -> TopologyModel {
         // With an odd number of members, the last one has no partner.
-        let paired = f64::from(members & !1) / f64::from(members);
+        let paired = f64::from(members - members % 2) / f64::from(members);
         let cost = Cost { messages: paired, watches: paired, ..Cost::default() };
         TopologyModel {
             next_heartbeat_waits_for: WaitsFor::Nothing,

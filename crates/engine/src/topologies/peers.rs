@@ -81,6 +81,7 @@ impl Topology for Peers {
             started_at: context.now(),
             quorum_state: QuorumState::default(),
         };
+
         for number in 0..self.observers_per_member() {
             context.watch(self.subject(&state, me, number));
         }
@@ -151,12 +152,7 @@ impl Topology for Peers {
                 }
             }
             Message::Vote(vote) => {
-                self.quorum.count_expiring_vote(
-                    &mut state.quorum_state,
-                    context,
-                    (from, sent),
-                    vote,
-                );
+                self.quorum.count_expiring_vote(&mut state.quorum_state, context, from, sent, vote);
                 self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
             }
         }
@@ -195,7 +191,7 @@ impl Topology for Peers {
         let members = cluster.range(NodeRole::Member);
         let mut properties = self.heartbeat_schedule.properties();
         properties.watches = match self.observers {
-            ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
+            ObserversPerMember::Count(_) => Watches::Some(self.observers_per_member()),
             ObserversPerMember::All => Watches::group(members.clone(), members),
         };
         properties.speed.has_exchanges = true;
@@ -211,7 +207,7 @@ impl Peers {
     /// How many observers each member has. It watches as many others.
     fn observers_per_member(&self) -> u32 {
         match self.observers {
-            ObserversPerMember::Some(count) => count.min(self.members - 1),
+            ObserversPerMember::Count(count) => count.min(self.members - 1),
             ObserversPerMember::All => self.members - 1,
         }
     }
@@ -221,6 +217,7 @@ impl Peers {
         if self.observer_choice != Some(ObserverChoice::Random) {
             return Box::default();
         }
+
         // All members must draw the same distances, so the stream belongs to no node.
         const WHOLE_CLUSTER: u64 = u64::MAX;
         let mut random =
@@ -255,7 +252,8 @@ impl Peers {
         context: &mut impl Context<Self>,
         timeout: Span,
     ) {
-        let (me, now) = (context.me(), context.now());
+        let me = context.me();
+        let now = context.now();
         for number in 0..self.observers_per_member() {
             context.send(self.subject(state, me, number), Message::Request);
             state.probes[number as usize].open(now);
@@ -283,11 +281,12 @@ impl Peers {
         subject: NodeId,
         requested_at: Time,
     ) -> bool {
-        let number = (0..self.observers_per_member())
-            .find(|number| self.subject(state, me, *number) == subject);
-        number
-            .and_then(|number| state.probes.get_mut(number as usize))
-            .is_some_and(|probes| probes.close(requested_at))
+        for number in 0..state.probes.len() {
+            if self.subject(state, me, number as u32) == subject {
+                return state.probes[number].close(requested_at);
+            }
+        }
+        false
     }
 }
 
@@ -306,7 +305,7 @@ hbsim_base::table! {
         /// crashes, but cost more messages.
         observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1)
             .or("`3`, fewer in a small cluster")
-            => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
+            => observers.unwrap_or(ObserversPerMember::Count(context.up_to_three_others())),
         /// The next nodes on the ring, or nodes at random distances that stay the same.
         observer_choice: Option<ObserverChoice> = default(ObserverChoice::Ring)
             => (observers != ObserversPerMember::All).then_some(observer_choice),
@@ -327,7 +326,7 @@ hbsim_base::table! {
 /// How many members watch each member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ObserversPerMember {
-    Some(u32),
+    Count(u32),
     All,
 }
 
@@ -371,7 +370,7 @@ impl<C> FromValue<C> for ObserversPerMember {
                 let help = "write observers = 3, or observers = \"all\" for a full mesh";
                 position.report_with_help(value, "observers must be a number or \"all\"", help)
             }
-            _ => position.read(value, context).map(ObserversPerMember::Some),
+            _ => position.read(value, context).map(ObserversPerMember::Count),
         }
     }
 }
@@ -379,7 +378,7 @@ impl<C> FromValue<C> for ObserversPerMember {
 impl Serialize for ObserversPerMember {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            ObserversPerMember::Some(count) => serializer.serialize_u32(*count),
+            ObserversPerMember::Count(count) => serializer.serialize_u32(*count),
             ObserversPerMember::All => serializer.serialize_str("all"),
         }
     }
@@ -392,7 +391,9 @@ impl Peers {
             let help = "use at least two nodes, or another kind of topology";
             return table.report("kind", "a single node has no peers", help);
         }
-        let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
+
+        let observers = self.observers_per_member();
+        let quorum = self.quorum.size;
         if quorum > observers {
             let reason = format!(
                 "{} per member cannot reach a quorum of {quorum}",
@@ -400,6 +401,7 @@ impl Peers {
             );
             table.report("quorum", reason, "make quorum at most observers");
         }
+
         if self.observer_choice.is_none() && table.has("observer_choice") {
             let reason = "`observer_choice` has no effect if all members watch each other";
             table.report_unused("observer_choice", reason, "remove observer_choice");
@@ -455,14 +457,19 @@ impl Shortcuts for Peers {
             return Some(exchange);
         };
         receivers.extend(numbers.map(|number| self.subject(view.state, view.me, number)));
+
         // An open probe will time out. That changes nothing if the subject is down and considered
         // dead.
-        let is_settled = |(probes, subject): (&Probes, &NodeId)| {
-            probes.are_closed() || (view.state_of)(*subject).is_none()
-        };
-        let (kind, timeout) =
-            (Self::message_kind(&Message::Reply(view.now)), probe_timeout + Span::NANOSECOND);
-        view.state.probes.iter().zip(&*receivers).all(is_settled).then(|| Exchange {
+        for (probes, subject) in view.state.probes.iter().zip(receivers) {
+            if !probes.are_closed() && (view.state_of)(*subject).is_some() {
+                return None;
+            }
+        }
+
+        let kind = Self::message_kind(&Message::Reply(view.now));
+        // The timer of a probe expires just after its timeout.
+        let timeout = probe_timeout + Span::NANOSECOND;
+        Some(Exchange {
             kind: Self::message_kind(&Message::Request),
             reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(timeout) }),
             interval_start: self
@@ -484,9 +491,10 @@ impl Shortcuts for Peers {
 impl Predictable for Peers {
     fn model(&self, _: Cluster) -> TopologyModel {
         let observers = self.observers_per_member();
-        let on_events = match self.quorum.needs_votes() {
-            true => EventTraffic::More("observers exchange votes"),
-            false => EventTraffic::Nothing,
+        let on_events = if self.quorum.needs_votes() {
+            EventTraffic::More("observers exchange votes")
+        } else {
+            EventTraffic::Nothing
         };
         let replies = match self.direction {
             HeartbeatDirection::Push => 0.0,
@@ -519,7 +527,15 @@ impl Peers {
         // With observers = "all", the engine also reserves a watch of each member on itself.
         let reserved =
             if self.observers == ObserversPerMember::All { watches + 1.0 } else { watches };
-        Cost { messages, timers, watches: reserved, bytes: 20.0 * watches, ..Cost::default() }
+        // The probes of a subject, and its distance on the ring.
+        let bytes_per_watch = size_of::<Probes>() + size_of::<u32>();
+        Cost {
+            messages,
+            timers,
+            watches: reserved,
+            bytes: bytes_per_watch as f64 * watches,
+            ..Cost::default()
+        }
     }
 }
 

@@ -15,23 +15,25 @@
 //! Pull needs twice as many messages as heartbeats that members push. But the monitor knows which
 //! reply is missing, and it detects a crashed process at once if the host refuses the connection.
 
-mod connections;
-mod keys;
-mod predictions;
 mod prober;
 #[cfg(test)]
 mod tests;
-mod traffic;
 
-use hbsim_base::units::Time;
+use hbsim_base::config::{Keyword, TableReader, optional};
+use hbsim_base::units::{Span, Time};
+use serde::{Deserialize, Serialize};
 
-use super::DueTime;
-use super::shared::monitors::MonitorMessage;
-use crate::protocol::{
-    Cluster, ConnectionEvent, Context, MissedReply, NodeId, Opinion, Properties, Topology,
+use super::shared::monitors::{MonitorMessage, Monitors};
+use super::shared::probes::Probes;
+use super::{
+    Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, IntervalMode, NodePart, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use keys::LeaveBy;
-pub use keys::Pull;
+use crate::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
+use crate::protocol::{
+    Cluster, ClusterView, ConnectionEvent, Context, Exchange, NodeId, Opinion, Properties,
+    Shortcuts, Topology, Traffic,
+};
 use prober::{Prober, schedule_owner};
 
 /// The messages.
@@ -41,7 +43,7 @@ pub(crate) enum Message {
     ProbeRequest,
     /// The reply to the probe that was sent at this time.
     ProbeReply(Time),
-    /// The same from a node that leaves.
+    /// Like `ProbeReply`, but also says that the sender leaves.
     LastReply(Time),
     /// The sender leaves.
     Leave,
@@ -100,14 +102,14 @@ impl Topology for Pull {
             }
             Timer::ProbeTimeout(subject, requested_at) => {
                 // Once a connection with a timeout of its own is open, `ReplyTimeout` decides.
-                if prober.connections.reply_deadline(self, subject).is_none() {
+                if prober.reply_deadline(self, subject).is_none() {
                     let end = requested_at + self.timeout_of_request();
-                    prober.fail_probe(self, context, subject, (requested_at, end));
+                    prober.fail_probe(self, context, subject, requested_at, end);
                 }
             }
             Timer::ReplyTimeout(subject, requested_at) => {
-                if let Some(end) = prober.connections.reply_deadline(self, subject) {
-                    prober.fail_probe(self, context, subject, (requested_at, end));
+                if let Some(end) = prober.reply_deadline(self, subject) {
+                    prober.fail_probe(self, context, subject, requested_at, end);
                 }
             }
             Timer::Monitor => {
@@ -151,8 +153,7 @@ impl Topology for Pull {
             (Message::Leave, _) => context.subject_left(from, sent),
             (Message::Monitor(message), Some(prober)) => {
                 let Some(group) = &mut prober.group else { return };
-                let change =
-                    self.monitors.on_monitor_message(group, context, (from, sent), message);
+                let change = self.monitors.on_monitor_message(group, context, from, sent, message);
                 prober.follow_role(self, context, change);
             }
             (_, None) => (),
@@ -182,7 +183,7 @@ impl Topology for Pull {
         event: ConnectionEvent<Message>,
     ) {
         if let Some(prober) = state {
-            connections::on_event(self, prober, context, peer, event);
+            prober.on_connection(self, context, peer, event);
         }
     }
 
@@ -209,65 +210,232 @@ impl Topology for Pull {
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
-        self.properties_of_keys(cluster)
+        const REQUEST: usize = 0;
+        let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
+        properties.heartbeats.are_replies = true;
+        // With a fixed delay, each further probe would start a second series.
+        properties.heartbeats.are_on_demand =
+            self.heartbeat_schedule.schedule == IntervalMode::FixedRate;
+        properties.process.leave_takes = Some(Span::ZERO);
+        properties.process.host_message = self.answered_by.is_kernel().then_some(REQUEST);
+        // The fast path takes each refusal for a failed probe.
+        properties.speed.has_exchanges &= self.answered_by != NodePart::Machine;
+        properties.process.application_message =
+            (self.answered_by == NodePart::Application).then_some(REQUEST);
+        properties
     }
 }
 
-/// The three steps of a probe. `prober.rs` has the bookkeeping.
-impl Prober {
-    /// Sends a request, and sets the timer for its timeout.
-    fn send_probe(&mut self, config: &Pull, context: &mut impl Context<Pull>, subject: NodeId) {
-        let (now, number) = (context.now(), self.number_of(subject));
-        if config.probes_can_wait() && self.has_open_probe(subject) {
-            // Some systems never have two open probes. They send this one when the last has ended.
-            self.waiting.insert(subject);
-            return;
-        }
+// The protocol ends here. What follows are its keys, its description for traffic counts and the
+// fast path, and the model for predictions.
 
-        self.probes[number].open(now);
-        self.connections.forget(subject);
-        context.send(subject, Message::ProbeRequest);
-        // A reply exactly at the timeout is still in time.
-        let timeout = (now + config.timeout_of_request()).just_after();
-        context.wake_at(timeout, Timer::ProbeTimeout(subject, now));
+hbsim_base::table! {
+    /// Monitors probe each node, and the node replies.
+    pub struct Pull(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        #[serde(flatten)]
+        monitors: Monitors,
+        /// How long a monitor waits for a reply. Only the detectors `unanswered` and `phi` count
+        /// later ones. The next probe waits for this one to end.
+        probe_timeout: Span = optional::<Span>().above(0)
+            .or("`\"1s\"`, at most `interval`")
+            => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
+        /// How long a monitor waits for its connection. `probe_timeout` then starts when the
+        /// connection is open. Only with `connection = "per-request"`.
+        pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
+        /// The interval after a probe that has failed. Only with `schedule = "fixed-delay"`.
+        retry_interval: Option<Span> = optional().above(0).or("`interval`"),
+        #[serde(skip)]
+        answered_by: NodePart => context.heartbeats_by,
+        /// How a node says that it leaves: in its replies, or at once in a message of its own.
+        leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application \
+            replies"),
+        /// Set if nodes leave as planned.
+        #[serde(skip)]
+        leaves: Option<LeaveBy>
+            => context.has_leaves.then(|| leave_by.unwrap_or(usual_leave(answered_by))),
     }
+    check Pull::check;
+}
 
-    /// A reply has arrived. Returns false if its probe has ended already.
-    #[inline]
-    fn complete_probe(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-        requested_at: Time,
-    ) -> bool {
-        let (number, now) = (self.number_of(subject), context.now());
-        let was_open = self.probes[number].close(requested_at);
-        if was_open {
-            self.plan_next_probe(
-                config,
-                context,
-                subject,
-                (now, config.heartbeat_schedule.interval),
+/// The kernel cannot say in its reply that a node leaves.
+fn usual_leave(answered_by: NodePart) -> LeaveBy {
+    if answered_by.is_kernel() { LeaveBy::Message } else { LeaveBy::Reply }
+}
+
+/// How a monitor learns of a planned leave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum LeaveBy {
+    /// From the reply to its next probe, as with `disable-on-404` in HAProxy. The node must stay
+    /// until then.
+    Reply,
+    /// The node deregisters, as a pod that is deleted.
+    Message,
+}
+
+impl Keyword for LeaveBy {}
+
+impl Pull {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        if self.retry_interval.is_some()
+            && self.heartbeat_schedule.schedule == IntervalMode::FixedRate
+        {
+            let reason = "at a fixed rate, the next probe does not depend on the last one";
+            table.report(
+                "retry_interval",
+                reason,
+                "write schedule = \"fixed-delay\", or remove retry_interval",
             );
         }
-        was_open
+
+        if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.is_kernel() {
+            let help = "write leave_by = \"message\", or cluster.heartbeats_by = \"process\"";
+            table.report("leave_by", "the host cannot say in its reply that a node leaves", help);
+        }
     }
 
-    /// The probe that was sent at `requested_at` has failed at `end`, unless it has ended already.
-    /// The detector learns of that.
-    fn fail_probe(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-        (requested_at, end): (Time, Time),
-    ) {
-        let number = self.number_of(subject);
-        if self.probes[number].close(requested_at) {
-            let interval = config.retry_interval.unwrap_or(config.heartbeat_schedule.interval);
-            self.plan_next_probe(config, context, subject, (end, interval));
-            context.reply_missed(subject, MissedReply { requested_at, since: end });
+    /// Whether the time until the next probe depends on how the last one has failed.
+    fn has_irregular_probes(&self) -> bool {
+        self.probes_can_wait() || self.connect_within.is_some() || self.retry_interval.is_some()
+    }
+
+    /// How long a probe of a machine that is down takes.
+    fn timeout_of_request(&self) -> Span {
+        self.connect_within.unwrap_or(self.probe_timeout)
+    }
+
+    /// Whether a probe can still be open when the next one is due.
+    fn probes_can_wait(&self) -> bool {
+        let longest = self.connect_within.unwrap_or_default() + self.probe_timeout;
+        self.heartbeat_schedule.schedule == IntervalMode::FixedRate
+            && longest > self.heartbeat_schedule.interval
+    }
+}
+
+/// The names of the kinds of messages. That of a leave comes last.
+const MESSAGE_KINDS: &[&str] = &["request", "reply", "vote", "role", "role_request", "leave"];
+
+impl Traffic for Pull {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        if self.leaves == Some(LeaveBy::Message) {
+            MESSAGE_KINDS
+        } else {
+            &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1]
+        }
+    }
+
+    #[inline]
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::ProbeRequest => 0,
+            Message::ProbeReply(_) | Message::LastReply(_) => 1,
+            Message::Monitor(MonitorMessage::Vote(_)) => 2,
+            Message::Monitor(MonitorMessage::ActiveMonitor(_)) => 3,
+            Message::Monitor(MonitorMessage::RoleRequest) => 4,
+            Message::Leave => 5,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Probe(..))
+    }
+}
+
+impl Shortcuts for Pull {
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, State>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else {
+            return None;
+        };
+
+        // An open probe will time out. That changes nothing if the subject is down and considered
+        // dead, unless the next probe must wait for it.
+        let is_down = (view.state_of)(subject).is_none();
+        let is_open = prober.has_open_probe(subject);
+        if (is_open && !is_down) || (is_down && self.has_irregular_probes()) {
+            return None;
+        }
+
+        receivers.push(subject);
+        let kind = Self::message_kind(&Message::ProbeReply(view.now));
+        let timeout = Some(self.probe_timeout.min(self.timeout_of_request()));
+        Some(Exchange {
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout }),
+            interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
+            ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
+        })
+    }
+
+    fn postpone(&self, _: &mut State, timer: Timer, due: Time) -> Timer {
+        match timer {
+            Timer::Probe(subject, _) => Timer::Probe(subject, DueTime(due)),
+            other => other,
+        }
+    }
+
+    fn timer_rank(timer: &Timer) -> u64 {
+        match timer {
+            Timer::Probe(subject, _) => 1 + u64::from(subject.0),
+            Timer::ProbeTimeout(..) | Timer::ReplyTimeout(..) | Timer::Monitor => 0,
+        }
+    }
+}
+
+impl Predictable for Pull {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let longer_timeout = self.probe_timeout.max(self.timeout_of_request());
+        TopologyModel {
+            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
+            probe_timeout: Some(longer_timeout),
+            has_irregular_probes: self.has_irregular_probes(),
+            only_pings: self.answered_by == NodePart::Machine,
+            retry_interval: self.retry_interval,
+            next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
+            traffic: Some(self.traffic_pattern(cluster)),
+            detection: self.monitors.detection_model(true),
+            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
+        }
+    }
+}
+
+impl Pull {
+    fn cost(&self, cluster: Cluster) -> Cost {
+        let members = f64::from(cluster.members);
+        // If members also probe the monitors, there is twice as much traffic.
+        let watches = self.monitors.watches_per_member();
+        let standbys = f64::from(self.monitors.standby_count());
+        // From the active monitor to the standbys.
+        let announcements = standbys / members;
+
+        Cost {
+            messages: 2.0 * watches + announcements,
+            timers: watches,
+            bytes: size_of::<Probes>() as f64 * (watches + standbys),
+            watches,
+            reserved_watches: standbys,
+            ..Cost::default()
+        }
+    }
+
+    fn traffic_pattern(&self, cluster: Cluster) -> TrafficPattern {
+        let replies = self.monitors.watches_per_member();
+        let traffic = self.monitors.traffic_pattern(cluster, Initiator::Observer);
+        if !self.monitors.are_watched() {
+            return TrafficPattern { replies, ..traffic };
+        }
+        TrafficPattern {
+            replies,
+            received_per_observer: traffic.received_per_observer.map(|messages| 2.0 * messages),
+            on_events: EventTraffic::Other(
+                "members also probe the monitors, but only while they are up",
+            ),
+            ..traffic
         }
     }
 }

@@ -11,21 +11,11 @@
 //! n0 ──"n1 is suspect"──▶ others           unless n1 refutes that in time, it is dead
 //! ```
 //!
-//! - `messages`: the messages and timers.
-//! - `probing`: pings, indirect probes, acks and nacks.
-//! - `membership`: alive, suspect and dead; when a suspicion times out; refutation.
-//! - `dissemination`: piggybacked updates and gossip.
-//! - `push_pull`: the exchange of full states.
-//! - `reconnecting`: how a cluster heals after a long partition.
-//! - `timing`: how timeouts depend on the size of the cluster.
+//! `impl Topology` shows which method handles which timer and message. These methods follow in five
+//! groups: probing, membership, dissemination, push-pull and reconnecting. The keys come last.
 
 mod broadcasts;
-mod dissemination;
-mod membership;
 mod messages;
-mod probing;
-mod push_pull;
-mod reconnecting;
 mod records;
 mod shuffle;
 mod state;
@@ -36,23 +26,27 @@ mod timing;
 use hbsim_base::config::{Keyword, TableReader, default, optional};
 use hbsim_base::units::{MinMax, Span, Time};
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use super::shared::verdict_by::VerdictBy;
 use super::{
-    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
-    TopologyModel, TopologyReadContext, TrafficPattern,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Phase,
+    Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
 };
+use crate::monitoring::grid_at_or_after;
 use crate::network::packets::MAX_DATAGRAM_BYTES;
+use crate::network::tcp::handshake_timeout;
 use crate::protocol::{
-    Cluster, Context, NodeId, PayloadId, Properties, Shortcuts, SuspicionReason, Topology, Traffic,
-    Watches,
+    Cluster, Context, NodeId, PayloadId, Properties, Random, RandomPurpose, Shortcuts,
+    SuspicionReason, Topology, Traffic, Watches,
 };
-use broadcasts::BroadcastQueue;
+use broadcasts::{BroadcastQueue, Updates};
 use messages::{MemberStatus, MessageKind};
 pub(crate) use messages::{Message, Timer, Update};
 use records::Records;
 use shuffle::Shuffle;
-use state::{Belief, MemberRecord, MemberState, Probe};
+use state::{Belief, MemberRecord, MemberState, Probe, ProbeCursor, RelayedProbe, Suspicion};
+use timing::{SuspicionTimeoutRange, push_pull_scaled, retransmit_limit};
 
 impl Topology for Swim {
     type Node = MemberState;
@@ -61,7 +55,8 @@ impl Topology for Swim {
     type PayloadItem = Update;
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
-        let (me, now) = (context.me(), context.now());
+        let me = context.me();
+        let now = context.now();
         let members = context.cluster().members;
         let mut state = MemberState {
             probe: Probe::idle(now),
@@ -80,13 +75,13 @@ impl Topology for Swim {
         };
         self.heartbeat_schedule.start(context, me, Timer::Probe);
         self.start_gossip_timers(&mut state, context);
+
+        // After a restart, the member announces itself and fetches the state of the cluster.
         if now > Time::ZERO {
-            let status = MemberStatus::Alive;
-            let alive =
-                Update { member: me, reported_by: me, status, incarnation: state.incarnation };
+            let alive = Update::about_self(me, MemberStatus::Alive, state.incarnation);
             self.broadcast(&mut state, context, alive);
             if self.has_leaves {
-                // By then it knows which members are away.
+                // When this timer expires, the member has learned which others are away.
                 context.wake_at(now, Timer::Join);
             } else {
                 self.push_pull(&mut state, context);
@@ -146,12 +141,10 @@ impl Topology for Swim {
             MessageKind::Ping => {
                 self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
             }
-            MessageKind::IndirectPing => self.send(
-                state,
-                context,
-                from,
-                Message::new(MessageKind::IndirectAck, subject, probe_number),
-            ),
+            MessageKind::IndirectPing => {
+                let ack = Message::new(MessageKind::IndirectAck, subject, probe_number);
+                self.send(state, context, from, ack)
+            }
             MessageKind::PingReq => {
                 self.ping_for_other(state, context, from, subject, probe_number)
             }
@@ -172,12 +165,8 @@ impl Topology for Swim {
 
     /// memberlist spreads a leave as a death that the member reports itself.
     fn leave(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        let (me, incarnation) = (context.me(), state.incarnation);
-        self.broadcast(
-            state,
-            context,
-            Update { member: me, reported_by: me, status: MemberStatus::Dead, incarnation },
-        );
+        let update = Update::about_self(context.me(), MemberStatus::Dead, state.incarnation);
+        self.broadcast(state, context, update);
     }
 
     fn on_planned_absence(
@@ -201,6 +190,827 @@ impl Topology for Swim {
         properties.relays_opinions = true;
         properties.process.leave_takes = Some(self.time_to_broadcast());
         properties
+    }
+}
+
+/// A few different members. memberlist picks three.
+type PickedMembers = SmallVec<[NodeId; 4]>;
+
+/// Probes: ping, indirect probes through helpers, acks and nacks.
+impl Swim {
+    /// The next probe is due. It is skipped while one is running that takes longer than an
+    /// interval.
+    fn on_probe_timer(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        due_time: DueTime,
+    ) {
+        let me = context.me();
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Probe);
+        if state.probe.in_progress {
+            if context.now() < state.probe.deadline {
+                return;
+            }
+            self.probe_failed(state, context);
+        }
+
+        match self.next_target(state, context) {
+            Some(target) => self.start_probe(state, context, target),
+            None => self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Probe),
+        }
+    }
+
+    fn start_probe(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        target: NodeId,
+    ) {
+        let me = context.me();
+        let now = context.now();
+        let probe_number = state.probe.probe_number.wrapping_add(1);
+        // Bad health extends the whole probe, but not the timeout of the direct ping.
+        let deadline =
+            now + self.heartbeat_schedule.interval.times(u64::from(state.health_score) + 1);
+        let status = state.status(target);
+        let incarnation = state.incarnation_of(target);
+        state.probe = Probe {
+            target,
+            probe_number,
+            started: now,
+            deadline,
+            incarnation,
+            in_progress: true,
+            helpers: 0,
+            nacks: 0,
+        };
+
+        let ping = Message::new(MessageKind::Ping, target, probe_number);
+        if self.lifeguard && status != MemberStatus::Alive {
+            // Tells the suspect that it is suspected, so that it can refute that in its ack.
+            let suspicion = Update {
+                member: target,
+                reported_by: me,
+                status: MemberStatus::Suspect,
+                incarnation,
+            };
+            let payload_id = context.store_payload(&[suspicion]);
+            context.send(target, ping.with_updates(payload_id, 1));
+        } else {
+            self.send(state, context, target, ping);
+        }
+
+        // An ack exactly at the timeout is still in time.
+        context
+            .wake_at((now + self.probe_timeout).just_after(), Timer::IndirectProbe(probe_number));
+    }
+
+    /// The direct ping was not answered in time: asks helpers to ping the target.
+    fn send_indirect_probes(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        probe_number: u32,
+    ) {
+        if !state.probe.is_running(probe_number) {
+            return;
+        }
+
+        let target = state.probe.target;
+        let deadline = state.probe.deadline;
+        let can_help = |state: &MemberState, member| {
+            member != target && state.status(member) == MemberStatus::Alive
+        };
+        let stream = context.random_at_this_time(RandomPurpose::IndirectProbe, context.me());
+        let helpers = self.pick_members(state, context, stream, self.indirect_probes, can_help);
+        for helper in &helpers {
+            let request = Message::new(MessageKind::PingReq, target, probe_number);
+            self.send(state, context, *helper, request);
+        }
+        state.probe.helpers = helpers.len() as u16;
+
+        if context.now() >= deadline {
+            // memberlist asks its helpers even so. Their missing nacks tell a node that was paused
+            // that it is the problem.
+            return self.probe_failed(state, context);
+        }
+        context.wake_at(deadline, Timer::ProbeFailed(probe_number));
+        if self.tcp_fallback {
+            self.ping_over_tcp(state, context, probe_number, TCP_FALLBACK_RTO);
+        }
+    }
+
+    /// Pings the target over TCP. The ping is repeated after `wait`, then after twice that time and
+    /// so on, until the probe ends. Each ping is answered, which stands for the retransmissions of
+    /// the ack.
+    fn ping_over_tcp(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        probe_number: u32,
+        wait: Span,
+    ) {
+        if !state.probe.is_running(probe_number) {
+            return;
+        }
+        let target = state.probe.target;
+        let retry_at = context.now().saturating_add(wait);
+        context.send(target, Message::new(MessageKind::TcpPing, target, probe_number));
+        if retry_at < state.probe.deadline {
+            context.wake_at(retry_at, Timer::RetryTcp(probe_number, wait.times(2)));
+        }
+    }
+
+    /// As a helper: `origin` asks for a ping of `target`.
+    fn ping_for_other(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        origin: NodeId,
+        target: NodeId,
+        probe_number: u32,
+    ) {
+        let ping = Message::new(MessageKind::IndirectPing, origin, probe_number);
+        self.send(state, context, target, ping);
+        if self.lifeguard {
+            state.relayed_probes.push(RelayedProbe { origin, probe_number });
+            let timeout = (context.now() + self.probe_timeout).just_after();
+            context.wake_at(timeout, Timer::HelperTimeout(origin, probe_number));
+        }
+    }
+
+    /// As a helper: the target has answered.
+    fn relay_ack(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        origin: NodeId,
+        probe_number: u32,
+    ) {
+        // Without Lifeguard there are no nacks, so a helper does not track its pings.
+        if !self.lifeguard || state.end_relayed_probe(RelayedProbe { origin, probe_number }) {
+            self.send(state, context, origin, Message::new(MessageKind::Ack, origin, probe_number));
+        }
+    }
+
+    /// As a helper: the target has not answered in time. The nack shows `origin` that its own
+    /// network works.
+    fn on_helper_timeout(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        origin: NodeId,
+        probe_number: u32,
+    ) {
+        if state.end_relayed_probe(RelayedProbe { origin, probe_number }) {
+            let nack = Message::new(MessageKind::Nack, origin, probe_number);
+            self.send(state, context, origin, nack);
+        }
+    }
+
+    /// The target of the probe answered, directly or through a helper.
+    fn probe_succeeded(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        probe_number: u32,
+    ) {
+        if state.probe.is_running(probe_number) {
+            state.probe.in_progress = false;
+            state.health_score = state.health_score.saturating_sub(1);
+            self.heartbeat_schedule.repeat_after_fixed_delay(context, context.me(), Timer::Probe);
+        }
+    }
+
+    /// The probe has ended without an answer: the target is suspected.
+    fn probe_failed(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.probe.in_progress = false;
+        let Probe { target, started, incarnation, helpers, nacks, .. } = state.probe;
+        let suspicion = Update {
+            member: target,
+            reported_by: context.me(),
+            status: MemberStatus::Suspect,
+            incarnation,
+        };
+        self.on_suspect(state, context, suspicion, Some(started));
+        if self.lifeguard {
+            // Each missing nack makes it more likely that the problem is on this side.
+            let points = if helpers > 0 { helpers - nacks } else { 1 };
+            state.health_score = state.worse_health_score(points);
+        }
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, context.me(), Timer::Probe);
+    }
+
+    /// A random position in a shuffled list of the other members. If all members started at the
+    /// beginning of their lists, all would finish them at the same time.
+    fn random_cursor(&self, context: &impl Context<Self>) -> ProbeCursor {
+        let mut stream = context.random_at_this_time(RandomPurpose::PeerChoice, context.me());
+        let others = context.cluster().members - 1;
+        ProbeCursor { order_key: stream.bits(), position: stream.below(others.max(1)) }
+    }
+
+    /// The next member to probe. Dead members are skipped.
+    fn next_target(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) -> Option<NodeId> {
+        let me = context.me();
+        let members = context.cluster().members;
+        let others = members - 1;
+        if others == 0 {
+            return None;
+        }
+
+        // In either order, long dead members are forgotten once per pass through the cluster.
+        if self.order == ProbeOrder::Random {
+            state.cursor.position += 1;
+            if state.cursor.position >= others {
+                state.cursor.position = 0;
+                state.forget_long_dead(members, self.gossip_to_dead, context.now());
+            }
+            let stream = context.random_at_this_time(RandomPurpose::PeerChoice, me);
+            return candidates(me, members, stream).find(|member| !state.is_gone(*member));
+        }
+
+        for _ in 0..others {
+            if state.cursor.position == others {
+                state.cursor = ProbeCursor {
+                    order_key: context.random_at_this_time(RandomPurpose::PeerChoice, me).bits(),
+                    position: 0,
+                };
+                state.forget_long_dead(members, self.gossip_to_dead, context.now());
+            }
+            let target =
+                other_member(me, self.shuffle.item(state.cursor.order_key, state.cursor.position));
+            state.cursor.position += 1;
+            if !state.is_gone(target) {
+                return Some(target);
+            }
+        }
+        None
+    }
+
+    /// Picks up to `count` other members that fulfil `accepts`. Finds fewer if hardly any does.
+    fn pick_members(
+        &self,
+        state: &MemberState,
+        context: &impl Context<Self>,
+        stream: Random,
+        count: u32,
+        accepts: impl Fn(&MemberState, NodeId) -> bool,
+    ) -> PickedMembers {
+        let me = context.me();
+        let members = context.cluster().members;
+        let others = members - 1;
+        let mut picked = PickedMembers::new();
+        let count = count.min(others) as usize;
+        let mut candidates = candidates(me, members, stream);
+        while picked.len() < count
+            && let Some(member) = candidates.next()
+        {
+            if !picked.contains(&member) && accepts(state, member) {
+                picked.push(member);
+            }
+        }
+        picked
+    }
+}
+
+/// Random members other than `me`, as many as memberlist tries.
+#[inline]
+fn candidates(me: NodeId, members: u32, mut stream: Random) -> impl Iterator<Item = NodeId> {
+    const TRIES_PER_MEMBER: u64 = 3;
+    (0..TRIES_PER_MEMBER * u64::from(members))
+        .map(move |_| other_member(me, stream.below(members - 1)))
+}
+
+/// The member at this position in the list of all members without `me`.
+#[inline]
+fn other_member(me: NodeId, position: u32) -> NodeId {
+    NodeId(position + u32::from(position >= me.0))
+}
+
+/// The status of members: alive, suspect or dead. When a suspicion times out, the member is
+/// considered dead.
+///
+/// Updates can contradict each other. A higher incarnation wins, and only the member itself can
+/// raise its own. For the same incarnation, dead overrides suspect, and suspect overrides alive
+/// (Das, Gupta and Motivala 2002, section 4.2).
+impl Swim {
+    /// Applies the updates that came with a message.
+    fn apply_updates(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        payload_id: Option<PayloadId>,
+    ) {
+        let Some(payload_id) = payload_id else { return };
+
+        // Most updates are old news. The records for the others are loaded before they are needed.
+        let mut news = Updates::new();
+        for update in context.payload(payload_id) {
+            if !state.records.is_old_news(update) {
+                state.records.prefetch_record(update.member);
+                news.push(*update);
+            }
+        }
+
+        for &update in &news {
+            match update.status {
+                MemberStatus::Alive => self.on_alive(state, context, update),
+                MemberStatus::Suspect => self.on_suspect(state, context, update, None),
+                MemberStatus::Dead => {
+                    self.on_dead(state, context, update, SuspicionReason::ReportedByOther)
+                }
+                MemberStatus::Forgotten => unreachable!("only a full state has forgotten members"),
+            }
+        }
+    }
+
+    /// A member is alive with a new incarnation. If it was forgotten, every incarnation is new.
+    fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
+        let Update { member, incarnation, .. } = update;
+        let before = state.status(member);
+        let is_forgotten = before == MemberStatus::Forgotten;
+        let is_news = is_forgotten || incarnation > state.incarnation_of(member);
+        if member == context.me() || !is_news {
+            return;
+        }
+
+        if is_forgotten {
+            state.members += 1;
+        }
+        state.records.insert(member, MemberRecord { incarnation, belief: Belief::Alive });
+        self.broadcast(state, context, update);
+        if before != MemberStatus::Alive {
+            context.trust(member);
+        }
+    }
+
+    /// A member is suspected. `silent_since` is set if it did not answer my own probe.
+    fn on_suspect(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        silent_since: Option<Time>,
+    ) {
+        let Update { member, incarnation, .. } = update;
+        if member == context.me() {
+            return self.refute(state, context, incarnation);
+        }
+        if incarnation < state.incarnation_of(member) {
+            return;
+        }
+
+        match state.status(member) {
+            MemberStatus::Dead | MemberStatus::Forgotten => (),
+            MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
+            MemberStatus::Alive if self.suspicion_mult == 0 && self.timeout.is_none() => {
+                // Suspicion is turned off, so the member is dead at once.
+                let dead = Update { status: MemberStatus::Dead, ..update };
+                self.on_dead(state, context, dead, suspicion_reason(silent_since));
+            }
+            MemberStatus::Alive => self.start_suspicion(state, context, update, silent_since),
+        }
+    }
+
+    /// The timeout of a suspicion in a cluster of this size.
+    fn suspicion_timeout(&self, members: u32) -> SuspicionTimeoutRange {
+        let mult = self.suspicion_mult;
+        let interval = self.heartbeat_schedule.interval;
+        let fixed = match self.timeout {
+            Some(timeout) => SuspicionTimeoutRange { min: timeout, max: timeout, confirmations: 0 },
+            None => SuspicionTimeoutRange::fixed(mult, members, interval),
+        };
+        if self.lifeguard { fixed.shrinking(mult, self.suspicion_max_mult, members) } else { fixed }
+    }
+
+    fn start_suspicion(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        silent_since: Option<Time>,
+    ) {
+        let timeout = self.suspicion_timeout(state.members);
+        let suspicion = Suspicion::start(timeout, update.reported_by, silent_since, context.now());
+        let deadline = suspicion.deadline;
+        let belief = Belief::Suspect(Box::new(suspicion));
+        state
+            .records
+            .insert(update.member, MemberRecord { incarnation: update.incarnation, belief });
+        self.broadcast(state, context, update);
+        context.suspect(update.member, suspicion_reason(silent_since));
+        self.schedule_suspicion_timeout(state, context, update.member, deadline);
+    }
+
+    /// Sets the timer for the end of a suspicion. With a fast clock, it expires before `deadline`.
+    fn schedule_suspicion_timeout(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+        deadline: Time,
+    ) {
+        let wakes_at = context.wake_at(deadline, Timer::SuspicionTimeout(member));
+        state.records.with_suspicion(member, |suspicion| {
+            suspicion.deadline = suspicion.deadline.min(wakes_at)
+        });
+    }
+
+    /// Another member suspects a member that is already suspected here. This can shorten the
+    /// timeout.
+    fn confirm_suspicion(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        silent_since: Option<Time>,
+    ) {
+        let confirm = |suspicion: &mut Suspicion| {
+            suspicion.silent_since = suspicion.silent_since.or(silent_since);
+            suspicion.confirm(update.reported_by).then_some(suspicion.deadline)
+        };
+        let Some(deadline) = state.records.with_suspicion(update.member, confirm).flatten() else {
+            return;
+        };
+
+        // Confirmations spread, too.
+        self.broadcast(state, context, update);
+        if deadline <= context.now() {
+            self.on_suspicion_timeout(state, context, update.member);
+        } else {
+            self.schedule_suspicion_timeout(state, context, update.member, deadline);
+        }
+    }
+
+    /// Considers a suspect dead, unless it refuted the suspicion or a newer suspicion has a later
+    /// deadline.
+    fn on_suspicion_timeout(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
+        // Most suspicions were refuted, and the status is faster to read than the record.
+        if state.status(member) != MemberStatus::Suspect {
+            return;
+        }
+        let Some(record) = state.records.get(member) else { return };
+        let Belief::Suspect(suspicion) = &record.belief else { return };
+        if suspicion.deadline > context.now() {
+            return;
+        }
+
+        let incarnation = record.incarnation;
+        let reason = suspicion_reason(suspicion.silent_since);
+        let dead =
+            Update { member, reported_by: context.me(), status: MemberStatus::Dead, incarnation };
+        self.on_dead(state, context, dead, reason);
+    }
+
+    fn on_dead(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        reason: SuspicionReason,
+    ) {
+        let Update { member, incarnation, .. } = update;
+        if member == context.me() {
+            return self.refute(state, context, incarnation);
+        }
+        if incarnation < state.incarnation_of(member) || state.is_gone(member) {
+            return;
+        }
+        state.records.insert(
+            member,
+            MemberRecord { incarnation, belief: Belief::Dead { since: context.now() } },
+        );
+        self.broadcast(state, context, update);
+        context.consider_dead(member, reason);
+    }
+
+    /// Refutes my own suspicion or death with an incarnation that is higher than the suspected one.
+    fn refute(&self, state: &mut MemberState, context: &mut impl Context<Self>, suspected: u64) {
+        if suspected < state.incarnation || context.is_leaving() {
+            return; // Refuted already, or true.
+        }
+        let me = context.me();
+        let incarnation = suspected + 1;
+        state.incarnation = incarnation;
+        if self.lifeguard {
+            // Being suspected is a sign of bad health.
+            state.health_score = state.worse_health_score(1);
+        }
+        self.broadcast(state, context, Update::about_self(me, MemberStatus::Alive, incarnation));
+    }
+}
+
+/// `silent_since` is set if the suspect has not answered a probe of this member itself.
+fn suspicion_reason(silent_since: Option<Time>) -> SuspicionReason {
+    silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence)
+}
+
+/// Spreads updates: piggybacked on other messages, and by gossip.
+impl Swim {
+    /// Sets the first timers for gossip, push-pull and reconnecting.
+    fn start_gossip_timers(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let now = context.now();
+        let mut phases = context.random(RandomPurpose::Phase, context.me());
+        phases.bits(); // The first number is the phase of the probes.
+        let mut phase = || match self.heartbeat_schedule.phase {
+            Phase::Random => phases.fraction(),
+            Phase::Aligned => 0.0,
+        };
+
+        state.gossip_phase = (now + self.gossip_interval.fraction(phase())).since_start();
+        let first_push_pull = now + self.push_pull_interval.fraction(phase());
+        self.schedule_push_pull(state, context, first_push_pull);
+        if self.reconnect_interval > Span::ZERO {
+            context.wake_at(now + self.reconnect_interval.fraction(phase()), Timer::Reconnect);
+        }
+    }
+
+    /// The longest time in which a member sends an update as often as it should. Without gossip,
+    /// it can only rely on its own pings to carry the update.
+    fn time_to_broadcast(&self) -> Span {
+        let transmissions = retransmit_limit(self.retransmit_mult, self.members);
+        let time = match self.gossip_interval {
+            Span::ZERO => self.heartbeat_schedule.interval.times(transmissions.into()),
+            interval => interval.times(transmissions.div_ceil(self.gossip_fanout).into()),
+        };
+        // The last message leaves before the process stops.
+        time + Span::NANOSECOND
+    }
+
+    /// Sends a message with piggybacked updates, if there are any.
+    #[inline]
+    fn send(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        message: Message,
+    ) {
+        if state.broadcasts.is_empty() {
+            context.send(to, message);
+        } else {
+            self.send_with_updates(state, context, to, message);
+        }
+    }
+
+    #[inline(never)]
+    fn send_with_updates(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        message: Message,
+    ) {
+        let mut piggybacked = Updates::new();
+        let limit = retransmit_limit(self.retransmit_mult, state.members);
+        state.broadcasts.take_updates(limit, self.updates_per_message, &mut piggybacked);
+        let payload_id = context.store_payload(&piggybacked);
+        context.send(to, message.with_updates(payload_id, piggybacked.len()));
+    }
+
+    /// Spreads an update with the next messages, and with the next gossip.
+    fn broadcast(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
+        state.broadcasts.add(update);
+        self.schedule_gossip(state, context);
+    }
+
+    fn schedule_gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if self.gossip_interval > Span::ZERO
+            && !state.gossip_scheduled
+            && !state.broadcasts.is_empty()
+        {
+            state.gossip_scheduled = true;
+            let after = context.now().just_after();
+            context.wake_at(
+                grid_at_or_after(state.gossip_phase, self.gossip_interval, after),
+                Timer::Gossip,
+            );
+        }
+    }
+
+    /// Sends updates to a few random members. Suspected and recently dead members receive them,
+    /// too, so that they can refute.
+    fn gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.gossip_scheduled = false;
+        let me = context.me();
+        let now = context.now();
+        let accepts = |state: &MemberState, member| {
+            let is_recent = |record: &MemberRecord| !record.is_long_dead(self.gossip_to_dead, now);
+            matches!(state.status(member), MemberStatus::Alive | MemberStatus::Suspect)
+                || state.records.get(member).is_some_and(is_recent)
+        };
+
+        if !state.broadcasts.is_empty() {
+            let stream = context.random_at_this_time(RandomPurpose::Gossip, me);
+            let picked = self.pick_members(state, context, stream, self.gossip_fanout, accepts);
+            for member in &picked {
+                // An earlier message of this round may have emptied the queue.
+                if !state.broadcasts.is_empty() {
+                    self.send(state, context, *member, Message::new(MessageKind::Gossip, me, 0));
+                }
+            }
+        }
+        self.schedule_gossip(state, context);
+    }
+}
+
+/// Push-pull: two members exchange their full states over TCP.
+///
+/// A suspicion in a full state counts as a confirmation by the receiver. So it matters that a late
+/// exchange fails: otherwise members that were blocked together would confirm all their suspicions
+/// of healthy members to each other.
+impl Swim {
+    fn schedule_push_pull(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: Time,
+    ) {
+        if self.push_pull_interval > Span::ZERO {
+            let wait = push_pull_scaled(self.push_pull_interval, state.members);
+            context.wake_at(from + wait, Timer::PushPull);
+        }
+    }
+
+    /// Starts a push-pull with a random member that is alive.
+    fn push_pull(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if self.push_pull_interval == Span::ZERO {
+            return;
+        }
+        let is_alive = |state: &MemberState, member| state.status(member) == MemberStatus::Alive;
+        let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
+        if let Some(member) = self.pick_members(state, context, stream, 1, is_alive).first() {
+            self.request_full_state(state, context, *member);
+        }
+    }
+
+    fn request_full_state(
+        &self,
+        state: &MemberState,
+        context: &mut impl Context<Self>,
+        of: NodeId,
+    ) {
+        let request = Message::push_pull(MessageKind::PushPullRequest, context.me(), context.now());
+        self.send_full_state(state, context, of, request);
+    }
+
+    fn on_push_pull_request(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        request: Message,
+    ) {
+        if request.waited_until(sent) > TCP_TIMEOUT {
+            return; // The output of the sender was blocked, and it has given up.
+        }
+        // Answers with the state from before the merge, as memberlist does.
+        let reply = Message::push_pull(MessageKind::PushPullReply, context.me(), sent);
+        self.send_full_state(state, context, from, reply);
+        self.merge_full_state(state, context, request);
+    }
+
+    fn on_push_pull_reply(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        reply: Message,
+    ) {
+        if reply.waited_until(context.now()) <= TCP_TIMEOUT {
+            self.merge_full_state(state, context, reply);
+        }
+    }
+
+    /// Sends all records. Members without a record are alive with incarnation 0.
+    fn send_full_state(
+        &self,
+        state: &MemberState,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        mut message: Message,
+    ) {
+        let me = context.me();
+        let incarnation = state.incarnation;
+        let status = if context.is_leaving() { MemberStatus::Dead } else { MemberStatus::Alive };
+        let myself = Update::about_self(me, status, incarnation);
+        let others = state.records.iter().map(|(member, record)| Update {
+            member,
+            reported_by: me,
+            status: record.status(),
+            incarnation: record.incarnation,
+        });
+
+        message.has_joined = state.has_joined;
+        if state.records.is_empty() && incarnation == 0 && status == MemberStatus::Alive {
+            return context.send(to, message);
+        }
+        let all: Vec<Update> = std::iter::once(myself).chain(others).collect();
+        let payload_id = context.store_payload(&all);
+        context.send(to, message.with_updates(payload_id, all.len()));
+    }
+
+    /// Merges the full state of another member. A member that is dead in it is only suspected here,
+    /// so that it can refute: the state may be old.
+    fn merge_full_state(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        message: Message,
+    ) {
+        let mut updates =
+            message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
+        for &update in &updates {
+            match update.status {
+                MemberStatus::Alive => self.on_alive(state, context, update),
+                // A real full state leaves forgotten members out. Only a restarted member needs
+                // them here, because it begins by taking all members for alive.
+                MemberStatus::Forgotten if state.has_joined => (),
+                MemberStatus::Suspect | MemberStatus::Dead | MemberStatus::Forgotten => {
+                    let suspect = Update {
+                        reported_by: context.me(),
+                        status: MemberStatus::Suspect,
+                        ..update
+                    };
+                    self.on_suspect(state, context, suspect, None);
+                }
+            }
+        }
+
+        if !message.has_joined {
+            return;
+        }
+        state.has_joined = true;
+
+        // The members without an update are alive. That is news only about those that were
+        // forgotten.
+        updates.sort_by_key(|update| update.member);
+        for member in state.members_with(|record| record.status() == MemberStatus::Forgotten) {
+            if updates.binary_search_by_key(&member, |update| update.member).is_err() {
+                let alive = Update::about_self(member, MemberStatus::Alive, 0);
+                self.on_alive(state, context, alive);
+            }
+        }
+    }
+}
+
+/// Contacts dead members again, as Serf does on top of memberlist (hashicorp/serf, `serf/serf.go`).
+///
+/// SWIM sends nothing to a member that has been dead for long. So without this, a long partition
+/// splits a cluster for good.
+impl Swim {
+    /// Tries a random dead member. The living ones share this work, so that each dead one is tried
+    /// about once in an interval.
+    fn reconnect(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let dead = state.members_with(|record| {
+            matches!(record.status(), MemberStatus::Dead | MemberStatus::Forgotten)
+        });
+        let alive = context.cluster().members - dead.len() as u32;
+        let mut random = context.random_at_this_time(RandomPurpose::Reconnect, context.me());
+        if random.below(alive) < dead.len() as u32 {
+            state.connecting_to = Some(dead[random.below(dead.len() as u32) as usize]);
+        }
+        self.connect(state, context, 0);
+    }
+
+    /// Sends the first packet of a handshake, or sends it again. The next interval begins when the
+    /// attempt has ended.
+    fn connect(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        retransmissions: u8,
+    ) {
+        let waited =
+            (0..retransmissions).map(handshake_timeout).fold(Span::ZERO, |sum, wait| sum + wait);
+        if waited >= TCP_TIMEOUT {
+            state.connecting_to = None;
+        }
+
+        let Some(member) = state.connecting_to else {
+            context.wake_at(context.now() + self.reconnect_interval, Timer::Reconnect);
+            return;
+        };
+        context.send(member, Message::new(MessageKind::Connect, member, 0));
+        let wait = handshake_timeout(retransmissions).min(TCP_TIMEOUT - waited);
+        context.wake_at(context.now() + wait, Timer::RetryConnect(retransmissions + 1));
+    }
+
+    fn on_accepted(&self, state: &mut MemberState, context: &mut impl Context<Self>, by: NodeId) {
+        if state.connecting_to == Some(by) {
+            state.connecting_to = None;
+            self.request_full_state(state, context, by);
+        }
     }
 }
 
@@ -289,8 +1099,6 @@ const TCP_FALLBACK_RTO: Span = Span::from_millis(200);
 /// memberlist's `TCPTimeout` in a LAN. It gives up after this time: to open a connection, to send,
 /// and to wait for the reply.
 const TCP_TIMEOUT: Span = Span::from_secs(10);
-/// The worst local health.
-const MAX_HEALTH_SCORE: u8 = 7;
 /// The maximum of `gossip_fanout` and `indirect_probes`.
 const MAX_PICKED: u32 = 64;
 
@@ -311,7 +1119,8 @@ impl Swim {
     }
 
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let (probe_timeout, interval) = (self.probe_timeout, self.heartbeat_schedule.interval);
+        let probe_timeout = self.probe_timeout;
+        let interval = self.heartbeat_schedule.interval;
         if probe_timeout > interval {
             let reason = format!(
                 "a probe_timeout of {probe_timeout} is longer than the interval of {interval}: \
@@ -374,7 +1183,7 @@ impl Traffic for Swim {
             // The time of a probe runs from before its ping is sent. So one probe begins, and its
             // thread is stuck. When it is free again, the time may be over, and the probe fails.
             Timer::Probe(_) => state.probe.in_progress,
-            // The same holds for a push-pull.
+            // The time of a push-pull also runs from before its request is sent.
             Timer::PushPull => false,
             _ => self.sends_on_timer(timer),
         }
@@ -384,7 +1193,9 @@ impl Traffic for Swim {
 impl Shortcuts for Swim {
     #[inline]
     fn prefetch(state: &MemberState, updates: &[Update]) {
-        updates.iter().for_each(|update| state.records.prefetch_summary(update.member));
+        for update in updates {
+            state.records.prefetch_summary(update.member);
+        }
         state.broadcasts.prefetch();
     }
 }
@@ -392,10 +1203,10 @@ impl Shortcuts for Swim {
 impl Predictable for Swim {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let cost = self.cost(cluster);
-        let timing::SuspicionTimeoutRange { min, max, confirmations } =
+        let SuspicionTimeoutRange { min, max, confirmations } =
             self.suspicion_timeout(cluster.members);
         TopologyModel {
-            push_pull_interval: timing::push_pull_scaled(self.push_pull_interval, cluster.members),
+            push_pull_interval: push_pull_scaled(self.push_pull_interval, cluster.members),
             // An ack counts until the probe ends after one interval.
             probe_timeout: Some(self.heartbeat_schedule.interval),
             traffic: Some(TrafficPattern {
@@ -425,11 +1236,13 @@ impl Swim {
         let interval = self.heartbeat_schedule.interval.seconds();
         let push_pulls = match self.push_pull_interval {
             Span::ZERO => 0.0,
-            base => interval / timing::push_pull_scaled(base, cluster.members).seconds(),
+            base => interval / push_pull_scaled(base, cluster.members).seconds(),
         };
+        let push_pull_timers = if push_pulls > 0.0 { 1.0 } else { 0.0 };
         Cost {
+            // Each ping and each push-pull gets a reply.
             messages: 2.0 + 2.0 * push_pulls,
-            timers: self.probe_timeout.seconds() / interval + f64::from(u8::from(push_pulls > 0.0)),
+            timers: self.probe_timeout.seconds() / interval + push_pull_timers,
             bytes: BYTES_PER_BROADCAST,
             ..Cost::default()
         }

@@ -1,10 +1,17 @@
 //! A member that must remember something, because monitors reply or have standbys. The main file
 //! has the plain member, which needs no memory.
+//!
+//! With `acknowledge`, the monitor replies to each heartbeat, as when a lease is renewed. A member
+//! can then wait for the reply before it plans its next heartbeat (`ack_timeout`), let the monitor
+//! choose that time (`announce`), and give up if replies stay away (`connection_check`).
+//!
+//! With standbys, a member sends its heartbeats only to the active monitor.
 
 use hbsim_base::units::Time;
 
-use super::acknowledgements::Acknowledgements;
-use super::{Centralized, Message, Timer, heartbeat_timer, send, standbys};
+use super::packing::{PackedTimer, number_after};
+use super::{Centralized, Message, Timer, heartbeat_timer, send};
+use crate::monitoring::grid_at_or_after;
 use crate::protocol::{Context, NodeId};
 use crate::topologies::DueTime;
 use crate::topologies::shared::monitors::MonitorMessage;
@@ -24,14 +31,19 @@ impl Member {
         context: &mut impl Context<Centralized>,
         first: DueTime,
     ) -> Member {
-        let acknowledgements = Acknowledgements::new(Timer::Heartbeat(first), context.now());
-        Member {
-            acknowledgements: config.acknowledge.then_some(acknowledgements),
-            active_monitor: config
-                .monitors
-                .have_standbys()
-                .then(|| standbys::first_active_monitor(context)),
+        let mut member = Member { acknowledgements: None, active_monitor: None };
+        if config.acknowledge {
+            member.acknowledgements =
+                Some(Acknowledgements::new(Timer::Heartbeat(first), context.now()));
         }
+        if config.monitors.have_standbys() {
+            // The run starts with the first monitor active. After a restart, a member must ask.
+            member.active_monitor = Some(context.cluster().monitor(0));
+            if context.now() > Time::ZERO {
+                ask_for_active_monitor(context);
+            }
+        }
+        member
     }
 
     #[inline]
@@ -53,11 +65,12 @@ impl Member {
         &mut self,
         config: &Centralized,
         context: &mut impl Context<Centralized>,
-        (from, sent): (NodeId, Time),
+        from: NodeId,
+        sent: Time,
         message: Message,
     ) {
         match message {
-            // It is from a monitor that members watch.
+            // With `watch_monitors`, monitors send heartbeats, too.
             Message::Heartbeat(_) => context.heartbeat_received(from, sent),
             Message::Reply(number) => {
                 if let Some(acknowledgements) = &mut self.acknowledgements {
@@ -104,8 +117,8 @@ impl Member {
         let mut number = 0;
         if let Some(acknowledgements) = &mut self.acknowledgements {
             // The last heartbeat got no reply, so a standby may have taken over.
-            if self.active_monitor.is_some() && acknowledgements.is_missing() {
-                standbys::ask_for_active_monitor(context);
+            if self.active_monitor.is_some() && !acknowledgements.is_acknowledged {
+                ask_for_active_monitor(context);
             }
             number = acknowledgements.next_number(context.now());
         }
@@ -118,9 +131,127 @@ impl Member {
             }
         }
 
-        let acknowledgements = self.acknowledgements.as_mut();
-        if !acknowledgements.is_some_and(|known| known.wait_for_reply(config, context)) {
+        if let Some(acknowledgements) = &mut self.acknowledgements
+            && let Some(timeout) = config.ack_timeout
+        {
+            // The next heartbeat waits for the reply. One exactly at the timeout is still in time.
+            let end = (context.now() + timeout).just_after();
+            context.wake_at(end, acknowledgements.expect(Timer::AckTimeout(DueTime(end))));
+        } else {
             config.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
         }
     }
+}
+
+fn ask_for_active_monitor(context: &mut impl Context<Centralized>) {
+    for monitor in context.cluster().all_monitors() {
+        send(context, monitor, Message::Monitor(MonitorMessage::RoleRequest));
+    }
+}
+
+/// What a member knows about the replies to its heartbeats.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Acknowledgements {
+    /// The number of the last heartbeat.
+    last_heartbeat: u32,
+    /// When it was sent, or else when the member started. The fast path does not update this.
+    last_sent: Time,
+    is_acknowledged: bool,
+    /// The timer for the next heartbeat, if heartbeats wait for replies. Timers cannot be
+    /// cancelled, so any other is outdated.
+    next_timer: PackedTimer,
+}
+
+impl Acknowledgements {
+    fn new(first_timer: Timer, now: Time) -> Acknowledgements {
+        let next_timer = first_timer.packed();
+        Acknowledgements { last_heartbeat: 0, last_sent: now, is_acknowledged: true, next_timer }
+    }
+
+    #[inline]
+    fn is_expected(&self, timer: Timer) -> bool {
+        timer.packed() == self.next_timer
+    }
+
+    /// Makes this the timer of the next heartbeat, so that all earlier timers are outdated.
+    #[inline]
+    pub(super) fn expect(&mut self, timer: Timer) -> PackedTimer {
+        self.next_timer = timer.packed();
+        self.next_timer
+    }
+
+    /// A heartbeat is about to be sent. Returns its number.
+    pub(super) fn next_number(&mut self, now: Time) -> u32 {
+        self.skip(1);
+        self.last_sent = now;
+        self.is_acknowledged = false;
+        self.last_heartbeat
+    }
+
+    /// Advances the number of the last heartbeat by `count`.
+    pub(super) fn skip(&mut self, count: u32) {
+        self.last_heartbeat = number_after(self.last_heartbeat, count);
+    }
+
+    /// A monitor has replied at `sent` to the heartbeat with this number.
+    fn on_reply(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        sent: Time,
+        number: u32,
+    ) {
+        // Only the first reply to the latest heartbeat counts, or each would set a timer.
+        if number != self.last_heartbeat || self.is_acknowledged {
+            return;
+        }
+        self.is_acknowledged = true;
+
+        let me = context.me();
+        let schedule = &config.heartbeat_schedule;
+        if config.announce {
+            // The monitor has calculated the same time when it sent the reply.
+            let next = context.now() + schedule.draw_interval(context, me, sent);
+            context.wake_at(next, self.expect(Timer::Heartbeat(DueTime(next))));
+        } else if config.ack_timeout.is_some() {
+            schedule.repeat_after_fixed_delay(context, me, |due_time| {
+                self.expect(Timer::Heartbeat(due_time))
+            });
+        }
+    }
+
+    /// Whether this member gives up now, because it has read no reply for too long.
+    pub(super) fn is_giving_up(
+        &self,
+        config: &Centralized,
+        context: &impl Context<Centralized>,
+    ) -> bool {
+        has_closed_connection(config, context, context.me(), self.last_sent)
+    }
+}
+
+/// Whether a member has given up while its heartbeat was on its way. The monitor cannot learn of
+/// that sooner, so the member needs no timer for its checks.
+pub(super) fn has_given_up(
+    config: &Centralized,
+    context: &impl Context<Centralized>,
+    member: NodeId,
+    sent: Time,
+) -> bool {
+    let interval = config.heartbeat_schedule.interval;
+    let previous_sent = Time::ZERO + (sent.since_start().max(interval) - interval);
+    has_closed_connection(config, context, member, previous_sent)
+}
+
+/// Whether a member has made two checks since it read its last acknowledgement.
+fn has_closed_connection(
+    config: &Centralized,
+    context: &impl Context<Centralized>,
+    member: NodeId,
+    last_read: Time,
+) -> bool {
+    let Some(period) = config.connection_check else { return false };
+    // The checks of the members are spread evenly over the period.
+    let phase = period.scaled(f64::from(member.0) / f64::from(context.cluster().members));
+    grid_at_or_after(phase, period, last_read) + period < context.now()
 }

@@ -1,19 +1,25 @@
 //! What a monitor does besides receiving plain heartbeats: it replies, votes, or is a standby.
+//!
+//! Members only send heartbeats to the active monitor, so a standby that takes over must tell them.
+//! `shared::monitors` decides when that happens.
+
+use std::collections::BTreeSet;
 
 use hbsim_base::units::Time;
 
 use super::packing::{PackedMessage, PackedTimer};
-use super::standbys::Takeover;
-use super::{Centralized, Message, Timer, acknowledgements, heartbeat_timer, standbys};
+use super::{Centralized, Message, Timer, heartbeat_timer, member, send};
 use crate::protocol::{Context, NodeId, Opinion};
-use crate::topologies::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology};
+use crate::topologies::shared::monitors::{
+    MonitorGroupState, MonitorMessage, MonitoredTopology, RoleChange,
+};
 
 /// The heartbeats themselves are remembered by the detector.
 #[derive(Debug)]
 pub(crate) struct Monitor {
     /// What it knows about the other monitors.
     pub(super) group: MonitorGroupState,
-    pub(super) takeover: Takeover,
+    takeover: Takeover,
 }
 
 impl Monitor {
@@ -51,16 +57,18 @@ impl Monitor {
         &mut self,
         config: &Centralized,
         context: &mut impl Context<Centralized>,
-        (from, sent): (NodeId, Time),
+        from: NodeId,
+        sent: Time,
         message: Message,
     ) {
         match message {
-            Message::Heartbeat(number) => self.on_heartbeat(config, context, (from, sent), number),
+            Message::Heartbeat(number) => self.on_heartbeat(config, context, from, sent, number),
             Message::Monitor(message) => {
                 let change = config.monitors.on_monitor_message(
                     &mut self.group,
                     context,
-                    (from, sent),
+                    from,
+                    sent,
                     message,
                 );
                 self.takeover.follow_role(config, context, change);
@@ -87,24 +95,29 @@ impl Monitor {
         &mut self,
         config: &Centralized,
         context: &mut impl Context<Centralized>,
-        (from, sent): (NodeId, Time),
+        from: NodeId,
+        sent: Time,
         number: u32,
     ) {
         // A standby watches nobody. It names the active monitor, if it knows that.
-        if let Some(active) = self.group.standby_for() {
-            if let Some(active) = active {
-                standbys::name_active_monitor(context, from, active);
+        if !self.group.is_active() {
+            if let Some(active) = self.group.active_monitor() {
+                name_active_monitor(context, from, active);
             }
             return;
         }
         self.takeover.on_heartbeat(from);
 
-        if acknowledgements::has_given_up(config, context, (from, sent)) {
+        if member::has_given_up(config, context, from, sent) {
             return context.subject_left(from, context.now());
         }
         context.heartbeat_received(from, sent);
         if config.acknowledge {
-            acknowledgements::acknowledge(config, context, (from, sent), number);
+            if config.announce {
+                let period = config.heartbeat_schedule.draw_interval(context, from, context.now());
+                context.next_heartbeat_announced(from, sent, period);
+            }
+            send(context, from, Message::Reply(number));
         }
     }
 }
@@ -115,4 +128,53 @@ impl MonitoredTopology for Centralized {
     fn monitor_message(message: MonitorMessage) -> PackedMessage {
         Message::Monitor(message).packed()
     }
+}
+
+/// The members that have sent no heartbeat since this monitor took over. They may have missed its
+/// announcement, so it tells them again.
+#[derive(Debug, Default)]
+struct Takeover {
+    silent_members: BTreeSet<NodeId>,
+}
+
+impl Takeover {
+    fn follow_role(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        change: Option<RoleChange>,
+    ) {
+        // At the start of the run, all members know the active monitor.
+        let is_takeover = config.monitors.have_standbys() && context.now() > Time::ZERO;
+        match change {
+            Some(RoleChange::Activated) if is_takeover => {
+                self.silent_members.extend(context.cluster().all_members());
+                self.announce(context);
+            }
+            Some(RoleChange::Confirmed) => self.announce(context),
+            Some(RoleChange::Deactivated) => self.silent_members.clear(),
+            Some(RoleChange::Activated) | None => (),
+        }
+    }
+
+    fn announce(&self, context: &mut impl Context<Centralized>) {
+        for member in &self.silent_members {
+            name_active_monitor(context, *member, context.me());
+        }
+    }
+
+    fn on_heartbeat(&mut self, member: NodeId) {
+        self.silent_members.remove(&member);
+    }
+
+    /// A silent member may be alive, and still send its heartbeats to the earlier monitor.
+    fn on_death(&mut self, context: &mut impl Context<Centralized>, member: NodeId) {
+        if self.silent_members.remove(&member) {
+            name_active_monitor(context, member, context.me());
+        }
+    }
+}
+
+fn name_active_monitor(context: &mut impl Context<Centralized>, to: NodeId, active: NodeId) {
+    send(context, to, Message::Monitor(MonitorMessage::ActiveMonitor(active)));
 }

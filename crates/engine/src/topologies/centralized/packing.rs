@@ -55,7 +55,8 @@ impl PackedMessage {
             0 => Message::Heartbeat(content),
             1 => Message::Reply(content),
             2 => {
-                let (subject, dead) = (NodeId(content >> 1), content & 1 == 1);
+                let subject = NodeId(content >> 1);
+                let dead = content & 1 == 1;
                 Message::Monitor(MonitorMessage::Vote(Vote { subject, dead }))
             }
             3 => Message::Monitor(MonitorMessage::ActiveMonitor(NodeId(content))),

@@ -13,8 +13,8 @@ const THREE: Cluster = Cluster::monitored(2, 3);
 const N1: NodeId = NodeId(1);
 
 fn config() -> Centralized {
-    let (heartbeat_schedule, monitors) =
-        (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
+    let heartbeat_schedule = HeartbeatSchedule::aligned(Span::from_secs(5));
+    let monitors = Monitors::one();
     Centralized {
         has_leaves: false,
         heartbeat_schedule,
@@ -70,7 +70,7 @@ impl TestNode {
         recorder.take_output()
     }
 
-    fn verdict(&mut self, subject: NodeId, opinion: Opinion) -> String {
+    fn opinion(&mut self, subject: NodeId, opinion: Opinion) -> String {
         self.config.on_opinion(&mut self.state, &mut self.recorder, subject, opinion);
         self.recorder.take_output()
     }
@@ -90,6 +90,7 @@ fn members_send_heartbeats_and_the_monitor_receives_them() {
     let expected = "wake at 0s and every 5s for Heartbeat(DueTime(Time(0)))";
     assert_eq!(member.recorder.take_output(), expected);
     assert_eq!(member.timer(5_000), "to m0: Heartbeat(0)");
+
     let mut monitor = TestNode::start(config(), CLUSTER, CLUSTER.monitor(0), 0);
     assert_eq!(monitor.recorder.take_output(), "watch n0\nwatch n1");
     assert_eq!(monitor.receive(7_000, N1, Message::Heartbeat(0)), "heartbeat from n1, sent 6.99s");
@@ -146,18 +147,21 @@ fn the_state_of_a_million_nodes_is_small() {
 #[test]
 fn monitors_declare_a_member_dead_when_a_quorum_agrees() {
     let config = || Centralized { monitors: Monitors::with_quorum(2, 3), ..config() };
-    let (m0, m1, m2) = (THREE.monitor(0), THREE.monitor(1), THREE.monitor(2));
+    let m0 = THREE.monitor(0);
+    let m1 = THREE.monitor(1);
+    let m2 = THREE.monitor(2);
     let mut member = TestNode::start(config(), THREE, N1, 0);
     assert_eq!(
         member.timer(5_000),
         "to m0: Heartbeat(0)\nto m1: Heartbeat(0)\nto m2: Heartbeat(0)"
     );
+
     let mut first = TestNode::start(config(), THREE, m0, 0);
     first.recorder.take_output();
     let vote = "Monitor(Vote(Vote { subject: NodeId(1), dead: true }))";
     let refresh = "wake at 1s for Monitor";
     assert_eq!(
-        first.verdict(N1, Opinion::Dead),
+        first.opinion(N1, Opinion::Dead),
         format!("to m1: {vote}\nto m2: {vote}\n{refresh}")
     );
     assert_eq!(first.receive(9_000, m1, vote_on(N1, true)), "declare n1 dead");
@@ -168,6 +172,7 @@ fn monitors_declare_a_member_dead_when_a_quorum_agrees() {
         format!("to m2: {vote}"),
         "m2 has restarted and needs the vote of m0; without its own vote the death stays declared"
     );
+
     let mut restarted = TestNode::start(config(), THREE, m2, 9_000);
     let requests = "to m0: Monitor(RoleRequest)\nto m1: Monitor(RoleRequest)\nwatch n0\nwatch n1";
     assert_eq!(restarted.recorder.take_output(), requests);
@@ -176,11 +181,14 @@ fn monitors_declare_a_member_dead_when_a_quorum_agrees() {
 #[test]
 fn a_vote_that_is_not_repeated_expires() {
     let config = Centralized { monitors: Monitors::with_quorum(2, 3), ..config() };
-    let (m0, m1, m2) = (THREE.monitor(0), THREE.monitor(1), THREE.monitor(2));
+    let m0 = THREE.monitor(0);
+    let m1 = THREE.monitor(1);
+    let m2 = THREE.monitor(2);
     let mut first = TestNode::start(config, THREE, m0, 0);
     first.recorder.take_output();
     let refresh = |at: &str| format!("wake at {at} for Monitor");
     assert_eq!(first.receive(1_000, m1, vote_on(N1, true)), refresh("2s"));
+
     // Two votes are enough, even without its own.
     assert_eq!(first.receive(1_500, m2, vote_on(N1, true)), "declare n1 dead");
     assert_eq!(
@@ -197,7 +205,7 @@ fn a_vote_that_is_not_repeated_expires() {
     assert_eq!(first.expire(4_600, Timer::Monitor), "", "m2 has, too, so no vote is left");
     let vote = "Monitor(Vote(Vote { subject: NodeId(1), dead: true }))";
     let own_vote = format!("to m1: {vote}\nto m2: {vote}\n{}", refresh("5.6s"));
-    assert_eq!(first.verdict(N1, Opinion::Dead), own_vote, "expired votes do not count again");
+    assert_eq!(first.opinion(N1, Opinion::Dead), own_vote, "expired votes do not count again");
 }
 
 #[test]
@@ -238,6 +246,7 @@ fn with_a_fixed_delay_the_next_heartbeat_waits_for_the_reply() {
         "",
         "a reply to the previous one"
     );
+
     let mut monitor = TestNode::start(lease(), CLUSTER, CLUSTER.monitor(0), 0);
     assert_eq!(
         monitor.receive(7_000, N1, Message::Heartbeat(3)),
@@ -247,7 +256,8 @@ fn with_a_fixed_delay_the_next_heartbeat_waits_for_the_reply() {
 
 #[test]
 fn a_standby_takes_over_and_announces_that_to_all_members() {
-    let (m0, m1) = (THREE.monitor(0), THREE.monitor(1));
+    let m0 = THREE.monitor(0);
+    let m1 = THREE.monitor(1);
     let mut first = TestNode::start(with_standbys(), THREE, m0, 0);
     let expected = "wake at 5s for Monitor\nto m1: Monitor(ActiveMonitor(NodeId(2)))\n\
                     to m2: Monitor(ActiveMonitor(NodeId(2)))\nwatch n0\nwatch n1";
@@ -256,6 +266,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
         expected,
         "at the start, members know that m0 is active"
     );
+
     let mut second = TestNode::start(with_standbys(), THREE, m1, 0);
     assert_eq!(second.recorder.take_output(), "wake at 10.000000001s for Monitor");
     assert_eq!(
@@ -263,6 +274,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
         "to n1: Monitor(ActiveMonitor(NodeId(2)))",
         "it redirects the member to m0"
     );
+
     second.recorder.now = time(10_000).just_after();
     second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
     let announcement = "Monitor(ActiveMonitor(NodeId(3)))";
@@ -272,6 +284,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
     );
     assert_eq!(second.recorder.take_output(), expected);
     assert_eq!(second.receive(11_000, N1, Message::Heartbeat(1)), "heartbeat from n1, sent 10.99s");
+
     second.recorder.now = time(15_000).just_after();
     second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
     let expected = format!(
@@ -283,8 +296,8 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
         second.receive(15_500, N1, Message::Monitor(MonitorMessage::RoleRequest)),
         format!("to n1: {announcement}")
     );
-    assert_eq!(second.verdict(N1, Opinion::Dead), "", "n1 has received the announcement");
-    let output = second.verdict(NodeId(0), Opinion::Dead);
+    assert_eq!(second.opinion(N1, Opinion::Dead), "", "n1 has received the announcement");
+    let output = second.opinion(NodeId(0), Opinion::Dead);
     assert_eq!(output, format!("to n0: {announcement}"), "n0 may have missed the announcement");
     let expected = "wake at 26.000000001s for Monitor\nunwatch n0\nunwatch n1";
     assert_eq!(second.receive(16_000, m0, role(m0)), expected, "m0 has priority");

@@ -30,8 +30,9 @@ pub(super) struct Counters {
 /// The counter of a member in the words of a table.
 #[inline]
 pub(super) fn counter_in(words: &[u16], members: usize, member: usize) -> u32 {
-    u32::from(words[member])
-        | words.get(members + member).map_or(0, |upper| u32::from(*upper) << 16)
+    let lower = words[member];
+    let upper = words.get(members + member).copied().unwrap_or(0);
+    u32::from(upper) << 16 | u32::from(lower)
 }
 
 impl Counters {
@@ -45,7 +46,7 @@ impl Counters {
         self.members as usize
     }
 
-    /// A short table is part of its node, and is loaded with that.
+    /// Loads the table into the cache. A short table is stored inside its node, and needs nothing.
     #[inline]
     pub(super) fn prefetch(&self) {
         if self.words.spilled() {
@@ -106,7 +107,7 @@ impl Counters {
         left
     }
 
-    /// Takes over all counters that are higher in their table. Returns the entries of these.
+    /// Takes over all counters that are higher in `theirs`. Returns the entries that have risen.
     #[inline(never)]
     pub(super) fn merge(&mut self, theirs: &[u16]) -> EntrySet {
         let members = self.members();
@@ -129,7 +130,7 @@ impl Counters {
         risen
     }
 
-    /// The same if one of the tables has counters of more than 16 bits.
+    /// Does the work of `merge` if one of the tables has counters of more than 16 bits.
     fn merge_with_upper_halves(&mut self, theirs: &[u16], risen: &mut [u64]) {
         let members = self.members();
         self.words.resize(2 * members, 0);
@@ -150,7 +151,7 @@ impl Counters {
             {
                 // Without branches, the compiler can vectorize this loop.
                 let has_risen =
-                    (*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower);
+                    (*their_upper > *upper) | ((*their_upper == *upper) & (*their_lower > *lower));
                 *flag = u8::from(has_risen);
                 *lower = if has_risen { *their_lower } else { *lower };
                 *upper = (*upper).max(*their_upper);
@@ -164,7 +165,8 @@ impl Counters {
 #[inline(always)]
 fn merge_block(mine: &mut [u16], theirs: &[u16]) -> u64 {
     let mut all_flags = [0; ENTRIES_PER_WORD];
-    let (flags, theirs) = (&mut all_flags[..mine.len()], &theirs[..mine.len()]);
+    let flags = &mut all_flags[..mine.len()];
+    let theirs = &theirs[..mine.len()];
     // `zip` would not be inlined, and costs a third of a short table.
     for entry in 0..mine.len() {
         let ahead = theirs[entry].saturating_sub(mine[entry]);

@@ -41,7 +41,9 @@ pub(super) fn reply_to_digest(
     from: NodeId,
     theirs: PayloadId,
 ) {
-    let (me, members, theirs) = (my_entry(context), counters.members(), context.payload(theirs));
+    let me = my_entry(context);
+    let members = counters.members();
+    let theirs = context.payload(theirs);
     // After a restart, the others know a higher counter of this member. It continues from there.
     if let Some(me) = me {
         counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
@@ -69,25 +71,26 @@ pub(super) fn send_wanted_entries(
 ) {
     let marks = &context.payload(reply)[..counters.members()];
     // The other member lacks the latest counter of this one, even if that is not in a sample.
-    let own = usize::from(my_entry(context).is_none());
-    let wanted = count_marks(context.followed(), marks, |mark| mark == WANTED).max(own);
+    let at_least = usize::from(my_entry(context).is_none());
+    let wanted = count_marks(context.followed(), marks, |mark| mark == WANTED).max(at_least);
     if wanted > 0 {
         let payload_id = context.store_payload(&marked_entries(counters, marks, WANTED));
         context.send(to, Message::Delta(EntryCount::new(wanted), payload_id));
     }
 }
 
-/// How many entries of a full table have such a mark.
+/// How many entries of a full table have a mark for which `counts` is true.
 fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -> bool) -> usize {
     if !followed.is_sample() {
         return marks.iter().filter(|mark| counts(**mark)).count();
     }
 
     // An entry of a sample stands for several members.
-    let weight = |(entry, mark): (usize, &u16)| {
-        usize::from(counts(*mark)) * followed.weight_at(entry) as usize
-    };
-    marks.iter().enumerate().map(weight).sum()
+    let mut count = 0;
+    for (entry, mark) in marks.iter().enumerate() {
+        count += usize::from(counts(*mark)) * followed.weight_at(entry) as usize;
+    }
+    count
 }
 
 /// A table with only the entries that have the mark `selected`.

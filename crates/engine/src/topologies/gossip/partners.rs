@@ -71,13 +71,18 @@ impl Partners {
     ) -> [Option<NodeId>; 2] {
         let Seeds { seeds, members } = all;
         // Always four random numbers, so that they do not depend on each other.
-        let [to_excluded, which_excluded, to_seed, which_seed] =
-            [(); 4].map(|()| random.fraction());
+        let to_excluded = random.fraction();
+        let which_excluded = random.fraction();
+        let to_seed = random.fraction();
+        let which_seed = random.fraction();
+
+        // Neither count includes this member itself.
         let excluded = self.excluded.len() as u32 - 1;
         let trusted = members - 1 - excluded;
         let one_of =
             |count: u32, fraction: f64| ((f64::from(count) * fraction) as u32).min(count - 1);
 
+        // An excluded member is contacted with probability excluded / (trusted + 1).
         let mut excluded_partner = None;
         if to_excluded * f64::from(trusted + 1) < f64::from(excluded) {
             let position = one_of(excluded, which_excluded);
@@ -85,11 +90,11 @@ impl Partners {
             excluded_partner = others.copied().nth(position as usize).map(NodeId);
         }
 
-        let others = seeds - u32::from(me.0 < seeds);
+        let other_seeds = seeds - u32::from(me.0 < seeds);
         let has_seed = self.selected.iter().any(|partner| *partner < seeds) && trusted >= seeds;
         let mut seed_partner = None;
-        if others > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability()) {
-            seed_partner = Some(NodeId(skipping(me.0, one_of(others, which_seed))));
+        if other_seeds > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability()) {
+            seed_partner = Some(NodeId(skipping(me.0, one_of(other_seeds, which_seed))));
         }
 
         [excluded_partner, seed_partner]
@@ -109,18 +114,27 @@ impl Seeds {
         if seeds == 0 {
             return 0.0;
         }
+
         let others = members - 1;
         // The probability that none of the partners is one of so many seeds.
-        let none_of = |seeds: u32| {
-            let missed = |chosen: u32| {
+        let none_of = |other_seeds: u32| {
+            if others < seeds {
+                return 1.0; // `select_extra` then ignores the seeds among the partners.
+            }
+            let mut probability = 1.0;
+            for chosen in 0..fanout {
                 let remaining = others - chosen;
-                f64::from(remaining.saturating_sub(seeds)) / f64::from(remaining)
-            };
-            if others < self.seeds { 1.0 } else { (0..fanout).map(missed).product() }
+                probability *=
+                    f64::from(remaining.saturating_sub(other_seeds)) / f64::from(remaining);
+            }
+            probability
         };
+
+        // A seed does not contact itself, so it has one seed fewer to choose from.
         let for_seed = if seeds > 1 { none_of(seeds - 1) } else { 0.0 };
-        let share = f64::from(seeds) / f64::from(members);
-        (share * for_seed + (1.0 - share) * none_of(seeds)) * self.contact_probability().min(1.0)
+        let seed_share = f64::from(seeds) / f64::from(members);
+        let without_seed = seed_share * for_seed + (1.0 - seed_share) * none_of(seeds);
+        without_seed * self.contact_probability().min(1.0)
     }
 }
 
@@ -157,7 +171,8 @@ mod tests {
     #[test]
     fn partners_are_different_and_all_are_equally_likely() {
         let mut stream = stream();
-        let (mut partners, mut drawn) = (Members::new(), [0u32; 5]);
+        let mut partners = Members::new();
+        let mut drawn = [0u32; 5];
         for _ in 0..10_000 {
             draw_distinct(&mut partners, 3, 5, |bound| stream.below(bound));
             let mut sorted = partners.clone();
@@ -173,7 +188,9 @@ mod tests {
     /// How often member 2 chooses each of six members in 10,000 rounds: as a partner, and as an
     /// additional partner.
     fn count_contacts(partners: &mut Partners, seeds: u32, fanout: u32) -> ([u32; 6], [u32; 6]) {
-        let (mut drawn, mut extra, mut stream) = ([0; 6], [0; 6], stream());
+        let mut drawn = [0; 6];
+        let mut extra = [0; 6];
+        let mut stream = stream();
         for _ in 0..10_000 {
             partners.select(fanout, 6, |bound| stream.below(bound));
             partners.drawn().for_each(|partner| drawn[partner.index()] += 1);

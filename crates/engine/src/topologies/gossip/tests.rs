@@ -2,7 +2,6 @@
 
 use hbsim_base::units::Span;
 
-use super::keys::Follow;
 use super::*;
 use crate::protocol::Traffic;
 use crate::topologies::HeartbeatSchedule;

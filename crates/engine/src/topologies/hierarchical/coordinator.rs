@@ -56,7 +56,8 @@ impl Coordinator {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) -> Coordinator {
-        let (me, cluster) = (context.me(), context.cluster());
+        let me = context.me();
+        let cluster = context.cluster();
         let region = config.regions[config.region_number(cluster, me)].clone();
         let coordinators = config.coordinators_of(cluster, NodeId(region.start));
         let (failover_state, action) = match &config.failover {
@@ -177,7 +178,8 @@ impl Coordinator {
 
     /// Sends a message to the global monitors and the standbys.
     fn send_to_observers(&self, context: &mut impl Context<Hierarchical>, message: Message) {
-        let (me, globals) = (context.me(), context.cluster().nodes_with_role(NodeRole::Global));
+        let me = context.me();
+        let globals = context.cluster().nodes_with_role(NodeRole::Global);
         for receiver in globals.chain(self.other_coordinators(me)) {
             context.send(receiver, message);
         }
@@ -191,10 +193,9 @@ impl Coordinator {
         list: DeadList,
     ) {
         if self.is_standby() {
-            for (subject, dead) in
-                self.reported_deaths.apply_list(sent, context.payload(list.dead), list.complete)
-            {
-                adopt_opinion(context, subject, dead);
+            let dead = context.payload(list.dead);
+            for vote in self.reported_deaths.apply_list(sent, dead, list.complete) {
+                adopt_opinion(context, vote);
             }
         }
     }
@@ -207,7 +208,7 @@ impl Coordinator {
         vote: Vote,
     ) {
         if self.is_standby() && self.reported_deaths.apply_change(sent, vote.subject, vote.dead) {
-            adopt_opinion(context, vote.subject, vote.dead);
+            adopt_opinion(context, vote);
         }
     }
 
@@ -310,11 +311,11 @@ impl Coordinator {
 }
 
 /// Takes over the opinion of another node.
-pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, subject: NodeId, dead: bool) {
-    if dead {
-        context.consider_dead(subject, SuspicionReason::ReportedByOther);
+pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, vote: Vote) {
+    if vote.dead {
+        context.consider_dead(vote.subject, SuspicionReason::ReportedByOther);
     } else {
-        context.trust(subject);
+        context.trust(vote.subject);
     }
 }
 

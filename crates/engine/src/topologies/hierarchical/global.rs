@@ -11,6 +11,8 @@ use super::{DeadList, Hierarchical, Message, Timer};
 use crate::protocol::{Cluster, Context, NodeId, NodeRole, SuspicionReason};
 use crate::topologies::shared::quorum::{QuorumState, Vote};
 
+/// What a global monitor believes about the members of a region that no longer reports.
+///
 /// A region that has crashed is as silent as one that is cut off. So each policy is wrong for one
 /// of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +61,8 @@ impl Global {
     pub(super) const BYTES_PER_REGION: f64 = size_of::<Region>() as f64;
 
     pub(super) fn start(config: &Hierarchical, context: &mut impl Context<Hierarchical>) -> Global {
-        let (now, cluster) = (context.now(), context.cluster());
+        let now = context.now();
+        let cluster = context.cluster();
         // A report exactly at the timeout is still in time.
         let timeout = (now + config.uplink.report_timeout()).just_after();
         let mut regions = Vec::with_capacity(config.regions.len());
@@ -93,8 +96,9 @@ impl Global {
         context: &mut impl Context<Hierarchical>,
         member: NodeId,
     ) {
-        let (me, cluster, vote) =
-            (context.me(), context.cluster(), Vote { subject: member, dead: true });
+        let me = context.me();
+        let cluster = context.cluster();
+        let vote = Vote { subject: member, dead: true };
         let coordinator = NodeId(config.coordinators_of(cluster, member).start);
         self.on_reported_change(config, context, coordinator, Time::ZERO, vote);
         if config.quorum.needs_votes() {
@@ -111,10 +115,12 @@ impl Global {
         context: &mut impl Context<Hierarchical>,
         coordinator: NodeId,
     ) {
-        let (now, cluster) = (context.now(), context.cluster());
+        let now = context.now();
+        let cluster = context.cluster();
         let number = config.region_number(cluster, coordinator);
         let region = &mut self.regions[number];
-        (region.last_coordinator, region.last_report_at) = (coordinator, now);
+        region.last_coordinator = coordinator;
+        region.last_report_at = now;
 
         // A region has one timer. If that is set, it finds the new deadline when it expires.
         if !region.expects_report {
@@ -155,11 +161,10 @@ impl Global {
         );
 
         if config.silent_region == SilentRegion::Dead {
-            // It counts like a report that lists all members, so the next true report corrects it.
+            // The silence counts as a report of all members, which the next real report corrects.
             let members = Vec::from_iter(config.regions[number as usize].clone().map(NodeId));
-            for (subject, dead) in region.reported_deaths.apply_list(context.now(), &members, false)
-            {
-                self.adopt_opinion(config, context, Vote { subject, dead });
+            for vote in region.reported_deaths.apply_list(context.now(), &members, false) {
+                self.adopt_opinion(config, context, vote);
             }
         }
     }
@@ -179,8 +184,8 @@ impl Global {
             context.payload(list.dead),
             list.complete,
         );
-        for (subject, dead) in changes {
-            self.adopt_opinion(config, context, Vote { subject, dead });
+        for vote in changes {
+            self.adopt_opinion(config, context, vote);
         }
     }
 
@@ -207,7 +212,7 @@ impl Global {
         vote: Vote,
     ) {
         let me = context.me();
-        adopt_opinion(context, vote.subject, vote.dead);
+        adopt_opinion(context, vote);
         config.quorum.count_vote(&mut self.quorum_state, context, me, vote);
         if config.quorum.needs_votes() {
             for other in other_globals(context.cluster(), me) {
@@ -222,7 +227,8 @@ impl Global {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) {
-        let (me, cluster) = (context.me(), context.cluster());
+        let me = context.me();
+        let cluster = context.cluster();
         self.remove_silent_voters(config, context);
 
         let dead: Vec<NodeId> =
@@ -246,7 +252,8 @@ impl Global {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) {
-        let (now, timeout) = (context.now(), config.uplink.interval.times(VOTE_LIFETIME_INTERVALS));
+        let now = context.now();
+        let timeout = config.uplink.interval.times(VOTE_LIFETIME_INTERVALS);
         for voter in other_globals(context.cluster(), context.me()) {
             let number = context.cluster().number(voter) as usize;
             if now > self.last_vote_at[number] + timeout {
@@ -288,13 +295,8 @@ impl Global {
             context.payload(list.dead),
             list.complete,
         );
-        for (subject, dead) in changes {
-            config.quorum.count_vote(
-                &mut self.quorum_state,
-                context,
-                voter,
-                Vote { subject, dead },
-            );
+        for vote in changes {
+            config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
         }
     }
 }

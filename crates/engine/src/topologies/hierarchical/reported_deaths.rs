@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hbsim_base::units::Time;
 
 use crate::protocol::NodeId;
+use crate::topologies::shared::quorum::Vote;
 
 /// The members that another node considers dead.
 #[derive(Clone, Debug)]
@@ -18,9 +19,6 @@ pub(super) struct ReportedDeaths {
     /// When the newest verdict on each member was sent, if that was after the list.
     changed_at: BTreeMap<NodeId, Time>,
 }
-
-/// Members with a new status: whether they are dead.
-pub(super) type StatusChanges = Vec<(NodeId, bool)>;
 
 impl ReportedDeaths {
     pub(super) fn new() -> ReportedDeaths {
@@ -38,35 +36,34 @@ impl ReportedDeaths {
     }
 
     /// Applies a list of dead members, which must be sorted by id. If it is `complete`, all other
-    /// members are alive.
-    pub(super) fn apply_list(
-        &mut self,
-        sent: Time,
-        list: &[NodeId],
-        complete: bool,
-    ) -> StatusChanges {
+    /// members are alive. Returns the changes.
+    pub(super) fn apply_list(&mut self, sent: Time, list: &[NodeId], complete: bool) -> Vec<Vote> {
         if self.last_full_list.is_some_and(|newest| sent < newest) {
-            return StatusChanges::new(); // A newer list has arrived first.
+            return Vec::new(); // A newer list has arrived first.
         }
 
         // What is known of a member only changes if it is older than the list.
         let is_outdated =
-            |subject: &NodeId| self.changed_at.get(subject).is_none_or(|newest| *newest < sent);
-        let is_alive = |subject: &NodeId| {
-            complete && list.binary_search(subject).is_err() && is_outdated(subject)
-        };
-        let mut changes: StatusChanges =
-            self.dead.iter().copied().filter(is_alive).map(|subject| (subject, false)).collect();
-        let is_new = |subject: &NodeId| !self.dead.contains(subject) && is_outdated(subject);
-        changes.extend(list.iter().copied().filter(is_new).map(|subject| (subject, true)));
+            |subject| self.changed_at.get(&subject).is_none_or(|newest| *newest < sent);
+        let mut changes = Vec::new();
+        for &subject in &self.dead {
+            if complete && list.binary_search(&subject).is_err() && is_outdated(subject) {
+                changes.push(Vote { subject, dead: false });
+            }
+        }
+        for &subject in list {
+            if !self.dead.contains(&subject) && is_outdated(subject) {
+                changes.push(Vote { subject, dead: true });
+            }
+        }
 
-        for (subject, dead) in &changes {
-            if *dead {
-                self.dead.insert(*subject)
+        for &Vote { subject, dead } in &changes {
+            if dead {
+                self.dead.insert(subject);
             } else {
-                self.dead.remove(subject)
-            };
-            self.changed_at.insert(*subject, sent);
+                self.dead.remove(&subject);
+            }
+            self.changed_at.insert(subject, sent);
         }
 
         // The time of a complete list stands for all members, so older times are no longer needed.
@@ -106,8 +103,15 @@ mod tests {
         assert!(!reported_deaths.apply_change(at(10), A, true), "no change");
         assert!(!reported_deaths.apply_change(at(9), A, false), "an old verdict");
         let changes = reported_deaths.apply_list(at(8), &[B], true);
-        assert_eq!(changes, [(B, true)], "the verdict on A is newer than the list");
-        assert_eq!(reported_deaths.apply_list(at(10), &[A], true), [(B, false)]);
+        assert_eq!(
+            changes,
+            [Vote { subject: B, dead: true }],
+            "the verdict on A is newer than the list"
+        );
+        assert_eq!(
+            reported_deaths.apply_list(at(10), &[A], true),
+            [Vote { subject: B, dead: false }]
+        );
         assert!(!reported_deaths.apply_change(at(9), B, true), "the list is newer");
         assert_eq!(reported_deaths.apply_list(at(9), &[B], true), [], "an old list");
         assert!(
@@ -115,7 +119,11 @@ mod tests {
             "sent at the same time, but arrived later"
         );
         let changes = reported_deaths.apply_list(at(11), &[A, B], true);
-        assert_eq!(changes, [(A, true), (B, true)], "the list replaces lost verdicts");
+        assert_eq!(
+            changes,
+            [Vote { subject: A, dead: true }, Vote { subject: B, dead: true }],
+            "the list replaces lost verdicts"
+        );
         assert_eq!(reported_deaths.dead().collect::<Vec<_>>(), [A, B]);
     }
 
@@ -123,7 +131,13 @@ mod tests {
     fn an_incomplete_list_does_not_change_other_members() {
         let mut reported_deaths = ReportedDeaths::new();
         reported_deaths.apply_change(at(1), A, true);
-        assert_eq!(reported_deaths.apply_list(at(5), &[B], false), [(B, true)]);
-        assert_eq!(reported_deaths.apply_list(at(6), &[B], true), [(A, false)]);
+        assert_eq!(
+            reported_deaths.apply_list(at(5), &[B], false),
+            [Vote { subject: B, dead: true }]
+        );
+        assert_eq!(
+            reported_deaths.apply_list(at(6), &[B], true),
+            [Vote { subject: A, dead: false }]
+        );
     }
 }

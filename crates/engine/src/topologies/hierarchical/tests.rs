@@ -56,7 +56,8 @@ impl TestNode {
     }
 
     fn receive(&mut self, millis: u64, from: &str, message: Message) -> &mut TestNode {
-        let (from, sent) = (named(&self.config, from), time(millis - 10));
+        let from = named(&self.config, from);
+        let sent = time(millis - 10);
         self.config.on_message(&mut self.node, self.recorder.at(millis), from, sent, message);
         self
     }
@@ -83,7 +84,7 @@ impl TestNode {
         self
     }
 
-    fn verdict(&mut self, millis: u64, member: NodeId, opinion: Opinion) -> &mut TestNode {
+    fn opinion(&mut self, millis: u64, member: NodeId, opinion: Opinion) -> &mut TestNode {
         self.config.on_opinion(&mut self.node, self.recorder.at(millis), member, opinion);
         self
     }
@@ -137,11 +138,11 @@ fn a_coordinator_reports_a_dead_member_at_once_or_with_the_next_report() {
             coordinator.receive(100, "n0", Message::Heartbeat).output(),
             "heartbeat from n0, sent 90ms"
         );
-        assert_eq!(coordinator.verdict(6_001, N1, Opinion::Dead).output(), at_once);
+        assert_eq!(coordinator.opinion(6_001, N1, Opinion::Dead).output(), at_once);
         let report = "to g0: Report(DeadList { dead: PayloadId(0), count: 1, complete: true }) \
             with [NodeId(1)]";
         assert_eq!(coordinator.timer(10_000, PERIODIC_TIMER).output(), report);
-        coordinator.verdict(12_000, N1, Opinion::Trusted).output();
+        coordinator.opinion(12_000, N1, Opinion::Trusted).output();
         let report =
             "to g0: Report(DeadList { dead: PayloadId(1), count: 0, complete: true }) with []";
         assert_eq!(coordinator.timer(15_000, PERIODIC_TIMER).output(), report);
@@ -157,8 +158,8 @@ fn a_report_is_complete_when_every_member_has_sent_a_heartbeat_or_is_considered_
     };
     assert!(!is_complete(&mut coordinator));
     assert!(!is_complete(coordinator.receive(5_100, "n0", Message::Heartbeat)));
-    assert!(is_complete(coordinator.verdict(6_001, N1, Opinion::Dead)));
-    assert!(is_complete(coordinator.verdict(6_002, N0, Opinion::Dead)));
+    assert!(is_complete(coordinator.opinion(6_001, N1, Opinion::Dead)));
+    assert!(is_complete(coordinator.opinion(6_002, N0, Opinion::Dead)));
 }
 
 #[test]
@@ -237,7 +238,8 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
     let expected =
         "wake at 6.000000001s for Failover; wake at 0s and every 5s for Periodic(DueTime(Time(0)))";
     assert_eq!(second.output(), expected);
-    let (c0, c1) = (named(&second.config, "c0"), named(&second.config, "c1"));
+    let c0 = named(&second.config, "c0");
+    let c1 = named(&second.config, "c1");
     second.receive(10, "c0", Message::ActiveCoordinator(c0));
     assert_eq!(second.timer(5_000, PERIODIC_TIMER).output(), "", "a standby does not report");
     assert_eq!(
@@ -253,6 +255,7 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
         second.receive(5_030, "c0", verdict_on(N1, true)).output(),
         "consider n1 dead, reported by others"
     );
+
     second.recorder.now = time(6_000).just_after();
     second.config.on_timer(&mut second.node, &mut second.recorder, Timer::Failover);
     assert_eq!(second.output(), "wake at 6.010000001s for Failover");
@@ -294,7 +297,8 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
 #[test]
 fn a_member_follows_the_newest_announcement_and_asks_all_coordinators_after_a_restart() {
     let mut member = TestNode::start(TWO_COORDINATORS, "n0", 0);
-    let (c0, c1) = (named(&member.config, "c0"), named(&member.config, "c1"));
+    let c0 = named(&member.config, "c0");
+    let c1 = named(&member.config, "c1");
     member.output();
     assert_eq!(member.timer(0, PERIODIC_TIMER).output(), "to c0: Heartbeat");
     assert_eq!(
@@ -311,6 +315,7 @@ fn a_member_follows_the_newest_announcement_and_asks_all_coordinators_after_a_re
             .output(),
         "to c1: Heartbeat"
     );
+
     let mut restarted = TestNode::start(TWO_COORDINATORS, "n0", 20_000);
     restarted.output();
     assert_eq!(
@@ -324,6 +329,7 @@ fn a_member_follows_the_newest_announcement_and_asks_all_coordinators_after_a_re
             .output(),
         "to c1: Heartbeat"
     );
+
     let mut active_node = TestNode::start(TWO_COORDINATORS, "c0", 0);
     active_node.output();
     let expected = format!("heartbeat from n0, sent 90ms; to n0: ActiveCoordinator({c0:?})");

@@ -26,7 +26,7 @@ pub(crate) struct MemberState {
     pub(super) dead_nodes_sent_at: Time,
     /// When the election timeout expires.
     pub(super) election_deadline: Time,
-    /// When the next timer for the election timeout expires. That can be earlier.
+    /// When the next timer for the election timeout expires. That can be before the deadline.
     pub(super) next_election_check: Time,
     /// The nodes that it considers dead.
     pub(super) dead: SortedNodes,
@@ -42,7 +42,7 @@ pub(crate) struct MemberState {
     pub(super) next_heartbeat: Option<DueTime>,
     /// As leader with `check_quorum`: when the last reply of each member arrived.
     pub(super) last_replies: Vec<Time>,
-    /// A buffer to sort these.
+    /// A buffer to sort `last_replies`.
     pub(super) sorted_replies: Vec<Time>,
     /// As leader with `check_quorum`: when to check again whether a majority still replies.
     pub(super) next_quorum_check: Time,
@@ -77,7 +77,8 @@ impl MemberState {
 
     /// Changes its term or its vote, also on its disk.
     pub(super) fn store_vote(&mut self, disk: &mut Vec<u8>, term: u32, has_voted: bool) {
-        (self.term, self.has_voted) = (term, has_voted);
+        self.term = term;
+        self.has_voted = has_voted;
         *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");
     }
 
@@ -88,10 +89,10 @@ impl MemberState {
             &mut self.leader_received_at,
             &mut self.next_quorum_check,
         ];
-        for time in
-            times.into_iter().chain(&mut self.last_replies).filter(|time| **time != Time::NEVER)
-        {
-            *time += delay;
+        for time in times.into_iter().chain(&mut self.last_replies) {
+            if *time != Time::NEVER {
+                *time += delay;
+            }
         }
     }
 
@@ -109,18 +110,19 @@ impl MemberState {
 pub(super) struct SortedNodes(Vec<NodeId>);
 
 impl SortedNodes {
-    /// Adds a node. Returns false if the set contained it already.
     #[inline]
-    pub(super) fn add(&mut self, node: NodeId) -> bool {
-        let position = self.0.binary_search(&node);
-        position.map_err(|position| self.0.insert(position, node)).is_err()
+    pub(super) fn add(&mut self, node: NodeId) {
+        if let Err(position) = self.0.binary_search(&node) {
+            self.0.insert(position, node);
+        }
     }
 
     /// Removes a node. Returns false if the set did not contain it.
     #[inline]
     pub(super) fn remove(&mut self, node: NodeId) -> bool {
-        let position = self.0.binary_search(&node);
-        position.map(|position| self.0.remove(position)).is_ok()
+        let Ok(position) = self.0.binary_search(&node) else { return false };
+        self.0.remove(position);
+        true
     }
 
     #[inline]

@@ -90,8 +90,8 @@ impl TestNode {
         self.member.take_output()
     }
 
-    /// The same for an election timeout that was started by a timer, which is another nanosecond
-    /// later.
+    /// Lets an election timeout expire that was started by another timer, and so ends two
+    /// nanoseconds after this time.
     fn election_timeout(&mut self, millis: u64) -> String {
         self.member.now = time(millis).just_after().just_after();
         self.config.on_timer(&mut self.state, &mut self.member, Timer::ElectionTimeout);
@@ -105,7 +105,7 @@ impl TestNode {
         self.member.take_output()
     }
 
-    fn verdict(&mut self, subject: NodeId, opinion: Opinion) -> String {
+    fn opinion(&mut self, subject: NodeId, opinion: Opinion) -> String {
         self.config.on_opinion(&mut self.state, &mut self.member, subject, opinion);
         self.member.take_output()
     }
@@ -282,7 +282,7 @@ fn a_leader_sends_heartbeats_and_counts_replies_as_heartbeats() {
 #[test]
 fn heartbeats_of_the_leader_contain_the_dead_nodes() {
     let mut node = leader(config());
-    assert_eq!(node.verdict(N2, Opinion::Dead), "declare n2 dead");
+    assert_eq!(node.opinion(N2, Opinion::Dead), "declare n2 dead");
     assert!(
         node.heartbeat_timer(4_020).starts_with(
             "to n1: Heartbeat(1, Some(DeadNodes(PayloadId(0), 1))) with [NodeId(2)]\n"
@@ -293,7 +293,7 @@ fn heartbeats_of_the_leader_contain_the_dead_nodes() {
         "heartbeat from n2, sent 4.09s",
         "its detector decides"
     );
-    assert_eq!(node.verdict(N2, Opinion::Trusted), "declare n2 alive");
+    assert_eq!(node.opinion(N2, Opinion::Trusted), "declare n2 alive");
     assert!(node.heartbeat_timer(5_020).starts_with("to n1: Heartbeat(1, None)\n"));
 }
 
@@ -363,7 +363,7 @@ fn a_new_leader_declares_the_old_one_dead() {
 fn declared_deaths_stay_in_force_until_there_is_another_leader() {
     let mut node = candidate_after_leader();
     node.receive(4_020, N2, Message::Vote(2, true));
-    node.verdict(N2, Opinion::Dead);
+    node.opinion(N2, Opinion::Dead);
     let output = node.receive(5_000, N0, Message::VoteRequest(3));
     let expected = "trust n0\ndeclare n0 alive\nwatch n0\nheartbeat from n0, sent 4.99s\n\
                     role Follower\nunwatch n0\nto n0: Vote(3, true)";
@@ -379,7 +379,7 @@ fn declared_deaths_stay_in_force_until_there_is_another_leader() {
 #[test]
 fn a_former_leader_revokes_a_death_when_the_node_sends_a_message() {
     let mut node = leader(config());
-    node.verdict(N2, Opinion::Dead);
+    node.opinion(N2, Opinion::Dead);
     node.receive(5_000, N1, Message::VoteRequest(2));
     let expected = "trust n2\ndeclare n2 alive\nunwatch n2\nto n2: Vote(2, false)";
     assert_eq!(node.receive(5_500, N2, Message::VoteRequest(2)), expected);

@@ -29,17 +29,24 @@ impl Store {
         &mut self,
         lease: &Lease,
         context: &mut impl Context<Lease>,
-        (from, sent): (NodeId, Time),
+        from: NodeId,
+        sent: Time,
         message: Message,
     ) {
         if self.dead.remove(&from) {
             context.declare_alive(from);
             context.unwatch(from);
         }
-        let is_waiting = context.now() < self.waits_until;
+
+        // After a restart, only a renewal tells the store who holds the lease.
+        if context.now() < self.waits_until {
+            if let Message::Renew = message {
+                self.hand_over(lease, context, Some(from));
+            }
+            return;
+        }
+
         match message {
-            Message::Renew if is_waiting => return self.hand_over(lease, context, Some(from)),
-            _ if is_waiting => return,
             Message::Renew | Message::Acquire(_) if self.record.holder == Some(from) => {
                 self.record.written = context.now();
                 if lease.store_watches() {
@@ -78,12 +85,17 @@ impl Store {
             self.dead.insert(previous);
             context.declare_dead(previous);
         }
-        (self.record, self.waits_until) =
-            (Record { holder, written: context.now() }, context.now());
+        self.record = Record { holder, written: context.now() };
+        self.waits_until = context.now();
+
         let reply = Message::Record(self.record);
         if lease.store_watches() {
-            holder.into_iter().for_each(|holder| context.watch(holder));
-            context.cluster().all_members().for_each(|member| context.send(member, reply));
+            if let Some(holder) = holder {
+                context.watch(holder);
+            }
+            for member in context.cluster().all_members() {
+                context.send(member, reply);
+            }
         } else if let Some(holder) = holder {
             context.send(holder, reply);
         }

@@ -10,7 +10,7 @@ fn config(direction: HeartbeatDirection, quorum: u32) -> Peers {
     let probe_timeout = (direction == HeartbeatDirection::Pull).then(|| Span::from_millis(300));
     Peers {
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
-        observers: ObserversPerMember::Some(2),
+        observers: ObserversPerMember::Count(2),
         observer_choice: Some(ObserverChoice::Ring),
         direction,
         quorum: Quorum { size: quorum, repeat_interval: Span::SECOND },
@@ -120,7 +120,8 @@ fn all_members_choose_the_same_random_observers_and_each_has_as_many() {
         observer_choice: Some(ObserverChoice::Random),
         ..config(HeartbeatDirection::Push, 1)
     };
-    let (mut heartbeats, mut watched) = (Vec::new(), Vec::new());
+    let mut heartbeats = Vec::new();
+    let mut watched = Vec::new();
     for me in N {
         let (mut member, mut state) = started(&config, me);
         let output = member.take_output();

@@ -1,18 +1,17 @@
 //! A node that probes others: which of its probes are open, and when the next ones are due.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 
-use super::connections::Connections;
 use super::{Message, Pull, Timer};
-use crate::protocol::{Context, NodeId, NodeRole};
-use crate::topologies::HeartbeatSchedule;
+use crate::protocol::{ConnectionEvent, Context, DisconnectPolicy, MissedReply, NodeId, NodeRole};
 use crate::topologies::shared::monitors::{
     MonitorGroupState, MonitorMessage, MonitoredTopology, RoleChange,
 };
 use crate::topologies::shared::probes::Probes;
+use crate::topologies::{HeartbeatSchedule, IntervalMode, NodePart};
 
 /// A monitor, or a member that watches the monitors.
 #[derive(Debug)]
@@ -21,16 +20,17 @@ pub(crate) struct Prober {
     pub(super) group: Option<MonitorGroupState>,
     /// Replies to earlier probes are for an earlier process.
     pub(super) started_at: Time,
-    pub(super) connections: Connections,
+    /// With `connect_within`: when the last probe of each subject got its connection.
+    connected_at: BTreeMap<NodeId, Time>,
     /// Whether the periodic timers are set. They continue until the node crashes, even if it
     /// becomes a standby.
     has_timers: bool,
     /// The id of the first node that it probes.
     first_subject: u32,
     /// By subject.
-    pub(super) probes: Vec<Probes>,
+    probes: Vec<Probes>,
     /// The subjects whose next probe is due, and waits for the end of the last one.
-    pub(super) waiting: BTreeSet<NodeId>,
+    waiting: BTreeSet<NodeId>,
 }
 
 impl Prober {
@@ -45,14 +45,15 @@ impl Prober {
 
     /// Starts a member that watches the monitors.
     pub(super) fn start_member(config: &Pull, context: &mut impl Context<Pull>) -> Prober {
-        let (me, cluster) = (context.me(), context.cluster());
+        let me = context.me();
+        let cluster = context.cluster();
         for (number, monitor) in (0..).zip(cluster.all_monitors()) {
             context.watch(monitor);
             // The phases of this member are numbered. The monitors use the first ones to probe it.
-            let others = cluster.monitors + number;
+            let phase_index = cluster.monitors + number;
             config
                 .heartbeat_schedule
-                .start_nth(context, me, others, |due_time| Timer::Probe(monitor, due_time));
+                .start_nth(context, me, phase_index, |due_time| Timer::Probe(monitor, due_time));
         }
         Prober::new(None, cluster.range(NodeRole::Monitor), context.now())
     }
@@ -62,7 +63,7 @@ impl Prober {
             has_timers: group.is_none(),
             group,
             started_at: now,
-            connections: Connections::default(),
+            connected_at: BTreeMap::new(),
             first_subject: subjects.start,
             probes: vec![Probes::new(now); subjects.len()],
             waiting: BTreeSet::new(),
@@ -78,13 +79,122 @@ impl Prober {
     ) {
         if change == Some(RoleChange::Activated) && !self.has_timers {
             self.has_timers = true;
-            let others = context.cluster().number(context.me());
+            let phase_index = context.cluster().number(context.me());
             for member in context.cluster().all_members() {
-                config
-                    .heartbeat_schedule
-                    .start_nth(context, member, others, |due_time| Timer::Probe(member, due_time));
+                config.heartbeat_schedule.start_nth(context, member, phase_index, |due_time| {
+                    Timer::Probe(member, due_time)
+                });
             }
         }
+    }
+
+    /// Sends a request, and sets the timer for its timeout.
+    pub(super) fn send_probe(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+    ) {
+        let now = context.now();
+        let number = self.number_of(subject);
+        if config.probes_can_wait() && self.has_open_probe(subject) {
+            // Some systems never have two open probes. They send this one when the last has ended.
+            self.waiting.insert(subject);
+            return;
+        }
+
+        self.probes[number].open(now);
+        // A new probe needs a new connection.
+        self.connected_at.remove(&subject);
+        context.send(subject, Message::ProbeRequest);
+        // A reply exactly at the timeout is still in time.
+        let timeout = (now + config.timeout_of_request()).just_after();
+        context.wake_at(timeout, Timer::ProbeTimeout(subject, now));
+    }
+
+    /// A reply has arrived. Returns false if its probe has ended already.
+    #[inline]
+    pub(super) fn complete_probe(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+        requested_at: Time,
+    ) -> bool {
+        let number = self.number_of(subject);
+        let now = context.now();
+        let was_open = self.probes[number].close(requested_at);
+        if was_open {
+            self.plan_next_probe(config, context, subject, now, config.heartbeat_schedule.interval);
+        }
+        was_open
+    }
+
+    /// The probe that was sent at `requested_at` has failed at `end`, unless it has ended already.
+    /// The detector learns of that.
+    pub(super) fn fail_probe(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+        requested_at: Time,
+        end: Time,
+    ) {
+        let number = self.number_of(subject);
+        if self.probes[number].close(requested_at) {
+            let interval = config.retry_interval.unwrap_or(config.heartbeat_schedule.interval);
+            self.plan_next_probe(config, context, subject, end, interval);
+            context.reply_missed(subject, MissedReply { requested_at, since: end });
+        }
+    }
+
+    /// Handles a TCP event. A refused connection fails a probe at once, and a closed one can
+    /// trigger another probe. With `connect_within`, a probe has two timeouts: one for its
+    /// connection, and then one for its reply.
+    pub(super) fn on_connection(
+        &mut self,
+        config: &Pull,
+
+        context: &mut impl Context<Pull>,
+        peer: NodeId,
+        event: ConnectionEvent<Message>,
+    ) {
+        let now = context.now();
+        match event {
+            // Without `connect_within`, one timeout covers the connection and the reply.
+            ConnectionEvent::Opened if config.connect_within.is_some() => {
+                if let Some(requested_at) = self.last_probe(peer) {
+                    self.connected_at.insert(peer, now);
+                    let timeout = (now + config.probe_timeout).just_after();
+                    context.wake_at(timeout, Timer::ReplyTimeout(peer, requested_at));
+                }
+            }
+            ConnectionEvent::Refused { sent, message: Message::ProbeRequest } => {
+                if config.answered_by != NodePart::Machine {
+                    self.fail_probe(config, context, peer, sent, now);
+                } else if self.complete_probe(config, context, peer, sent) {
+                    // Only a machine that is up can refuse.
+                    context.reply_received(peer, sent, now);
+                }
+            }
+            ConnectionEvent::Closed(DisconnectPolicy::Probe) => {
+                self.send_probe(config, context, peer)
+            }
+            // With a fixed delay, a further probe would start a second series.
+            ConnectionEvent::Reopened
+                if config.heartbeat_schedule.schedule == IntervalMode::FixedRate
+                    && self.is_active() =>
+            {
+                self.send_probe(config, context, peer)
+            }
+            _ => (),
+        }
+    }
+
+    /// With `connect_within`: until when the reply is in time, if the connection is open.
+    #[inline]
+    pub(super) fn reply_deadline(&self, config: &Pull, subject: NodeId) -> Option<Time> {
+        Some(*self.connected_at.get(&subject)? + config.probe_timeout)
     }
 
     #[inline]
@@ -99,22 +209,24 @@ impl Prober {
 
     /// When the last probe of a node was sent. Monitors also connect to each other, and such a peer
     /// is no subject.
-    pub(super) fn last_probe(&self, node: NodeId) -> Option<Time> {
-        Some(self.probes.get(node.0.wrapping_sub(self.first_subject) as usize)?.last_sent())
+    fn last_probe(&self, node: NodeId) -> Option<Time> {
+        let number = node.0.wrapping_sub(self.first_subject) as usize;
+        self.probes.get(number).map(Probes::last_sent)
     }
 
     #[inline]
-    pub(super) fn number_of(&self, subject: NodeId) -> usize {
+    fn number_of(&self, subject: NodeId) -> usize {
         (subject.0 - self.first_subject) as usize
     }
 
     /// A probe was over at `end`. With a fixed delay, the next one follows after `interval`.
-    pub(super) fn plan_next_probe(
+    fn plan_next_probe(
         &mut self,
         config: &Pull,
         context: &mut impl Context<Pull>,
         subject: NodeId,
-        (end, interval): (Time, Span),
+        end: Time,
+        interval: Span,
     ) {
         let schedule = HeartbeatSchedule { interval, ..config.heartbeat_schedule };
         let owner = schedule_owner(context.me(), subject);

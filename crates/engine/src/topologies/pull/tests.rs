@@ -11,8 +11,8 @@ const CLUSTER: Cluster = Cluster::monitored(2, 1);
 const N1: NodeId = NodeId(1);
 
 fn config() -> Pull {
-    let (heartbeat_schedule, monitors) =
-        (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
+    let heartbeat_schedule = HeartbeatSchedule::aligned(Span::from_secs(5));
+    let monitors = Monitors::one();
     Pull {
         leave_by: None,
         leaves: None,
@@ -126,6 +126,7 @@ fn a_late_refusal_does_not_end_a_later_probe() {
         "no reply from n1 since 11s",
         "the newer probe is still open"
     );
+
     let mut restarted = config().start(monitor.at(20_000));
     monitor.take_output();
     config().on_connection(
@@ -172,7 +173,9 @@ fn with_a_fixed_delay_the_next_probe_waits_for_the_end_of_the_previous_one() {
 #[test]
 fn a_standby_probes_no_member_until_it_takes_over() {
     const TWO: Cluster = Cluster::monitored(1, 2);
-    let (n0, m0, m1) = (NodeId(0), TWO.monitor(0), TWO.monitor(1));
+    let n0 = NodeId(0);
+    let m0 = TWO.monitor(0);
+    let m1 = TWO.monitor(1);
     let failover = Failover::without_election_delay(Span::from_secs(5), Span::from_secs(10));
     let config = Pull { monitors: Monitors::with_standbys(failover, 2), ..config() };
     let mut second: Recorder = Recorder::new(TWO, m1);
@@ -219,6 +222,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
     let expected =
         "to m0: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(2), Time(5000000000))";
     assert_eq!(member.take_output(), expected);
+
     // It replies to the monitor while its own probe is open.
     with_watched_monitors().on_message(
         &mut state,

@@ -18,7 +18,7 @@ use crate::topologies::TopologyReadContext;
 hbsim_base::table! {
     /// When a standby takes over.
     #[derive(Copy)]
-    pub(in crate::topologies) struct Failover(context: TopologyReadContext<'_>) {
+    pub(crate) struct Failover(context: TopologyReadContext<'_>) {
         /// How often the active node announces itself.
         #[serde(skip)]
         interval: Span => context.heartbeat_schedule.interval,
@@ -34,7 +34,7 @@ hbsim_base::table! {
 
 /// What one node knows about the others.
 #[derive(Clone, Debug)]
-pub(in crate::topologies) struct FailoverState {
+pub(crate) struct FailoverState {
     /// All nodes that can be active. Earlier ones take over first.
     takeover_order: Range<u32>,
     role: FailoverRole,
@@ -56,7 +56,7 @@ enum FailoverRole {
 
 /// What the topology must do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::topologies) enum FailoverAction {
+pub(crate) enum FailoverAction {
     /// Become active, and announce that.
     TakeOver,
     /// Stop being active.
@@ -79,8 +79,8 @@ impl Failover {
         }
     }
 
-    /// Reports its keys if there are no standbys.
-    pub(in crate::topologies) fn reject(table: &TableReader<'_>, reason: &str, help: &str) {
+    /// Reports the keys of a failover as unused. For topologies without standbys.
+    pub(crate) fn reject(table: &TableReader<'_>, reason: &str, help: &str) {
         for key in ["takeover_timeout", "election_delay"] {
             if table.has(key) {
                 table.report_unused(key, format!("`{key}` has no effect {reason}"), help);
@@ -90,16 +90,13 @@ impl Failover {
 
     /// For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn without_election_delay(
-        interval: Span,
-        takeover_timeout: Span,
-    ) -> Failover {
+    pub(crate) fn without_election_delay(interval: Span, takeover_timeout: Span) -> Failover {
         Failover { interval, takeover_timeout, election_delay: Span::ZERO }
     }
 
     /// Starts a node. After a restart it is always a standby. `timer` must lead to
     /// [`Failover::on_timer`].
-    pub(in crate::topologies) fn start<T: Topology>(
+    pub(crate) fn start<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         takeover_order: Range<u32>,
@@ -114,6 +111,7 @@ impl Failover {
             last_announcement: now,
             next_wake: Time::NEVER,
         };
+
         if active_node == Some(context.me()) {
             let action = self.take_over(&mut state, context, timer);
             return (state, Some(action));
@@ -123,31 +121,33 @@ impl Failover {
     }
 
     /// `active_node` has announced that it is active.
-    pub(in crate::topologies) fn on_active_announced<T: Topology>(
+    pub(crate) fn on_active_announced<T: Topology>(
         &self,
         state: &mut FailoverState,
         context: &mut impl Context<T>,
         active_node: NodeId,
         timer: T::Timer,
     ) -> Option<FailoverAction> {
-        let role = state.role;
-        if role == FailoverRole::Active && active_node >= context.me() {
+        let previous_role = state.role;
+        if previous_role == FailoverRole::Active && active_node >= context.me() {
             // Of two active nodes, the earlier one stays active and announces that at once.
             return (active_node > context.me()).then_some(FailoverAction::AnnounceActive);
         }
-        (state.role, state.active_node, state.last_announcement) =
-            (FailoverRole::Standby, Some(active_node), context.now());
+
+        state.role = FailoverRole::Standby;
+        state.active_node = Some(active_node);
+        state.last_announcement = context.now();
         let deadline = self.takeover_deadline(state, context.me()).just_after();
         // A standby keeps the timer that it has, and sets a new one when that expires. So there is
         // no timer for each announcement.
-        if role != FailoverRole::Standby || deadline < state.next_wake {
+        if previous_role != FailoverRole::Standby || deadline < state.next_wake {
             state.wake_at(context, deadline, timer);
         }
-        (role == FailoverRole::Active).then_some(FailoverAction::StepDown)
+        (previous_role == FailoverRole::Active).then_some(FailoverAction::StepDown)
     }
 
     /// A timer has expired.
-    pub(in crate::topologies) fn on_timer<T: Topology>(
+    pub(crate) fn on_timer<T: Topology>(
         &self,
         state: &mut FailoverState,
         context: &mut impl Context<T>,
@@ -155,8 +155,9 @@ impl Failover {
     ) -> Option<FailoverAction> {
         let now = context.now();
         if state.next_wake > now {
-            return None;
+            return None; // This timer is outdated.
         }
+
         let deadline = self.takeover_deadline(state, context.me());
         match state.role {
             FailoverRole::Active => {
@@ -184,7 +185,8 @@ impl Failover {
         context: &mut impl Context<T>,
         timer: T::Timer,
     ) -> FailoverAction {
-        (state.role, state.active_node) = (FailoverRole::Active, Some(context.me()));
+        state.role = FailoverRole::Active;
+        state.active_node = Some(context.me());
         state.wake_at(context, context.now() + self.interval, timer);
         FailoverAction::TakeOver
     }
@@ -200,17 +202,17 @@ impl Failover {
 }
 
 impl FailoverState {
-    pub(in crate::topologies) fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.role == FailoverRole::Active
     }
 
     /// The active node, as far as this one knows.
-    pub(in crate::topologies) fn active_node(&self) -> Option<NodeId> {
+    pub(crate) fn active_node(&self) -> Option<NodeId> {
         self.active_node
     }
 
     /// All nodes that can be active, except for `me`.
-    pub(in crate::topologies) fn others(&self, me: NodeId) -> impl Iterator<Item = NodeId> + use<> {
+    pub(crate) fn others(&self, me: NodeId) -> impl Iterator<Item = NodeId> + use<> {
         self.takeover_order.clone().map(NodeId).filter(move |node| *node != me)
     }
 
@@ -264,7 +266,8 @@ mod tests {
         /// With an interval of one second, a takeover timeout of three, and an election delay of
         /// half a second.
         fn start(me: NodeId, millis: u64) -> Observer {
-            let (interval, takeover) = (Span::SECOND, Span::from_secs(3));
+            let interval = Span::SECOND;
+            let takeover = Span::from_secs(3);
             let config = Failover {
                 interval,
                 takeover_timeout: takeover,

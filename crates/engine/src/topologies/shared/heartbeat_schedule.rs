@@ -37,7 +37,7 @@ hbsim_base::table! {
 
 /// Far above any real heartbeat. With such sizes, the bytes of the longest run fit into 64 bits.
 const MAX_HEARTBEAT_BYTES: u32 = 1_000_000;
-pub(in crate::topologies) const MAX_ENTRY_BYTES: u32 = 10_000;
+pub(crate) const MAX_ENTRY_BYTES: u32 = 10_000;
 
 /// When the first heartbeat is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,23 +98,26 @@ impl HeartbeatSchedule {
         self.start_nth(context, member, 0, timer)
     }
 
-    /// The same if `others` before this node have a timer for the same member. Each of them gets a
-    /// different phase.
+    /// Like [`Self::start`], where several timers belong to the same member. Each `phase_index`
+    /// gives another random phase.
     pub(crate) fn start_nth<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
-        others: u32,
+        phase_index: u32,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) -> DueTime {
         let wait = match self.phase {
             Phase::Random => {
                 let mut phases = context.random(RandomPurpose::Phase, member);
-                (0..others).for_each(|_| _ = phases.fraction());
+                for _ in 0..phase_index {
+                    phases.fraction();
+                }
                 self.interval.fraction(phases.fraction())
             }
             Phase::Aligned => Span::ZERO,
         };
+
         let first = context.now() + wait;
         if self.is_strict_fixed_rate() {
             context.wake_every(first, self.interval, self.catch_up, timer(DueTime(first)));
@@ -131,11 +134,11 @@ impl HeartbeatSchedule {
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
-        DueTime(due): DueTime,
+        due_time: DueTime,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) {
         if self.schedule == IntervalMode::FixedRate && self.jitter.is_some() {
-            self.schedule_next_with_jitter(context, member, DueTime(due), timer);
+            self.schedule_next_with_jitter(context, member, due_time, timer);
         }
     }
 
@@ -162,7 +165,8 @@ impl HeartbeatSchedule {
         self.repeat_after_delay_from(context, member, now, timer);
     }
 
-    /// The same if the heartbeat was complete at `end`, which can be in the past.
+    /// With a fixed delay, sets the next timer for a heartbeat that was complete at `end`, which
+    /// can be in the past.
     pub(crate) fn repeat_after_delay_from<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -255,14 +259,14 @@ impl HeartbeatSchedule {
 
     /// All nodes send at the same time. For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn aligned(interval: Span) -> HeartbeatSchedule {
+    pub(crate) fn aligned(interval: Span) -> HeartbeatSchedule {
         let schedule = hbsim_base::config::defaults(&()).expect("no key is required");
         HeartbeatSchedule { interval, phase: Phase::Aligned, ..schedule }
     }
 
-    /// The same with `schedule = "fixed-delay"`. For tests.
+    /// This schedule with `schedule = "fixed-delay"`. For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn with_fixed_delay(self) -> HeartbeatSchedule {
+    pub(crate) fn with_fixed_delay(self) -> HeartbeatSchedule {
         HeartbeatSchedule { schedule: IntervalMode::FixedDelay, ..self }
     }
 

@@ -20,7 +20,7 @@ use crate::topologies::{
 
 hbsim_base::table! {
     /// How many monitors there are, and how they share the work.
-    pub(in crate::topologies) struct Monitors(context: TopologyReadContext<'_>) {
+    pub(crate) struct Monitors(context: TopologyReadContext<'_>) {
         /// The number of monitors.
         monitors: u32 = default(1).between(1, 1000),
         /// How many monitors must declare a node dead before it is dead for the cluster; at most
@@ -72,7 +72,7 @@ pub(crate) enum MonitorMessage {
 
 /// What one monitor knows about the others.
 #[derive(Clone, Debug)]
-pub(in crate::topologies) struct MonitorGroupState {
+pub(crate) struct MonitorGroupState {
     quorum_state: QuorumState,
     /// Set if there are standbys.
     failover_state: Option<FailoverState>,
@@ -80,7 +80,7 @@ pub(in crate::topologies) struct MonitorGroupState {
 
 /// What has changed for a monitor. It watches all members while it is active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::topologies) enum RoleChange {
+pub(crate) enum RoleChange {
     /// It has started to watch the members.
     Activated,
     /// It is still active, and has announced that to the other monitors again.
@@ -90,7 +90,7 @@ pub(in crate::topologies) enum RoleChange {
 }
 
 /// A topology with dedicated monitors. It embeds their messages and their timer into its own.
-pub(in crate::topologies) trait MonitoredTopology: Topology {
+pub(crate) trait MonitoredTopology: Topology {
     /// The timer that must lead to [`Monitors::on_timer`].
     const MONITOR_TIMER: Self::Timer;
 
@@ -100,7 +100,8 @@ pub(in crate::topologies) trait MonitoredTopology: Topology {
 
 impl Monitors {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let (monitors, quorum) = (self.monitors, self.quorum.size);
+        let monitors = self.monitors;
+        let quorum = self.quorum.size;
         if quorum > monitors {
             let reason = format!(
                 "{} cannot reach a quorum of {quorum}",
@@ -109,16 +110,20 @@ impl Monitors {
             table.report("quorum", reason, "make quorum at most monitors; a majority is usual");
             return;
         }
+
         if self.watch_monitors || self.have_standbys() {
             for key in ["replaced_after", "exits_after"].into_iter().filter(|key| table.has(key)) {
                 let reason = format!("`{key}` cannot be combined with standbys or watch_monitors");
                 table.report(key, reason, format!("remove {key}"));
             }
         }
+
         if self.redundancy == Redundancy::All {
             let help = "write redundancy = \"standby\", or remove the key";
             return Failover::reject(table, "without standby monitors", help);
         }
+
+        // The rest only applies to standbys.
         if quorum > 1 {
             let reason = "with redundancy = \"standby\", only one monitor is active and can vote";
             table.report("quorum", reason, "remove quorum, or write redundancy = \"all\"");
@@ -139,9 +144,9 @@ impl Monitors {
 
     /// A single monitor. For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn one() -> Monitors {
-        let (quorum, redundancy) =
-            (Quorum { size: 1, repeat_interval: Span::SECOND }, Redundancy::All);
+    pub(crate) fn one() -> Monitors {
+        let quorum = Quorum { size: 1, repeat_interval: Span::SECOND };
+        let redundancy = Redundancy::All;
         Monitors {
             monitors: 1,
             quorum,
@@ -154,15 +159,15 @@ impl Monitors {
         }
     }
 
-    /// The same, but members also watch the monitors. For tests.
+    /// Lets members also watch the monitors. For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn watched_by_members(self) -> Monitors {
+    pub(crate) fn watched_by_members(self) -> Monitors {
         Monitors { watch_monitors: true, ..self }
     }
 
     /// Several monitors with a quorum. For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn with_quorum(quorum: u32, monitors: u32) -> Monitors {
+    pub(crate) fn with_quorum(quorum: u32, monitors: u32) -> Monitors {
         Monitors {
             monitors,
             quorum: Quorum { size: quorum, repeat_interval: Span::SECOND },
@@ -172,90 +177,84 @@ impl Monitors {
 
     /// One active monitor with standbys. For tests.
     #[cfg(test)]
-    pub(in crate::topologies) fn with_standbys(failover: Failover, monitors: u32) -> Monitors {
+    pub(crate) fn with_standbys(failover: Failover, monitors: u32) -> Monitors {
         let redundancy = Redundancy::Standby;
         Monitors { monitors, redundancy, failover: Some(failover), ..Monitors::one() }
     }
 
     /// A cluster with so many members, and these monitors.
-    pub(in crate::topologies) fn cluster(&self, members: u32) -> Cluster {
+    pub(crate) fn cluster(&self, members: u32) -> Cluster {
         Cluster::monitored(members, self.monitors)
     }
 
     /// Whether one monitor is active, and the others are standbys.
     #[inline]
-    pub(in crate::topologies) fn have_standbys(&self) -> bool {
+    pub(crate) fn have_standbys(&self) -> bool {
         self.failover.is_some()
     }
 
     /// Whether members also watch the monitors.
     #[inline]
-    pub(in crate::topologies) fn are_watched(&self) -> bool {
+    pub(crate) fn are_watched(&self) -> bool {
         self.watch_monitors
     }
 
-    /// How many observers a member and its share of the monitors have.
-    pub(in crate::topologies) fn watches_per_member(&self) -> f64 {
+    /// How many pairs of observer and subject there are per member.
+    pub(crate) fn watches_per_member(&self) -> f64 {
         f64::from(self.active_count()) * if self.watch_monitors { 2.0 } else { 1.0 }
     }
 
     /// Whether monitors must exchange votes.
-    pub(in crate::topologies) fn need_votes(&self) -> bool {
+    pub(crate) fn need_votes(&self) -> bool {
         self.quorum.needs_votes()
     }
 
     /// How many monitors are active at a time.
-    pub(in crate::topologies) fn active_count(&self) -> u32 {
+    pub(crate) fn active_count(&self) -> u32 {
         if self.have_standbys() { 1 } else { self.monitors }
     }
 
     /// How many monitors are standbys.
-    pub(in crate::topologies) fn standby_count(&self) -> u32 {
+    pub(crate) fn standby_count(&self) -> u32 {
         self.monitors - self.active_count()
     }
 
     /// The properties of a topology with these monitors.
-    pub(in crate::topologies) fn properties(
+    pub(crate) fn properties(
         &self,
         cluster: Cluster,
         heartbeat_schedule: &HeartbeatSchedule,
     ) -> Properties {
-        let [members, monitors] =
-            [NodeRole::Member, NodeRole::Monitor].map(|role| cluster.range(role));
+        let members = cluster.range(NodeRole::Member);
+        let monitors = cluster.range(NodeRole::Monitor);
         let mut groups =
             vec![ObserverGroup { observers: monitors.clone(), subjects: members.clone() }];
         if self.watch_monitors {
             groups.push(ObserverGroup { observers: members, subjects: monitors });
         }
+
         let mut properties = heartbeat_schedule.properties();
         properties.watches = Watches::Groups(groups);
         properties.authority = self.quorum.authority();
         properties.reacts_to_opinions = self.quorum.needs_votes();
         // A standby can take over at any time.
         properties.speed.has_exchanges = !self.have_standbys();
-        let (replaced_after, exits_after) = (self.replaced_after, self.exits_after);
-        properties.process.monitor_lease =
-            replaced_after.or(exits_after).map(|_| MonitorLease { replaced_after, exits_after });
+        let Monitors { replaced_after, exits_after, .. } = *self;
+        if replaced_after.is_some() || exits_after.is_some() {
+            properties.process.monitor_lease = Some(MonitorLease { replaced_after, exits_after });
+        }
         properties
     }
 
     /// The share of so many messages per interval that a monitor can handle; `None` without
     /// `capacity`.
-    pub(in crate::topologies) fn handled_share(
-        &self,
-        messages: f64,
-        interval: Span,
-    ) -> Option<f64> {
+    pub(crate) fn handled_share(&self, messages: f64, interval: Span) -> Option<f64> {
         let capacity = self.capacity?;
         Some((interval.seconds() / (capacity.per_message.seconds() * messages)).min(1.0))
     }
 
     /// How the messages arise. `initiator` is the side that starts an exchange.
-    pub(in crate::topologies) fn traffic_pattern(
-        &self,
-        cluster: Cluster,
-        initiator: Initiator,
-    ) -> TrafficPattern {
+    pub(crate) fn traffic_pattern(&self, cluster: Cluster, initiator: Initiator) -> TrafficPattern {
         let members = f64::from(cluster.members);
         let on_events = match (self.have_standbys(), self.quorum.needs_votes()) {
             (true, _) => EventTraffic::More("members that lose their monitor ask for another"),
@@ -273,10 +272,7 @@ impl Monitors {
 
     /// How a crash is detected. `independent_phases` is true if each monitor probes in its own
     /// phase.
-    pub(in crate::topologies) fn detection_model(
-        &self,
-        independent_phases: bool,
-    ) -> DetectionModel {
+    pub(crate) fn detection_model(&self, independent_phases: bool) -> DetectionModel {
         DetectionModel::Observers {
             observers: self.active_count(),
             quorum: self.quorum.size,
@@ -285,19 +281,23 @@ impl Monitors {
     }
 
     /// A monitor starts.
-    pub(in crate::topologies) fn start<T: MonitoredTopology>(
+    pub(crate) fn start<T: MonitoredTopology>(
         &self,
         context: &mut impl Context<T>,
     ) -> (MonitorGroupState, Option<RoleChange>) {
         let mut group =
             MonitorGroupState { quorum_state: QuorumState::default(), failover_state: None };
         let Some(failover) = &self.failover else {
+            // A restarted monitor has lost the votes of the others, so it asks for them.
             if self.quorum.needs_votes() && context.now() > Time::ZERO {
                 Self::send_to_others(context, [MonitorMessage::RoleRequest]);
             }
-            context.cluster().all_members().for_each(|member| context.watch(member));
+            for member in context.cluster().all_members() {
+                context.watch(member);
+            }
             return (group, Some(RoleChange::Activated));
         };
+
         let takeover_order = context.cluster().range(NodeRole::Monitor);
         let (failover_state, action) = failover.start(context, takeover_order, T::MONITOR_TIMER);
         let change = Self::apply_failover(&failover_state, context, action);
@@ -307,21 +307,17 @@ impl Monitors {
 
     /// Handles a message from another monitor or from a member.
     #[inline]
-    pub(in crate::topologies) fn on_monitor_message<T: MonitoredTopology>(
+    pub(crate) fn on_monitor_message<T: MonitoredTopology>(
         &self,
         group: &mut MonitorGroupState,
         context: &mut impl Context<T>,
-        (from, sent): (NodeId, Time),
+        from: NodeId,
+        sent: Time,
         message: MonitorMessage,
     ) -> Option<RoleChange> {
         match (message, &self.failover, &mut group.failover_state) {
             (MonitorMessage::Vote(vote), ..) => {
-                self.quorum.count_expiring_vote(
-                    &mut group.quorum_state,
-                    context,
-                    (from, sent),
-                    vote,
-                );
+                self.quorum.count_expiring_vote(&mut group.quorum_state, context, from, sent, vote);
                 self.quorum.schedule_refresh(&mut group.quorum_state, context, T::MONITOR_TIMER);
             }
             (MonitorMessage::ActiveMonitor(active_node), Some(failover), Some(failover_state)) => {
@@ -333,12 +329,14 @@ impl Monitors {
                 );
                 return Self::apply_failover(failover_state, context, action);
             }
+            // A member is looking for the active monitor.
             (MonitorMessage::RoleRequest, _, Some(failover_state))
                 if failover_state.is_active() =>
             {
                 let me = context.me();
                 context.send(from, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
             }
+            // Without standbys, the sender is a monitor that has restarted and knows no votes.
             (MonitorMessage::RoleRequest, _, None) => {
                 self.quorum.remove_votes_of(&mut group.quorum_state, context, from);
                 for subject in group.quorum_state.considered_dead_by(context.me()) {
@@ -352,7 +350,7 @@ impl Monitors {
     }
 
     /// The timer has expired: for failover if there are standbys, otherwise for votes.
-    pub(in crate::topologies) fn on_timer<T: MonitoredTopology>(
+    pub(crate) fn on_timer<T: MonitoredTopology>(
         &self,
         group: &mut MonitorGroupState,
         context: &mut impl Context<T>,
@@ -370,7 +368,7 @@ impl Monitors {
 
     /// An observer has just started, and a member is away as planned. `group` is `None` for a
     /// member.
-    pub(in crate::topologies) fn on_planned_absence<T: MonitoredTopology>(
+    pub(crate) fn on_planned_absence<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
         context: &mut impl Context<T>,
@@ -383,12 +381,14 @@ impl Monitors {
             && self.quorum.needs_votes()
             && context.now() == Time::ZERO
         {
-            let (me, vote) = (context.me(), Vote { subject: member, dead: true });
+            let me = context.me();
+            let vote = Vote { subject: member, dead: true };
             for voter in context.cluster().all_monitors().filter(|voter| *voter != me) {
                 self.quorum.count_expiring_vote(
                     &mut group.quorum_state,
                     context,
-                    (voter, Time::ZERO),
+                    voter,
+                    Time::ZERO,
                     vote,
                 );
             }
@@ -398,7 +398,7 @@ impl Monitors {
     /// An observer has changed its opinion. If monitors vote, it tells the others, and declares the
     /// subject dead once the quorum agrees. Otherwise its opinion is the verdict already. `group`
     /// is `None` for a member that watches the monitors.
-    pub(in crate::topologies) fn on_opinion<T: MonitoredTopology>(
+    pub(crate) fn on_opinion<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
         context: &mut impl Context<T>,
@@ -408,6 +408,7 @@ impl Monitors {
         if !self.quorum.needs_votes() {
             return;
         }
+
         // Members do not vote on monitors: the opinion of each counts for the cluster at once.
         let Some(MonitorGroupState { quorum_state, .. }) = group else {
             return match opinion {
@@ -416,6 +417,7 @@ impl Monitors {
                 Opinion::Suspected => (),
             };
         };
+
         if let Some(vote) = self.quorum.own_opinion_changed(quorum_state, context, subject, opinion)
         {
             Self::send_to_others(context, [MonitorMessage::Vote(vote)]);
@@ -429,19 +431,25 @@ impl Monitors {
         context: &mut impl Context<T>,
         action: Option<FailoverAction>,
     ) -> Option<RoleChange> {
-        let (me, members) = (context.me(), context.cluster().all_members());
+        let me = context.me();
+        let members = context.cluster().all_members();
         let action = action?;
         if action == FailoverAction::StepDown {
-            members.for_each(|member| context.unwatch(member));
+            for member in members {
+                context.unwatch(member);
+            }
             return Some(RoleChange::Deactivated);
         }
+
         for other in failover_state.others(me) {
             context.send(other, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
         }
-        if action != FailoverAction::TakeOver {
+        if action == FailoverAction::AnnounceActive {
             return Some(RoleChange::Confirmed);
         }
-        members.for_each(|member| context.watch(member));
+        for member in members {
+            context.watch(member);
+        }
         Some(RoleChange::Activated)
     }
 
@@ -462,15 +470,12 @@ impl Monitors {
 }
 
 impl MonitorGroupState {
-    /// `None` if this monitor is active. Otherwise the active monitor, as far as this one knows.
-    pub(in crate::topologies) fn standby_for(&self) -> Option<Option<NodeId>> {
-        self.failover_state
-            .as_ref()
-            .filter(|failover_state| !failover_state.is_active())
-            .map(FailoverState::active_node)
+    /// The active monitor, if there are standbys and this monitor knows it.
+    pub(crate) fn active_monitor(&self) -> Option<NodeId> {
+        self.failover_state.as_ref()?.active_node()
     }
 
-    pub(in crate::topologies) fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.failover_state.as_ref().is_none_or(FailoverState::is_active)
     }
 }

@@ -5,7 +5,7 @@ use hbsim_base::units::Time;
 /// The probes that an observer has sent to one subject. A reply, a refused connection or a timeout
 /// closes a probe and all earlier ones.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::topologies) struct Probes {
+pub(crate) struct Probes {
     /// Probes that were sent from this time on are open.
     open_from: Time,
     /// All probes were sent before this time.
@@ -14,16 +14,16 @@ pub(in crate::topologies) struct Probes {
 
 impl Probes {
     /// The observer starts. Replies to its earlier process do not count.
-    pub(in crate::topologies) fn new(now: Time) -> Probes {
+    pub(crate) fn new(now: Time) -> Probes {
         Probes { open_from: now, sent_before: now }
     }
 
-    pub(in crate::topologies) fn open(&mut self, now: Time) {
+    pub(crate) fn open(&mut self, now: Time) {
         self.sent_before = now.just_after();
     }
 
     /// Closes the probe that was sent at `requested_at`. Returns false if it was closed already.
-    pub(in crate::topologies) fn close(&mut self, requested_at: Time) -> bool {
+    pub(crate) fn close(&mut self, requested_at: Time) -> bool {
         let was_open = requested_at >= self.open_from;
         if was_open {
             self.open_from = requested_at.just_after();
@@ -32,11 +32,11 @@ impl Probes {
     }
 
     /// When the last probe was sent.
-    pub(in crate::topologies) fn last_sent(&self) -> Time {
+    pub(crate) fn last_sent(&self) -> Time {
         Time::from_nanos(self.sent_before.nanos().saturating_sub(1))
     }
 
-    pub(in crate::topologies) fn are_closed(&self) -> bool {
+    pub(crate) fn are_closed(&self) -> bool {
         self.open_from >= self.sent_before
     }
 }

@@ -8,7 +8,7 @@ use crate::protocol::Authority;
 /// The value of `verdict_by`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(in crate::topologies) enum VerdictBy {
+pub(crate) enum VerdictBy {
     /// The first member that considers a node dead. Then one that is cut off declares all others
     /// dead.
     First,
@@ -19,7 +19,7 @@ pub(in crate::topologies) enum VerdictBy {
 impl Keyword for VerdictBy {}
 
 impl VerdictBy {
-    pub(in crate::topologies) fn authority(self) -> Authority {
+    pub(crate) fn authority(self) -> Authority {
         match self {
             VerdictBy::First => Authority::FirstObserver,
             VerdictBy::Majority => Authority::Majority,

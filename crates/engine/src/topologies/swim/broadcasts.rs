@@ -10,13 +10,13 @@ use super::messages::Update;
 use crate::protocol::prefetch::{CACHE_LINE, prefetch};
 use backlog::Backlog;
 
-/// A message with this many updates needs no allocation. More fit into few usual packets.
+/// A message with up to this many updates needs no allocation. Packets rarely have room for more.
 const USUAL_UPDATES: usize = 128;
-/// A queue with the updates of more messages takes too long to sort for each one, and becomes a
-/// [`Backlog`].
+/// A queue that would fill more messages than this is too slow to sort for each message, so it
+/// becomes a [`Backlog`].
 const LONG_QUEUE: usize = 3;
-/// A backlog with the updates of this many messages becomes a queue again. That is still sorted for
-/// the next message, so the order stays the same.
+/// A backlog that fits into this many messages becomes a queue again. Such a queue is still long
+/// enough to be sorted for the next message, so the order of the updates stays the same.
 const SHORT_BACKLOG: usize = 2;
 
 const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
@@ -29,7 +29,7 @@ pub(super) type Updates = SmallVec<[Update; USUAL_UPDATES]>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct BroadcastQueue {
     queue: Vec<Broadcast>,
-    /// It replaces a long `queue`, and gives the same messages.
+    /// Replaces `queue` while there are many updates. It gives the same messages, only faster.
     backlog: Option<Box<Backlog>>,
     /// How many updates were ever added.
     added: u32,
@@ -78,7 +78,9 @@ impl BroadcastQueue {
     /// Takes updates for a message with `room` for so many. Those that were sent least often come
     /// first, then the newest. An update that was sent `limit` times leaves the queue.
     pub(super) fn take_updates(&mut self, limit: u32, room: usize, taken: &mut Updates) {
+        // A backlog is built for one limit, which changes with the size of the cluster.
         self.end_backlog_if(|backlog| backlog.limit != limit);
+
         if let Some(backlog) = &mut self.backlog {
             backlog.take_updates(room, taken);
             self.end_backlog_if(|backlog| {
@@ -104,6 +106,7 @@ impl BroadcastQueue {
         self.queue.retain(|broadcast| broadcast.transmits < limit);
     }
 
+    /// Moves the updates of the backlog back into the queue, if it fulfils the condition.
     fn end_backlog_if(&mut self, condition: impl Fn(&Backlog) -> bool) {
         if let Some(backlog) = self.backlog.take_if(|backlog| condition(backlog)) {
             self.queue = backlog.broadcasts();
@@ -176,7 +179,8 @@ mod tests {
     fn a_backlog_gives_the_same_messages_as_a_queue() {
         let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Gossip).at(0, 0);
         let [mut fast, mut plain] = [(); 2].map(|()| BroadcastQueue::default());
-        let (mut limit, mut with_backlog) = (4, 0);
+        let mut limit = 4;
+        let mut with_backlog = 0;
         for message in 0..20_000 {
             // Waves of updates, between which the queue runs empty.
             let added = if message % 500 < 150 { random.below(30) } else { random.below(2) };

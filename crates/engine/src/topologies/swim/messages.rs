@@ -100,12 +100,20 @@ pub(crate) enum Timer {
     Gossip,
     /// The full state is exchanged with a random member.
     PushPull,
-    /// The same for the first time.
+    /// A member that has just started exchanges its full state for the first time.
     Join,
     /// A connection to a random dead member may be opened.
     Reconnect,
     /// That connection may still not be open, after this many retransmissions.
     RetryConnect(u8),
+}
+
+impl Update {
+    /// What a member says about itself.
+    #[inline]
+    pub(super) fn about_self(member: NodeId, status: MemberStatus, incarnation: u64) -> Update {
+        Update { member, reported_by: member, status, incarnation }
+    }
 }
 
 impl Message {
@@ -147,8 +155,8 @@ impl Message {
     }
 }
 
-/// A whole time would make all events larger. This one wraps after 49 days, and no message waits
-/// for so long.
+/// A time in 32 bits, because a `Time` would make all events larger. It wraps after 49 days, and no
+/// message waits for so long.
 fn wrapping_millis(time: Time) -> u32 {
     (time.nanos() / Span::from_millis(1).nanos()) as u32
 }

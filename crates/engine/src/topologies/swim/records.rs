@@ -9,8 +9,8 @@ use super::state::{Belief, MemberRecord, Suspicion};
 use crate::protocol::prefetch::prefetch;
 use crate::protocol::{NodeId, NodeMap};
 
-/// Summaries are kept if this part of the members has a record. Then they need about as much memory
-/// as the records.
+/// Summaries are kept once more than one in so many members has a record. Then they need about as
+/// much memory as the records.
 const MEMBERS_PER_RECORD: u32 = 64;
 
 /// There is no record of a member that is alive with incarnation 0.
@@ -39,12 +39,8 @@ impl Summary {
 
     #[inline]
     fn new(incarnation: u64, stage: u8) -> Summary {
-        Summary(
-            incarnation
-                .saturating_mul(Summary::STAGES.into())
-                .saturating_add(stage.into())
-                .min(u8::MAX.into()) as u8,
-        )
+        let rank = incarnation.saturating_mul(Summary::STAGES.into()).saturating_add(stage.into());
+        Summary(rank.min(u8::MAX.into()) as u8)
     }
 
     fn of(record: &MemberRecord) -> Summary {
@@ -118,6 +114,7 @@ impl Records {
     pub(super) fn is_old_news(&self, update: &Update) -> bool {
         let stage = match update.status {
             MemberStatus::Alive => Summary::ALIVE,
+            // A suspicion can be news until the known one has all its confirmations.
             MemberStatus::Suspect => Summary::CONFIRMED,
             MemberStatus::Dead | MemberStatus::Forgotten => Summary::DEAD,
         };
@@ -130,13 +127,14 @@ impl Records {
             *summary = Summary::of(&record);
         }
         self.records.insert(member, record);
+
         if self.summaries.is_empty()
             && self.records.len() as u32 > self.members / MEMBERS_PER_RECORD
         {
             self.summaries = vec![Summary::new(0, Summary::ALIVE); self.members as usize];
-            self.records
-                .iter()
-                .for_each(|(member, record)| self.summaries[member.index()] = Summary::of(record));
+            for (member, record) in self.records.iter() {
+                self.summaries[member.index()] = Summary::of(record);
+            }
         }
     }
 

@@ -11,8 +11,9 @@ use crate::protocol::rng::mix;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Shuffle {
     len: u32,
-    left: u32,
-    right: u32,
+    /// An item is split into two digits, which are below these two sizes.
+    left_size: u32,
+    right_size: u32,
     /// Each pair changes both sides once.
     round_pairs: u64,
 }
@@ -35,7 +36,7 @@ impl Shuffle {
             right += 2;
         }
         let rounds = if len <= SHORT_LIST { ROUNDS_OF_SHORT_LIST } else { ROUNDS };
-        Shuffle { len, left: len.div_ceil(right), right, round_pairs: rounds / 2 }
+        Shuffle { len, left_size: len.div_ceil(right), right_size: right, round_pairs: rounds / 2 }
     }
 
     /// The item at `position` in the permutation that `key` determines. `position` must be below
@@ -53,19 +54,24 @@ impl Shuffle {
 
     #[inline]
     fn encipher(self, key: u64, item: u32) -> u32 {
-        let (mut left, mut right) = (item / self.right, item % self.right);
+        let mut left = item / self.right_size;
+        let mut right = item % self.right_size;
         for round in 0..self.round_pairs {
-            left = rotated(left, self.left, mix(key ^ (round << 33 | u64::from(right))));
-            right =
-                rotated(right, self.right, mix(key ^ (round << 33 | 1 << 32 | u64::from(left))));
+            // Each side is moved by a hash of the other. The input of the hash has that side in its
+            // lower 32 bits, then a bit that says which side it is, and then the round.
+            let hash = mix(key ^ (round << 33 | u64::from(right)));
+            left = rotated(left, self.left_size, hash);
+            let hash = mix(key ^ (round << 33 | 1 << 32 | u64::from(left)));
+            right = rotated(right, self.right_size, hash);
         }
-        left * self.right + right
+        left * self.right_size + right
     }
 }
 
 /// Adds a random number below `size` to `value`, modulo `size`.
 #[inline]
 fn rotated(value: u32, size: u32, bits: u64) -> u32 {
+    // Multiplying and shifting scales 32 random bits to `0..size` without a division.
     let moved = value + (((bits >> 32) * u64::from(size)) >> 32) as u32;
     if moved < size { moved } else { moved - size }
 }
@@ -119,7 +125,7 @@ mod tests {
         }
     }
 
-    /// The same for a long list, but only for the position of each item.
+    /// A long list has too many permutations to count, so only the positions are checked.
     #[test]
     fn each_item_is_equally_likely_at_each_position() {
         const LEN: u32 = SHORT_LIST + 7;

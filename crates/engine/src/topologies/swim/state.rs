@@ -12,6 +12,9 @@ use super::records::Records;
 use super::timing::SuspicionTimeoutRange;
 use crate::protocol::NodeId;
 
+/// The worst local health.
+const MAX_HEALTH_SCORE: u8 = 7;
+
 /// The state of one member.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberState {
@@ -120,6 +123,19 @@ impl MemberState {
         matches!(self.status(member), MemberStatus::Dead | MemberStatus::Forgotten)
     }
 
+    /// The health score after so many more points.
+    pub(super) fn worse_health_score(&self, points: u16) -> u8 {
+        (u16::from(self.health_score) + points).min(u16::from(MAX_HEALTH_SCORE)) as u8
+    }
+
+    /// Returns false if the target had answered already, or the helper had sent a nack.
+    pub(super) fn end_relayed_probe(&mut self, relayed_probe: RelayedProbe) -> bool {
+        let position = self.relayed_probes.iter().position(|open| *open == relayed_probe);
+        let Some(position) = position else { return false };
+        self.relayed_probes.swap_remove(position);
+        true
+    }
+
     /// The members whose record fulfils a condition.
     pub(super) fn members_with(&self, condition: impl Fn(&MemberRecord) -> bool) -> Vec<NodeId> {
         self.records
@@ -174,6 +190,13 @@ impl Probe {
             in_progress: false,
             helpers: 0,
             nacks: 0,
+        }
+    }
+
+    /// A helper has got no answer from the target.
+    pub(super) fn count_nack(&mut self, probe_number: u32) {
+        if self.is_running(probe_number) && self.nacks < self.helpers {
+            self.nacks += 1;
         }
     }
 

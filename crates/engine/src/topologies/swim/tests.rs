@@ -108,8 +108,8 @@ fn a_member_starts_its_probe_and_push_pull_timers() {
     let mut recorder = Recorder::new(Cluster::of_peers(33), N0);
     let config = Swim { push_pull_interval: Span::from_secs(30), ..config(33) };
     config.start(&mut recorder);
-    let expected = "wake at 0s and every 1s for Probe(DueTime(Time(0)))\nwake at 60s for PushPull";
-    assert_eq!(recorder.take_output(), expected.replace("60s", "1m"));
+    let expected = "wake at 0s and every 1s for Probe(DueTime(Time(0)))\nwake at 1m for PushPull";
+    assert_eq!(recorder.take_output(), expected);
 }
 
 /// The number of probes from one probe of a member to the next. For n other members, the mean is n,
@@ -295,6 +295,7 @@ fn missing_nacks_worsen_the_local_health_and_make_probes_longer() {
         node.timer(2_000, Timer::ProbeFailed(1));
         assert_eq!(node.state.health_score, health_score, "after {nacks} nacks");
     }
+
     let mut node = TestNode::of(config(9));
     node.state.health_score = 2;
     node.start_probe(1_000);
@@ -312,6 +313,7 @@ fn missing_nacks_worsen_the_local_health_and_make_probes_longer() {
         node.fail_probe(u64::from(number) * 10_000 + 7_000, number);
         assert_eq!(node.state.health_score, 7, "the maximum");
     }
+
     let mut node = TestNode::of(Swim { lifeguard: false, ..config(9) });
     node.start_probe(1_000);
     node.fail_probe(1_000, 1);
@@ -324,10 +326,10 @@ fn confirmations_shorten_a_suspicion() {
     let output = node.receive_updates(0, N1, &[update(N3, MemberStatus::Suspect, 0, N1)]);
     assert_eq!(
         output,
-        "wake at 0.2s for Gossip\nsuspect n3, reported by others\n\
+        "wake at 200ms for Gossip\nsuspect n3, reported by others\n\
          wake at 24s for SuspicionTimeout(NodeId(3))"
-            .replace("0.2s", "200ms")
     );
+
     // Only another member can confirm. The confirmation is spread, too.
     assert_eq!(node.receive_updates(100, N2, &[update(N3, MemberStatus::Suspect, 0, N1)]), "");
     assert_eq!(
@@ -337,6 +339,7 @@ fn confirmations_shorten_a_suspicion() {
     let output = node.timer(1_200, Timer::Gossip);
     assert!(output.contains("with [n3 Suspect 0 from n2]"), "{output}");
     assert_eq!(node.receive_updates(1_300, N2, &[update(N3, MemberStatus::Suspect, 0, N2)]), "");
+
     // The last confirmation comes so late that the shorter timeout is over.
     let output =
         node.receive_updates(9_000, N1, &[update(N3, MemberStatus::Suspect, 0, NodeId(4))]);
@@ -398,6 +401,7 @@ fn a_suspected_member_refutes_in_its_ack() {
         let update = refutes_with.map(|higher| format!(" with [n0 Alive {higher} from n0]"));
         assert_eq!(output, format!("to n1: Ack 3{}", update.unwrap_or_default()));
     }
+
     let mut node = TestNode::of(config(3));
     node.receive_updates(50, N1, &[update(N0, MemberStatus::Suspect, 0, N1)]);
     node.receive_updates(60, N2, &[update(N0, MemberStatus::Suspect, 0, N2)]);
@@ -618,6 +622,7 @@ fn a_restarted_member_announces_a_higher_incarnation() {
         output.contains("to n1: PushPullRequest with [n0 Alive 90000000000 from n0]"),
         "{output}"
     );
+
     let mut other = TestNode::of(paper(4));
     other.receive_updates(0, N1, &[update(N3, MemberStatus::Dead, 5, N1)]);
     assert_eq!(

@@ -62,12 +62,16 @@ pub(super) fn retransmit_limit(mult: u32, members: u32) -> u32 {
 }
 
 /// Up to this many members, memberlist does not lengthen the push-pull interval.
-const SMALL: u32 = 32;
+const PUSH_PULL_THRESHOLD: u32 = 32;
 
-/// The push-pull interval of a cluster of this size. Above [`SMALL`], it grows by `interval` with
-/// each doubling.
+/// The push-pull interval of a cluster of this size. Above [`PUSH_PULL_THRESHOLD`], it grows by
+/// `interval` with each doubling.
 pub(super) fn push_pull_scaled(interval: Span, members: u32) -> Span {
-    let doublings = if members <= SMALL { 0 } else { ((members - 1) / SMALL).ilog2() + 1 };
+    let doublings = if members <= PUSH_PULL_THRESHOLD {
+        0
+    } else {
+        ((members - 1) / PUSH_PULL_THRESHOLD).ilog2() + 1
+    };
     interval.times(u64::from(doublings) + 1)
 }
 
@@ -98,16 +102,78 @@ mod tests {
 
     #[test]
     fn the_suspicion_timeout_grows_with_the_cluster_and_shrinks_with_confirmations() {
-        for (members, mult, max_mult, interval, timeouts) in [
-            (5, 4, 6, 1_000, &[24_000, 11_381, 4_000][..]),
-            (10, 4, 6, 1_000, &[24_000, 11_381, 4_000]),
-            (100, 4, 6, 1_000, &[48_000, 22_762, 8_000]),
-            (128, 4, 6, 1_000, &[50_568, 23_980, 8_428]),
-            (128, 5, 6, 1_000, &[63_210, 36_872, 21_466, 10_535]),
-            (128, 5, 1, 1_000, &[10_535, 10_535, 10_535, 10_535]),
-            (1_000, 4, 6, 1_000, &[72_000, 34_144, 12_000]),
-            (6_000, 4, 6, 1_000, &[90_672, 42_998, 15_112]),
-            (128, 6, 6, 5_000, &[379_260, 243_144, 163_522, 107_029, 63_210]),
+        struct Case {
+            members: u32,
+            mult: u32,
+            max_mult: u32,
+            interval: u64,
+            /// In milliseconds, after 0, 1, 2 and more confirmations.
+            timeouts: &'static [u64],
+        }
+        for Case { members, mult, max_mult, interval, timeouts } in [
+            Case {
+                members: 5,
+                mult: 4,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[24_000, 11_381, 4_000],
+            },
+            Case {
+                members: 10,
+                mult: 4,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[24_000, 11_381, 4_000],
+            },
+            Case {
+                members: 100,
+                mult: 4,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[48_000, 22_762, 8_000],
+            },
+            Case {
+                members: 128,
+                mult: 4,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[50_568, 23_980, 8_428],
+            },
+            Case {
+                members: 128,
+                mult: 5,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[63_210, 36_872, 21_466, 10_535],
+            },
+            Case {
+                members: 128,
+                mult: 5,
+                max_mult: 1,
+                interval: 1_000,
+                timeouts: &[10_535, 10_535, 10_535, 10_535],
+            },
+            Case {
+                members: 1_000,
+                mult: 4,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[72_000, 34_144, 12_000],
+            },
+            Case {
+                members: 6_000,
+                mult: 4,
+                max_mult: 6,
+                interval: 1_000,
+                timeouts: &[90_672, 42_998, 15_112],
+            },
+            Case {
+                members: 128,
+                mult: 6,
+                max_mult: 6,
+                interval: 5_000,
+                timeouts: &[379_260, 243_144, 163_522, 107_029, 63_210],
+            },
         ] {
             let timeout = SuspicionTimeoutRange::fixed(mult, members, ms(interval))
                 .shrinking(mult, max_mult, members);

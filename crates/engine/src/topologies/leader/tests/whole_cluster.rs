@@ -34,8 +34,10 @@ struct TestCluster {
     isolated: Option<NodeId>,
     /// The leader of each term.
     leaders_by_term: BTreeMap<u32, NodeId>,
-    /// Since when there is more than one leader, and for how long there was in total.
-    two_leaders: (Option<Time>, Span),
+    /// Set while there is more than one leader.
+    two_leaders_since: Option<Time>,
+    /// The total length of such periods that have ended.
+    time_with_two_leaders: Span,
     /// When the role of each member changed.
     changes: Vec<(Time, NodeId, ElectionRole)>,
 }
@@ -70,7 +72,8 @@ impl TestCluster {
             latency: MinMax { min: Span::ZERO, max: Span::from_millis(10) },
             isolated: None,
             leaders_by_term: BTreeMap::new(),
-            two_leaders: (None, Span::ZERO),
+            two_leaders_since: None,
+            time_with_two_leaders: Span::ZERO,
             changes: Vec::new(),
         };
         for me in simulation.cluster.all_members() {
@@ -83,8 +86,8 @@ impl TestCluster {
 
     /// Runs the simulation until this time.
     fn run_until(&mut self, end: Time) {
-        while let Some(Reverse((time, number))) =
-            self.queue.peek().copied().filter(|Reverse((time, _))| *time <= end)
+        while let Some(Reverse((time, number))) = self.queue.peek().copied()
+            && time <= end
         {
             self.queue.pop();
             self.now = time;
@@ -117,20 +120,17 @@ impl TestCluster {
 
     /// Checks that no term has two leaders.
     fn check_leaders(&mut self) {
-        let leads = |member: &&NodeId| self.members[member.index()].role == ElectionRole::Leader;
-        let leaders: Vec<NodeId> =
-            self.cluster.all_members().filter(|member| leads(&member)).collect();
+        let leaders = self.leaders();
         for leader in &leaders {
             let term = self.members[leader.index()].term;
             let elected = self.leaders_by_term.entry(term).or_insert(*leader);
             assert_eq!(elected, leader, "two leaders of term {term} at {}", self.now);
         }
-        match (leaders.len() > 1, self.two_leaders.0) {
-            (true, None) => self.two_leaders.0 = Some(self.now),
-            (false, Some(since)) => {
-                self.two_leaders = (None, self.two_leaders.1 + (self.now - since))
-            }
-            _ => (),
+
+        if leaders.len() > 1 {
+            self.two_leaders_since.get_or_insert(self.now);
+        } else if let Some(since) = self.two_leaders_since.take() {
+            self.time_with_two_leaders += self.now - since;
         }
     }
 
@@ -141,13 +141,14 @@ impl TestCluster {
         self.members[me.index()] = config.start(&mut TestContext { me, simulation: self });
     }
 
+    fn leaders(&self) -> Vec<NodeId> {
+        let leads = |node: &NodeId| self.members[node.index()].role == ElectionRole::Leader;
+        self.cluster.all_members().filter(leads).collect()
+    }
+
     /// The leader, if there is exactly one.
     fn leader(&self) -> Option<NodeId> {
-        let mut leaders = self
-            .cluster
-            .all_members()
-            .filter(|node| self.members[node.index()].role == ElectionRole::Leader);
-        leaders.next().filter(|_| leaders.next().is_none())
+        if let [leader] = self.leaders()[..] { Some(leader) } else { None }
     }
 
     fn schedule(&mut self, time: Time, event: Event) {
@@ -269,22 +270,22 @@ fn default_config() -> Leader {
     }
 }
 
-fn all_configs() -> impl Iterator<Item = Leader> {
-    [(false, false), (true, false), (false, true), (true, true)].into_iter().flat_map(
-        |(pre_vote, check_quorum)| {
-            [HeartbeatSenders::Leader, HeartbeatSenders::All].map(|heartbeats| Leader {
-                pre_vote,
-                check_quorum,
-                heartbeats,
-                ..default_config()
-            })
-        },
-    )
+fn all_configs() -> Vec<Leader> {
+    let mut configs = Vec::new();
+    for check_quorum in [false, true] {
+        for pre_vote in [false, true] {
+            for heartbeats in [HeartbeatSenders::Leader, HeartbeatSenders::All] {
+                configs.push(Leader { pre_vote, check_quorum, heartbeats, ..default_config() });
+            }
+        }
+    }
+    configs
 }
 
 #[test]
 fn no_term_has_two_leaders_despite_packet_loss_latency_and_restarts() {
-    let (mut elections, mut runs) = (0, 0);
+    let mut elections = 0;
+    let mut runs = 0;
     for config in all_configs() {
         for seed in 0..60 {
             let members = 3 + (seed % 3) as u32;
@@ -338,11 +339,12 @@ fn isolate_leader(config: &Leader, seed: u64) -> (TestCluster, NodeId, Time) {
 /// An isolated leader learns of its successor only after the partition.
 #[test]
 fn there_are_two_leaders_until_the_partition_ends() {
-    let (mut min, mut max) = (f64::INFINITY, 0.0_f64);
+    let mut min = f64::INFINITY;
+    let mut max = 0.0_f64;
     for seed in 0..200 {
         let (simulation, ..) = isolate_leader(&default_config(), seed);
-        min = min.min(simulation.two_leaders.1.seconds());
-        max = max.max(simulation.two_leaders.1.seconds());
+        min = min.min(simulation.time_with_two_leaders.seconds());
+        max = max.max(simulation.time_with_two_leaders.seconds());
     }
     // The successor is elected after 150 ms to 400 ms. After the partition, the old leader receives
     // its heartbeat within one interval.
@@ -365,7 +367,8 @@ fn with_check_quorum_there_are_never_two_leaders() {
             let isolated_for = (stepped_down_at - from).seconds();
             // Replies can still arrive up to two latencies after the start of the partition.
             assert!((0.15 - 0.05 - 0.02..=0.15 + 0.02).contains(&isolated_for), "{isolated_for}");
-            assert_eq!(simulation.two_leaders, (None, Span::ZERO), "seed {seed}");
+            assert_eq!(simulation.two_leaders_since, None, "seed {seed}");
+            assert_eq!(simulation.time_with_two_leaders, Span::ZERO, "seed {seed}");
         }
     }
 }

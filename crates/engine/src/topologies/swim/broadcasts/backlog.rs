@@ -1,8 +1,9 @@
 //! A long queue of updates, from which a message takes the first ones without sorting the rest.
 //!
-//! After a partition, each member has thousands of updates. They stay where they were added, in
-//! blocks. One word says which updates of a block were sent equally often, so a message moves a few
-//! words instead of its updates.
+//! After a partition, each member has thousands of updates. They stay in the order in which they
+//! were added, divided into *blocks* of 64, so that a bit mask can select any updates of a block.
+//! The updates of a block that were sent equally often form a *group*. Sending updates only moves
+//! their bits from the mask of one group to the mask of the next.
 
 use std::cmp::Reverse;
 use std::num::NonZeroU32;
@@ -13,8 +14,8 @@ use super::{Broadcast, USUAL_UPDATES, Updates};
 use crate::protocol::NodeMap;
 use crate::topologies::swim::messages::Update;
 
-/// The updates of a block: one for each bit of a word.
-const BLOCK: usize = u64::BITS as usize;
+/// The number of updates in a block: one for each bit of a mask.
+const BLOCK_LEN: usize = u64::BITS as usize;
 /// A backlog is worth building anew if it has stored this many times the updates that still wait.
 const STORED_PER_WAITING: usize = 16;
 
@@ -24,14 +25,15 @@ pub(super) struct Backlog {
     pub limit: u32,
     /// All that were added, the newest last.
     updates: Vec<Update>,
-    /// For each block, the updates that were neither replaced nor sent often enough.
+    /// For each block, a mask of the updates that were neither replaced nor sent often enough.
     waiting: Vec<u64>,
+    /// The number of bits that are set in `waiting`.
     len: usize,
-    /// The updates of each group, of which some may have been replaced since. Sorted: the last
-    /// group is sent first.
+    /// Each group with the mask of its updates, some of which may have been replaced since. Sorted:
+    /// the last group is sent first.
     groups: Vec<(Group, u64)>,
-    /// Where the newest update about each member ends in `updates`. That is never 0, which halves
-    /// the table.
+    /// For each member, the position of its newest update in `updates`, plus one. Without a zero,
+    /// the map needs half the memory.
     ends: NodeMap<NonZeroU32>,
 }
 
@@ -46,9 +48,9 @@ impl Backlog {
     pub(super) fn of(mut broadcasts: Vec<Broadcast>, limit: u32) -> Backlog {
         let mut backlog = Backlog { limit, ..Backlog::default() };
         broadcasts.sort_unstable_by_key(|broadcast| broadcast.number);
-        broadcasts
-            .into_iter()
-            .for_each(|broadcast| backlog.add(broadcast.update, broadcast.transmits));
+        for broadcast in broadcasts {
+            backlog.add(broadcast.update, broadcast.transmits);
+        }
         backlog
     }
 
@@ -61,27 +63,30 @@ impl Backlog {
         self.updates.len() > STORED_PER_WAITING * self.len
     }
 
+    /// Adds an update that was sent `transmits` times. It replaces any other about its member.
     pub(super) fn add(&mut self, update: Update, transmits: u32) {
         let position = self.updates.len();
-        if let Some(end) =
-            self.ends.insert(update.member, NonZeroU32::MIN.saturating_add(position as u32))
-        {
-            let older = end.get() as usize - 1;
-            self.remove(older / BLOCK, 1 << (older % BLOCK));
+        let end = NonZeroU32::MIN.saturating_add(position as u32);
+        if let Some(older_end) = self.ends.insert(update.member, end) {
+            let older = older_end.get() as usize - 1;
+            self.remove(older / BLOCK_LEN, 1 << (older % BLOCK_LEN));
         }
-        let (block, bit) = (position / BLOCK, 1 << (position % BLOCK));
+
+        let block = position / BLOCK_LEN;
+        let bit = 1 << (position % BLOCK_LEN);
         self.updates.push(update);
         self.waiting.resize(block + 1, 0);
         self.waiting[block] |= bit;
         self.len += 1;
-        self.join(Group { transmits: Reverse(transmits), block: block as u32 }, bit);
+        self.add_to_group(Group { transmits: Reverse(transmits), block: block as u32 }, bit);
     }
 
-    fn join(&mut self, group: Group, bits: u64) {
-        // It is nearly always close to the end.
+    fn add_to_group(&mut self, group: Group, bits: u64) {
+        // The group is nearly always close to the end, so the search starts there.
         match self.groups.iter().rposition(|(other, _)| *other <= group) {
             Some(position) if self.groups[position].0 == group => self.groups[position].1 |= bits,
-            before => self.groups.insert(before.map_or(0, |position| position + 1), (group, bits)),
+            Some(position) => self.groups.insert(position + 1, (group, bits)),
+            None => self.groups.insert(0, (group, bits)),
         }
     }
 
@@ -92,27 +97,32 @@ impl Backlog {
 
     /// Fills `taken` with the updates for one message.
     pub(super) fn take_updates(&mut self, room: usize, taken: &mut Updates) {
-        // They join their next group afterwards, so that the message has none of them twice.
+        // Sent updates only move to their next group at the end, so that none is taken twice.
         let mut sent = SmallVec::<[(Group, u64); USUAL_UPDATES]>::new();
         while taken.len() < room
             && let Some((group, in_group)) = self.groups.pop()
         {
-            let (waiting, mut bits) = (in_group & self.waiting[group.block()], 0);
+            let waiting = in_group & self.waiting[group.block()];
+            let mut taken_bits = 0;
             for position in newest_first(waiting).take(room - taken.len()) {
-                taken.push(self.updates[group.block() * BLOCK + position]);
-                bits |= 1 << position;
+                taken.push(self.updates[group.block() * BLOCK_LEN + position]);
+                taken_bits |= 1 << position;
             }
-            if waiting != bits {
-                self.groups.push((group, waiting ^ bits));
+            if waiting != taken_bits {
+                // The message is full, and the rest stays in its group.
+                self.groups.push((group, waiting ^ taken_bits));
             }
-            if bits != 0 {
-                sent.push((group, bits));
+            if taken_bits != 0 {
+                sent.push((group, taken_bits));
             }
         }
+
         for &(group, bits) in &sent {
-            match group.transmits.0 + 1 {
-                transmits if transmits >= self.limit => self.remove(group.block(), bits),
-                transmits => self.join(Group { transmits: Reverse(transmits), ..group }, bits),
+            let transmits = group.transmits.0 + 1;
+            if transmits >= self.limit {
+                self.remove(group.block(), bits);
+            } else {
+                self.add_to_group(Group { transmits: Reverse(transmits), ..group }, bits);
             }
         }
     }
@@ -122,8 +132,9 @@ impl Backlog {
         let mut broadcasts = Vec::with_capacity(self.len);
         for (group, bits) in &self.groups {
             for position in newest_first(bits & self.waiting[group.block()]) {
-                let number = group.block() * BLOCK + position;
-                let (update, transmits) = (self.updates[number], group.transmits.0);
+                let number = group.block() * BLOCK_LEN + position;
+                let update = self.updates[number];
+                let transmits = group.transmits.0;
                 broadcasts.push(Broadcast { update, transmits, number: number as u32 });
             }
         }
