@@ -17,16 +17,12 @@ hbsim_base::table! {
         #[serde(flatten)]
         distribution: DistributionKind,
         /// A minimum that is added to every duration.
-        #[serde(skip_serializing_if = "is_zero")]
+        #[serde(skip_serializing_if = "Span::is_zero")]
         floor: Span = default(Span::ZERO),
         /// The maximum, including `floor`. Longer durations are reduced to it.
         cap: Option<Span> = optional(),
     }
     check LatencyDistribution::check;
-}
-
-fn is_zero(floor: &Span) -> bool {
-    *floor == Span::ZERO
 }
 
 impl LatencyDistribution {
@@ -41,7 +37,9 @@ impl LatencyDistribution {
 
     fn check(&mut self, table: &TableReader<'_>, _: &FileLoader) {
         let floor = self.floor;
-        if let Some(cap) = self.cap.filter(|cap| *cap <= floor) {
+        if let Some(cap) = self.cap
+            && cap <= floor
+        {
             let help = "raise cap or lower floor; for a constant latency write kind = \"constant\"";
             table.report("cap", format!("cap {cap} must exceed floor {floor}"), help);
         }
@@ -49,7 +47,8 @@ impl LatencyDistribution {
 
     /// The mean in seconds, if latencies above `limit` count as `limit`.
     pub(crate) fn capped_mean(&self, limit: f64) -> f64 {
-        let (floor, limit) = (self.floor.seconds(), limit.min(self.limit()));
+        let floor = self.floor.seconds();
+        let limit = limit.min(self.limit());
         if limit <= floor { limit } else { floor + self.distribution.capped_mean(limit - floor) }
     }
 
@@ -129,6 +128,9 @@ impl fmt::Display for LatencyDistribution {
         if self.floor > Span::ZERO {
             write!(f, ", floor {}", self.floor)?;
         }
-        self.cap.map_or(Ok(()), |cap| write!(f, ", cap {cap}"))
+        if let Some(cap) = self.cap {
+            write!(f, ", cap {cap}")?;
+        }
+        Ok(())
     }
 }

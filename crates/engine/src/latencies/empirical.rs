@@ -97,6 +97,7 @@ impl Empirical {
         if table.has_errors() {
             return;
         }
+
         let text = loader.load(&self.file).map_err(DurationFileError::from);
         let read = |text: Arc<str>| {
             self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit)
@@ -105,8 +106,12 @@ impl Empirical {
             Ok(durations) => durations,
             Err(DurationFileError { key, reason, help }) => return table.report(key, reason, help),
         };
+
         if self.format == Format::Ping {
-            values.iter_mut().for_each(|value| *value = Span::from_nanos(value.nanos() / 2));
+            // Ping measures round trips, but a latency is one way.
+            for value in &mut values {
+                *value = Span::from_nanos(value.nanos() / 2);
+            }
         }
         values.sort_unstable();
         self.durations = values.into();
@@ -151,6 +156,7 @@ impl Format {
         column: Option<&Column>,
         unit: Option<Unit>,
     ) -> Result<Vec<Span>, DurationFileError> {
+        // Skip a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
         let durations = match (self, column) {
             (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit),
@@ -168,6 +174,7 @@ impl Format {
         if !durations.is_empty() {
             return Ok(durations);
         }
+
         let (what, help) = match column {
             None => ("durations", "write one duration per line, such as 12.3ms"),
             Some(_) => ("rows", "write one row per duration"),

@@ -36,17 +36,25 @@ hbsim_base::table! {
         deviation: Option<Span> = optional().above(0).such_as("2ms").also_named("stddev"),
         /// Mean and standard deviation of the logarithm of the latency in seconds.
         #[serde(skip)]
-        logarithm: (f64, f64) => match (median, mean, deviation) {
+        logarithm: Logarithm => match (median, mean, deviation) {
             (Some(median), ..) => with_median(median, p99, sigma),
             (None, Some(mean), Some(deviation)) => with_moments(mean, deviation),
             _ => return None,
         },
         /// The same for the logarithm to base 2: `exp2` is a third faster than `exp`.
         #[serde(skip)]
-        binary: (f64, f64) => (logarithm.0 * LOG2_E, logarithm.1 * LOG2_E),
+        binary: Logarithm =>
+            Logarithm { mu: logarithm.mu * LOG2_E, sigma: logarithm.sigma * LOG2_E },
     }
     one_of [median p99] or [median sigma] or [mean deviation];
     check LogNormal::check;
+}
+
+/// The mean and the standard deviation of the logarithm of a latency, which is normal.
+#[derive(Clone, Copy, Debug)]
+struct Logarithm {
+    mu: f64,
+    sigma: f64,
 }
 
 /// Below this standard deviation of the logarithm, latencies are practically constant.
@@ -54,28 +62,28 @@ const MIN_SPREAD: f64 = 1e-6;
 /// Above it, they are practically infinite.
 const MAX_SPREAD: f64 = 20.0;
 
-fn with_median(median: Span, p99: Option<Span>, sigma: Option<f64>) -> (f64, f64) {
+fn with_median(median: Span, p99: Option<Span>, sigma: Option<f64>) -> Logarithm {
     let mu = libm::log(median.seconds());
     let from_p99 = |p99: Span| (libm::log(p99.seconds()) - mu) / normal_quantile(0.99);
-    (mu, sigma.or(p99.map(from_p99)).unwrap_or_default())
+    Logarithm { mu, sigma: sigma.or(p99.map(from_p99)).unwrap_or_default() }
 }
 
-fn with_moments(mean: Span, deviation: Span) -> (f64, f64) {
+fn with_moments(mean: Span, deviation: Span) -> Logarithm {
     let relative = deviation.seconds() / mean.seconds();
     let variance = libm::log1p(relative * relative);
-    (libm::log(mean.seconds()) - 0.5 * variance, variance.sqrt())
+    Logarithm { mu: libm::log(mean.seconds()) - 0.5 * variance, sigma: variance.sqrt() }
 }
 
 impl LogNormal {
     /// The latency that is `z` standard deviations above the median.
     #[inline]
     fn latency_at(&self, z: f64) -> Span {
-        let (mu, sigma) = self.binary;
+        let Logarithm { mu, sigma } = self.binary;
         Span::from_seconds(libm::exp2(mu + sigma * z))
     }
 
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        let (_, spread) = self.logarithm;
+        let spread = self.logarithm.sigma;
         let help = "for a constant latency write kind = \"constant\"";
         if let (Some(median), Some(p99)) = (self.median, self.p99)
             && p99 <= median
@@ -103,23 +111,23 @@ impl DurationDistribution for LogNormal {
     }
 
     fn cdf(&self, seconds: f64) -> f64 {
-        let (mu, sigma) = self.logarithm;
+        let Logarithm { mu, sigma } = self.logarithm;
         normal_cdf((libm::log(seconds) - mu) / sigma)
     }
 
     fn tail(&self, seconds: f64) -> f64 {
-        let (mu, sigma) = self.logarithm;
+        let Logarithm { mu, sigma } = self.logarithm;
         normal_cdf((mu - libm::log(seconds)) / sigma)
     }
 
     fn quantile(&self, level: f64) -> f64 {
-        let (mu, sigma) = self.logarithm;
+        let Logarithm { mu, sigma } = self.logarithm;
         libm::exp(mu + sigma * normal_quantile(level))
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
         // Weighting each latency by itself shifts the normal distribution by sigma.
-        let (mu, sigma) = self.logarithm;
+        let Logarithm { mu, sigma } = self.logarithm;
         let z = (libm::log(limit) - mu) / sigma;
         let mean = libm::exp(mu + 0.5 * sigma * sigma);
         mean * normal_cdf(z - sigma) + capped_share(limit, normal_cdf(-z))
@@ -137,7 +145,9 @@ impl Sampler for LogNormal {
         const USUAL_Z: f64 = 2.05;
         const ROUNDING_MARGIN: f64 = 0.001;
         let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);
+        // The bound must not move an arrival into the next second.
         let latest_in_second = Span::SECOND.nanos().saturating_sub(bound.nanos());
+
         for time in times {
             let z: f64 = StandardNormal.sample(&mut random.at(*time));
             let is_usual = z < USUAL_Z && time.nanos() % Span::SECOND.nanos() < latest_in_second;
@@ -156,8 +166,13 @@ impl fmt::Display for LogNormal {
             ("deviation", self.deviation),
         ];
         for (key, duration) in durations {
-            duration.map_or(Ok(()), |duration| write!(f, ", {key} {duration}"))?;
+            if let Some(duration) = duration {
+                write!(f, ", {key} {duration}")?;
+            }
         }
-        self.sigma.map_or(Ok(()), |sigma| write!(f, ", sigma {sigma}"))
+        if let Some(sigma) = self.sigma {
+            write!(f, ", sigma {sigma}")?;
+        }
+        Ok(())
     }
 }

@@ -74,19 +74,25 @@ impl DurationDistribution for Mixture {
     }
 
     fn quantile(&self, level: f64) -> f64 {
-        let quantiles = self.parts.iter().map(|part| part.distribution.quantile(level));
-        let (low, high) = quantiles
-            .fold((f64::INFINITY, 0.0f64), |(low, high), value| (low.min(value), high.max(value)));
-        // At the ends: the lowest and the highest of all parts.
+        // The quantile lies between the lowest and the highest quantile of the parts.
+        let mut low = f64::INFINITY;
+        let mut high = 0.0_f64;
+        for part in &self.parts {
+            let quantile = part.distribution.quantile(level);
+            low = low.min(quantile);
+            high = high.max(quantile);
+        }
         if level <= 0.0 {
             return low;
         }
         if level >= 1.0 {
             return high;
         }
+
         // Positive floats are ordered like their bits. So bisecting the bits finds the smallest
         // float at which the level is reached.
-        let (mut low, mut high) = (low.to_bits(), high.to_bits());
+        let mut low = low.to_bits();
+        let mut high = high.to_bits();
         while low < high {
             let middle = low.midpoint(high);
             if self.cdf(f64::from_bits(middle)) >= level {

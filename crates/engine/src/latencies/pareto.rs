@@ -58,6 +58,8 @@ impl DurationDistribution for Pareto {
         if limit <= self.scale_seconds {
             return limit;
         }
+
+        // The mean is `scale` plus the integral of the tail from `scale` to the limit.
         let logarithm = libm::log(limit / self.scale_seconds);
         let excess = self.shape - 1.0;
         let tail =

@@ -62,23 +62,21 @@ pub(super) fn parse_duration(
     item: &str,
 ) -> Result<Span, (String, String)> {
     let quoted_text = quoted(text);
-    let error = |reason: String, help: String| Err((reason, help));
+
     match (text.parse::<f64>(), unit) {
         (Ok(number), Some(unit)) => {
             let seconds = number * unit.seconds();
             if (0.0..=Span::LONGEST.seconds()).contains(&seconds) {
                 return Ok(Span::from_seconds(seconds));
             }
-            error(
-                format!("{quoted_text} is not a valid duration"),
-                "a duration is between 0 and ten years".to_owned(),
-            )
+            let help = "a duration is between 0 and ten years";
+            Err((format!("{quoted_text} is not a valid duration"), help.to_owned()))
         }
         (Ok(_), None) => {
             let help = "add the unit of all values: unit = \"ms\" (or ns, us, s)";
-            error(format!("{quoted_text} is a number without a unit"), help.to_owned())
+            Err((format!("{quoted_text} is a number without a unit"), help.to_owned()))
         }
-        (Err(_), None) => text.parse().or_else(|why| {
+        (Err(_), None) => text.parse().map_err(|why| {
             let reason = match why {
                 ParseSpanError::TooPrecise(_) | ParseSpanError::TooLong => why.to_string(),
                 _ => format!("{quoted_text} is not a duration"),
@@ -86,7 +84,7 @@ pub(super) fn parse_duration(
             let help = format!(
                 "write one duration per {item}, such as 12.3ms; put # before headings and comments"
             );
-            error(reason, help)
+            (reason, help)
         }),
         (Err(_), Some(_)) => {
             let help = if text.parse::<Span>().is_ok() {
@@ -96,7 +94,7 @@ pub(super) fn parse_duration(
                     "write one number per {item}, such as 12.3; put # before headings and comments"
                 )
             };
-            error(format!("{quoted_text} is not a number"), help)
+            Err((format!("{quoted_text} is not a number"), help))
         }
     }
 }

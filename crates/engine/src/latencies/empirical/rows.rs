@@ -43,6 +43,8 @@ pub(super) fn read_column(
         .trim(Trim::All)
         .from_reader(text.as_bytes());
     let mut durations = Vec::new();
+
+    // The position of a named column is only known after the first row, which is the heading.
     let mut position = match column {
         Column::Numbered(number) => Some(*number as usize - 1),
         Column::Named(_) => None,
@@ -57,20 +59,19 @@ pub(super) fn read_column(
             position = Some(column_index(file, &row, column)?);
             continue;
         };
+
         let cell = cell_of(&row, position).and_then(|cell| parse_duration(cell, unit, "cell"));
         match cell {
             Ok(value) => durations.push(value),
-            Err((reason, help)) => {
-                let is_first = durations.is_empty();
-                let help = if is_first
+            Err((reason, mut help)) => {
+                let may_be_heading = durations.is_empty()
                     && matches!(column, Column::Numbered(_))
-                    && row.get(position).is_some()
-                {
-                    "if this line is a heading, write the name of the column: column = \"…\""
-                        .to_owned()
-                } else {
-                    help
-                };
+                    && row.get(position).is_some();
+                if may_be_heading {
+                    help =
+                        "if this line is a heading, write the name of the column: column = \"…\""
+                            .to_owned();
+                }
                 return Err(DurationFileError::line(file, line_of(text, &row), &reason, help));
             }
         }

@@ -2,7 +2,7 @@
 
 use hbsim_base::units::Span;
 
-use super::{DISTRIBUTIONS, distribution};
+use super::{DISTRIBUTIONS, Example, distribution};
 use crate::protocol::{Latency, RandomPurpose, RandomStreams};
 
 const DRAWS: usize = 200_000;
@@ -14,7 +14,7 @@ fn draws(distribution: &impl Latency) -> Vec<Span> {
 
 #[test]
 fn draws_follow_the_cdf() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         let mut draws = draws(&distribution);
         draws.sort_unstable();
@@ -29,6 +29,8 @@ fn draws_follow_the_cdf() {
             draws_below += equal.len();
             distance = distance.max((share(draws_below) - calculated(nanos + 0.5)).abs());
         }
+
+        // The critical value of the Kolmogorov–Smirnov test at a level of 0.1 %.
         let allowed = 1.95 / (DRAWS as f64).sqrt();
         assert!(
             distance < allowed,
@@ -39,14 +41,15 @@ fn draws_follow_the_cdf() {
 
 #[test]
 fn draws_follow_the_mean() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         let seconds: Vec<f64> = draws(&distribution).into_iter().map(Span::seconds).collect();
         let mean = seconds.iter().sum::<f64>() / DRAWS as f64;
         let squares: f64 =
             seconds.iter().map(|duration| (duration - mean) * (duration - mean)).sum();
         let error = (squares / DRAWS as f64).sqrt() / (DRAWS as f64).sqrt();
-        let (difference, allowed) = ((mean - distribution.mean()).abs(), 4.0 * error + 1e-9);
+        let difference = (mean - distribution.mean()).abs();
+        let allowed = 4.0 * error + 1e-9;
         assert!(
             difference < allowed,
             "{distribution}: drawn {mean}, calculated {}, error {error}",
@@ -57,9 +60,10 @@ fn draws_follow_the_mean() {
 
 #[test]
 fn draws_are_between_the_lowest_and_highest_latency() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
-        let (min, max) = (distribution.quantile(0.0), distribution.quantile(1.0));
+        let min = distribution.quantile(0.0);
+        let max = distribution.quantile(1.0);
         for draw in draws(&distribution) {
             let seconds = draw.seconds();
             assert!(min - 1e-9 <= seconds && seconds <= max + 1e-9, "{distribution}: {draw}");
@@ -69,7 +73,7 @@ fn draws_are_between_the_lowest_and_highest_latency() {
 
 #[test]
 fn the_cdf_reaches_each_level_at_its_quantile() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         for level in [1e-6, 0.001, 0.1, 0.25, 1.0 / 3.0, 0.5, 0.75, 0.9, 0.99, 0.9999, 1.0] {
             let duration = distribution.quantile(level);
@@ -92,7 +96,7 @@ fn the_cdf_reaches_each_level_at_its_quantile() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_mean_is_the_area_above_the_cdf() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         for cap in ["5.5ms", "17ms", "60ms", "900ms"] {
             let lines =
                 keys.lines().filter(|line| !line.starts_with("cap")).collect::<Vec<_>>().join("\n");
@@ -122,7 +126,7 @@ fn the_mean_is_the_area_above_the_cdf() {
 
 #[test]
 fn arguments_out_of_range_are_handled() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         assert_eq!(distribution.cdf(f64::INFINITY), 1.0, "{distribution}");
         for value in [f64::NEG_INFINITY, -1.0, -1e-9, f64::NAN] {
@@ -188,7 +192,7 @@ fn extreme_parameters_give_valid_numbers() {
 
 #[test]
 fn the_tail_is_one_minus_the_cdf() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         for level in [0.0, 0.001, 0.3, 0.5, 0.9, 0.999, 1.0] {
             let duration = distribution.quantile(level);

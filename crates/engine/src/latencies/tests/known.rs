@@ -2,139 +2,162 @@
 
 use hbsim_base::units::Span;
 
-use super::{DISTRIBUTIONS, distribution};
+use super::{DISTRIBUTIONS, Example, distribution};
 use crate::protocol::{Latency, RandomPurpose, RandomStreams};
 
-/// Keys; a latency and its cdf; a level and its quantile; the mean.
-type Row = (&'static str, (f64, f64), (f64, f64), f64);
+/// What is known of a distribution. Latencies are in seconds.
+struct Known {
+    keys: &'static str,
+    /// A latency, and the probability that it is not exceeded.
+    cdf: (f64, f64),
+    /// A level, and its quantile.
+    quantile: (f64, f64),
+    mean: f64,
+}
 
-const EXPECTED_VALUES: &[Row] = &[
+const EXPECTED_VALUES: &[Known] = &[
     // lognormal(m, s), exp(m), uniform(a, b), gamma(shape, scale).
-    (
-        "kind = \"log-normal\"\nmean = \"50ms\"\ndeviation = \"20ms\"",
-        (0.08, 0.921_115_225_945_52),
-        (0.99, 0.113_754_872_973_17),
-        0.05,
-    ),
-    (
-        "kind = \"exponential\"\nmean = \"20ms\"",
-        (0.05, 0.917_915_001_376_1),
-        (0.99, 0.092_103_403_719_762),
-        0.02,
-    ),
-    ("kind = \"uniform\"\nmin = \"5ms\"\nmax = \"15ms\"", (0.0075, 0.25), (0.9, 0.014), 0.01),
-    (
-        "kind = \"gamma\"\nmean = \"20ms\"\nshape = 2.5",
-        (0.05, 0.971_456_876_673_83),
-        (0.99, 0.060_345_089_877_556),
-        0.02,
-    ),
-    ("kind = \"constant\"\nvalue = \"10ms\"", (0.01, 1.0), (0.5, 0.01), 0.01),
+    Known {
+        keys: "kind = 'log-normal'\nmean = '50ms'\ndeviation = '20ms'",
+        cdf: (0.08, 0.921_115_225_945_52),
+        quantile: (0.99, 0.113_754_872_973_17),
+        mean: 0.05,
+    },
+    Known {
+        keys: "kind = 'exponential'\nmean = '20ms'",
+        cdf: (0.05, 0.917_915_001_376_1),
+        quantile: (0.99, 0.092_103_403_719_762),
+        mean: 0.02,
+    },
+    Known {
+        keys: "kind = 'uniform'\nmin = '5ms'\nmax = '15ms'",
+        cdf: (0.0075, 0.25),
+        quantile: (0.9, 0.014),
+        mean: 0.01,
+    },
+    Known {
+        keys: "kind = 'gamma'\nmean = '20ms'\nshape = 2.5",
+        cdf: (0.05, 0.971_456_876_673_83),
+        quantile: (0.99, 0.060_345_089_877_556),
+        mean: 0.02,
+    },
+    Known {
+        keys: "kind = 'constant'\nvalue = '10ms'",
+        cdf: (0.01, 1.0),
+        quantile: (0.5, 0.01),
+        mean: 0.01,
+    },
     // lomax(2.5, 1) at 5 is this distribution at 6.
-    (
-        "kind = \"pareto\"\nscale = \"1s\"\nshape = 2.5",
-        (6.0, 0.988_659_769_709_34),
-        (0.99, 6.309_573_444_801_9),
-        1.666_666_666_666_7,
-    ),
+    Known {
+        keys: "kind = 'pareto'\nscale = '1s'\nshape = 2.5",
+        cdf: (6.0, 0.988_659_769_709_34),
+        quantile: (0.99, 6.309_573_444_801_9),
+        mean: 1.666_666_666_666_7,
+    },
     // Other distributions, and caps.
-    (
-        "kind = \"log-normal\"\nmean = \"50ms\"\ndeviation = \"20ms\"\ncap = \"60ms\"",
-        (0.055, 0.670_039_706_470_81),
-        (0.5, 0.046_423_834_544_263),
-        0.045_689_718_267_095,
-    ),
-    (
-        "kind = \"log-normal\"\nmedian = \"50ms\"\nsigma = 0.4",
-        (0.1, 0.958_440_429_129_59),
-        (0.999, 0.172_106_922_806_28),
-        0.054_164_353_383_748,
-    ),
-    (
-        "kind = \"log-normal\"\nmedian = \"50ms\"\np99 = \"120ms\"",
-        (0.03, 0.087_327_647_298_974),
-        (0.9, 0.080_988_416_157_48),
-        0.053_668_927_803_011,
-    ),
-    (
-        "kind = \"log-normal\"\nmedian = \"50ms\"\np99 = \"120ms\"",
-        (0.12, 0.99),
-        (0.99, 0.12),
-        0.053_668_927_803_011,
-    ),
-    (
-        "kind = \"exponential\"\nmean = \"20ms\"\nfloor = \"5ms\"\ncap = \"40ms\"",
-        (0.025, 0.632_120_558_828_56),
-        (0.5, 0.018_862_943_611_199),
-        0.021_524_521_130_991,
-    ),
-    (
-        "kind = \"gamma\"\nmean = \"20ms\"\nshape = 2.5\ncap = \"30ms\"",
-        (0.01, 0.223_504_928_876_68),
-        (0.25, 0.010_698_411_237_729),
-        0.018_006_156_887_122,
-    ),
-    (
-        "kind = \"gamma\"\nmean = \"20ms\"\nshape = 0.3",
-        (0.001, 0.314_997_812_793_25),
-        (0.9, 0.058_987_384_890_683),
-        0.02,
-    ),
-    (
-        "kind = \"weibull\"\nscale = \"20ms\"\nshape = 0.7",
-        (0.05, 0.850_303_367_429_85),
-        (0.99, 0.177_224_528_854_78),
-        0.025_316_470_121_146,
-    ),
-    (
-        "kind = \"weibull\"\nscale = \"20ms\"\nshape = 0.7\ncap = \"30ms\"",
-        (0.01, 0.459_668_374_526_81),
-        (0.25, 0.003_373_248_062_070_5),
-        0.014_639_373_658_327,
-    ),
-    (
-        "kind = \"pareto\"\nscale = \"1s\"\nshape = 2.5\ncap = \"4s\"",
-        (2.0, 0.823_223_304_703_36),
-        (0.5, 1.319_507_910_772_9),
-        1.583_333_333_333_3,
-    ),
-    (
-        "kind = \"pareto\"\nscale = \"10ms\"\nshape = 1\ncap = \"2s\"",
-        (0.05, 0.8),
-        (0.9, 0.1),
-        0.062_983_173_665_48,
-    ),
-    (
-        "kind = \"normal\"\nmean = \"30ms\"\ndeviation = \"20ms\"",
-        (0.01, 0.158_655_253_931_46),
-        (0.99, 0.076_526_957_480_817),
-        0.030_586_135_875_252,
-    ),
-    (
-        "kind = \"normal\"\nmean = \"30ms\"\ndeviation = \"20ms\"\ncap = \"40ms\"",
-        (0.02, 0.308_537_538_725_99),
-        (0.1, 0.004_368_968_689_108),
-        0.026_630_204_727_226,
-    ),
-    ("kind = \"empirical\"\nfile = \"durations.txt\"", (0.0015, 0.6), (0.8, 0.0123), 0.053_24),
-    (
-        "kind = \"empirical\"\nfile = \"numbers.txt\"\nunit = \"ms\"",
-        (0.2, 0.75),
-        (0.5, 0.001),
-        0.066_05,
-    ),
-    (
-        "kind = \"mixture\"\nparts = [{ weight = 9, kind = \"constant\", value = \"1ms\" }, \
-      { weight = 1, kind = \"uniform\", min = \"0s\", max = \"10ms\" }]",
-        (0.001, 0.91),
-        (0.95, 0.005),
-        0.001_4,
-    ),
+    Known {
+        keys: "kind = 'log-normal'\nmean = '50ms'\ndeviation = '20ms'\ncap = '60ms'",
+        cdf: (0.055, 0.670_039_706_470_81),
+        quantile: (0.5, 0.046_423_834_544_263),
+        mean: 0.045_689_718_267_095,
+    },
+    Known {
+        keys: "kind = 'log-normal'\nmedian = '50ms'\nsigma = 0.4",
+        cdf: (0.1, 0.958_440_429_129_59),
+        quantile: (0.999, 0.172_106_922_806_28),
+        mean: 0.054_164_353_383_748,
+    },
+    Known {
+        keys: "kind = 'log-normal'\nmedian = '50ms'\np99 = '120ms'",
+        cdf: (0.03, 0.087_327_647_298_974),
+        quantile: (0.9, 0.080_988_416_157_48),
+        mean: 0.053_668_927_803_011,
+    },
+    Known {
+        keys: "kind = 'log-normal'\nmedian = '50ms'\np99 = '120ms'",
+        cdf: (0.12, 0.99),
+        quantile: (0.99, 0.12),
+        mean: 0.053_668_927_803_011,
+    },
+    Known {
+        keys: "kind = 'exponential'\nmean = '20ms'\nfloor = '5ms'\ncap = '40ms'",
+        cdf: (0.025, 0.632_120_558_828_56),
+        quantile: (0.5, 0.018_862_943_611_199),
+        mean: 0.021_524_521_130_991,
+    },
+    Known {
+        keys: "kind = 'gamma'\nmean = '20ms'\nshape = 2.5\ncap = '30ms'",
+        cdf: (0.01, 0.223_504_928_876_68),
+        quantile: (0.25, 0.010_698_411_237_729),
+        mean: 0.018_006_156_887_122,
+    },
+    Known {
+        keys: "kind = 'gamma'\nmean = '20ms'\nshape = 0.3",
+        cdf: (0.001, 0.314_997_812_793_25),
+        quantile: (0.9, 0.058_987_384_890_683),
+        mean: 0.02,
+    },
+    Known {
+        keys: "kind = 'weibull'\nscale = '20ms'\nshape = 0.7",
+        cdf: (0.05, 0.850_303_367_429_85),
+        quantile: (0.99, 0.177_224_528_854_78),
+        mean: 0.025_316_470_121_146,
+    },
+    Known {
+        keys: "kind = 'weibull'\nscale = '20ms'\nshape = 0.7\ncap = '30ms'",
+        cdf: (0.01, 0.459_668_374_526_81),
+        quantile: (0.25, 0.003_373_248_062_070_5),
+        mean: 0.014_639_373_658_327,
+    },
+    Known {
+        keys: "kind = 'pareto'\nscale = '1s'\nshape = 2.5\ncap = '4s'",
+        cdf: (2.0, 0.823_223_304_703_36),
+        quantile: (0.5, 1.319_507_910_772_9),
+        mean: 1.583_333_333_333_3,
+    },
+    Known {
+        keys: "kind = 'pareto'\nscale = '10ms'\nshape = 1\ncap = '2s'",
+        cdf: (0.05, 0.8),
+        quantile: (0.9, 0.1),
+        mean: 0.062_983_173_665_48,
+    },
+    Known {
+        keys: "kind = 'normal'\nmean = '30ms'\ndeviation = '20ms'",
+        cdf: (0.01, 0.158_655_253_931_46),
+        quantile: (0.99, 0.076_526_957_480_817),
+        mean: 0.030_586_135_875_252,
+    },
+    Known {
+        keys: "kind = 'normal'\nmean = '30ms'\ndeviation = '20ms'\ncap = '40ms'",
+        cdf: (0.02, 0.308_537_538_725_99),
+        quantile: (0.1, 0.004_368_968_689_108),
+        mean: 0.026_630_204_727_226,
+    },
+    Known {
+        keys: "kind = 'empirical'\nfile = 'durations.txt'",
+        cdf: (0.0015, 0.6),
+        quantile: (0.8, 0.0123),
+        mean: 0.053_24,
+    },
+    Known {
+        keys: "kind = 'empirical'\nfile = 'numbers.txt'\nunit = 'ms'",
+        cdf: (0.2, 0.75),
+        quantile: (0.5, 0.001),
+        mean: 0.066_05,
+    },
+    Known {
+        keys: "kind = 'mixture'\nparts = [{ weight = 9, kind = 'constant', value = '1ms' }, \
+      { weight = 1, kind = 'uniform', min = '0s', max = '10ms' }]",
+        cdf: (0.001, 0.91),
+        quantile: (0.95, 0.005),
+        mean: 0.001_4,
+    },
 ];
 
 #[test]
 fn cdf_quantile_and_mean_have_the_expected_values() {
-    for (keys, (duration, share), (level, quantile), mean) in EXPECTED_VALUES {
+    for Known { keys, cdf: (duration, share), quantile: (level, quantile), mean } in EXPECTED_VALUES
+    {
         let distribution = distribution(keys);
         for (what, actual, expected) in [
             ("cdf", distribution.cdf(*duration), *share),
@@ -185,11 +208,11 @@ fn levels_0_and_1_are_the_lowest_and_highest_latency() {
 #[test]
 fn draws_never_change() {
     let mut wrong = String::new();
-    for (keys, pinned) in DISTRIBUTIONS {
+    for Example { keys, first_draws_ns } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         let source = RandomStreams::new(1, 0).of(RandomPurpose::Latency);
         let draws = [0, 1, 2].map(|number| distribution.sample(&mut source.at(0, number)).nanos());
-        if draws != *pinned {
+        if draws != *first_draws_ns {
             wrong += &format!("{distribution}: {draws:?}\n");
         }
     }

@@ -2,7 +2,7 @@
 
 use hbsim_base::config::Table;
 
-use super::{DISTRIBUTIONS, distribution, folder, read_in};
+use super::{DISTRIBUTIONS, Example, distribution, folder, read_in};
 use crate::protocol::Latency;
 
 /// keys; error message; suggestion
@@ -163,13 +163,13 @@ fn all_errors_are_reported_together() {
 
 #[test]
 fn a_distribution_can_be_read_back() {
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let distribution = distribution(keys);
         let printed = toml::to_string(&distribution).unwrap();
         let read_back = self::distribution(&printed);
         assert_eq!(format!("{read_back:?}"), format!("{distribution:?}"), "{printed}");
-        let (mut expected_lines, mut printed_lines): (Vec<&str>, Vec<&str>) =
-            (sorted(keys), sorted(&printed));
+        let mut expected_lines = sorted(keys);
+        let mut printed_lines = sorted(&printed);
         if !keys.contains("parts") {
             expected_lines.retain(|line| !line.is_empty());
             printed_lines.retain(|line| !line.is_empty());
@@ -191,7 +191,7 @@ fn a_distribution_in_a_scenario_can_be_read_back() {
         latency: super::LatencyDistribution,
         seed: u64,
     }
-    for (keys, _) in DISTRIBUTIONS {
+    for Example { keys, .. } in DISTRIBUTIONS {
         let printed = toml::to_string(&Scenario { latency: distribution(keys), seed: 1 }).unwrap();
         let document = hbsim_base::config::Document::parse("resolved.toml", &printed).unwrap();
         let latency = document.root().get(&["latency".to_owned()]).expect("it was written");
