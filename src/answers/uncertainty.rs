@@ -6,7 +6,7 @@
 use hbsim_base::statistics::{self, Bursts, Estimate, Interval};
 use hbsim_base::units::{format_number, round_with};
 use hbsim_sim::results::{Estimates, Metric, RunRecord};
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{Scenario, worst_burst};
 
 use super::charts::{is_bound, upper_bound};
 
@@ -29,7 +29,7 @@ pub(super) fn burst_sentence(
         return None;
     }
 
-    let (fault, nodes) = scenario.worst_burst()?;
+    let (fault, nodes) = worst_burst(scenario)?;
     Some(format!(
         "The upper limit of false positives is high, because {fault} can evict {nodes} nodes at once."
     ))

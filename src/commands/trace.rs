@@ -8,7 +8,7 @@ use hbsim_base::error::Error;
 use hbsim_base::units::{Span, Time, TimeRange, exact_seconds};
 use hbsim_sim::events::{EventFilter, EventSelector, RecordedEvents};
 use hbsim_sim::model::NodeId;
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{Scenario, select_nodes};
 use hbsim_sim::single_run::{TracedRun, protocol_error, run_traced};
 use hbsim_sim::trace::Trace;
 
@@ -124,7 +124,7 @@ fn selector(
         TracedNodes::Of(selectors) => ("of", selectors),
         TracedNodes::Among(selectors) => ("among", selectors),
     };
-    let ranges = scenario.select_nodes(&format!("--{option}"), selectors)?;
+    let ranges = select_nodes(scenario, &format!("--{option}"), selectors)?;
     let is_selected =
         move |(_, node): (&str, NodeId)| ranges.iter().any(|range| range.contains(&node.0));
     let selects: EventSelector = match nodes {

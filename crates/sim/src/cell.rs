@@ -1,7 +1,9 @@
 //! What the runner returns for a scenario, and what answers describe.
 
+use hbsim_base::error::Error;
 use hbsim_engine::metrics::RunRecord;
 
+use crate::runner::{Journal, Plan, missing_runs};
 use crate::scenario::Scenario;
 
 /// A cell and its runs.
@@ -11,4 +13,29 @@ pub struct CellResult {
     /// The runs, in the order of their numbers, without their details. There are none if a
     /// message is too large for UDP.
     pub records: Vec<RunRecord>,
+}
+
+impl CellResult {
+    /// Reads all runs of a cell.
+    pub fn read(plan: &Plan, cell: u32, journal: &mut Journal) -> Result<CellResult, Error> {
+        let scenario = plan.scenario(cell)?;
+        let mut records = Vec::new();
+        for run in 0..plan.replications(plan.group_of(cell)) {
+            let id = plan.run_id(cell, run);
+            if !journal.contains(id) {
+                return Err(missing_runs());
+            }
+            let mut record = journal.record(id, &scenario)?;
+            record.drop_details();
+            // The record may come from a plan with more runs, which together covered more time.
+            record.possible.stands_for_long_term =
+                record.possible.stands_for_long_term && scenario.shows_long_term();
+            records.push(record);
+        }
+
+        if records.iter().any(|record| record.traffic.too_large.is_some()) {
+            records.clear();
+        }
+        Ok(CellResult { scenario, records })
+    }
 }

@@ -1,7 +1,6 @@
 //! Estimates the messages and the memory of a run before it starts. Its time can only be measured.
 
 mod detector;
-mod tables;
 #[cfg(test)]
 mod tests;
 
@@ -52,44 +51,49 @@ impl RunCost {
         let topology = scenario.topology_model();
         let interval = scenario.heartbeat_timing().interval.seconds()
             * (1.0 + topology.heartbeat_schedule.mean_jitter());
-        let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
+        let members = f64::from(cluster.members);
+        let nodes = f64::from(cluster.nodes());
+        let intervals = scenario.duration.seconds() / interval;
+
         let mut cost = cost_of_member(scenario);
-        if cost.table_entries > 0.0 && scenario.duration.seconds() / interval > f64::from(u16::MAX)
-        {
+        let has_tables = cost.table_entries > 0.0;
+        if has_tables && intervals > f64::from(u16::MAX) {
             // The heartbeat counters in tables need 32 bits instead of 16.
-            (cost.bytes, cost.payload_bytes) = (2.0 * cost.bytes, 2.0 * cost.payload_bytes);
+            cost.bytes *= 2.0;
+            cost.payload_bytes *= 2.0;
         }
-        let heartbeats = members * (scenario.duration.seconds() / interval);
-        let fault_changes = expected_fault_changes(scenario);
-        let footprint = footprint_of(scenario);
-        let kinds = scenario.topology.message_kinds().len() as f64;
+
+        let heartbeat_messages = members * intervals * cost.messages;
         let copies = MessageCopies::of(&scenario.network);
-        let in_flight = cost.messages * copies.time_in_flight_s(scenario.duration) / interval;
+        let in_flight_per_member =
+            cost.messages * copies.time_in_flight_s(scenario.duration) / interval;
+        let fault_changes = scenario.expected_fault_events();
+        let queued_events = members * (cost.timers + in_flight_per_member) + fault_changes;
+
         // Most topologies use the same links in every interval. Those with random targets may use
         // the links of all pairs.
-        let heartbeat_messages = heartbeats * cost.messages;
-        let fixed_links = members * cost.messages * 2.0;
-        let links = if scenario.topology_properties().detects_failures_itself()
-            || cost.table_entries > 0.0
-        {
+        let links = if scenario.topology_properties().detects_failures_itself() || has_tables {
             (nodes * nodes).min(heartbeat_messages)
         } else {
-            fixed_links
+            members * cost.messages * 2.0
         };
-        let queued_events = members * (cost.timers + in_flight) + fault_changes;
+
+        let footprint = footprint_of(scenario);
+        let kinds = scenario.topology.message_kinds().len() as f64;
         let seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
         let detector_cost = DetectorCost::of(scenario);
         let memory_bytes = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64
             + members * footprint.periodic_timer as f64
             + members * cost.bytes
-            + members * in_flight * cost.payload_bytes * QUEUE_SLACK
+            + members * in_flight_per_member * cost.payload_bytes * QUEUE_SLACK
             + queued_events * footprint.event as f64 * QUEUE_SLACK
             + copies.link_state_bytes(links, nodes)
-            + copies.connection_bytes(links.min(members * in_flight))
+            + copies.connection_bytes(links.min(members * in_flight_per_member))
             + fault_changes * BYTES_PER_CHANGE
             + seconds * (kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
             + FIXED_BYTES
             + detector_cost.memory_bytes;
+
         let total = RunCost {
             messages: heartbeat_messages * copies.sent,
             fault_changes,
@@ -104,18 +108,15 @@ impl RunCost {
     }
 
     /// The cost of simulations that share their traffic.
-    pub(crate) fn combined(alone: impl Iterator<Item = (RunCost, DetectorCost)>) -> RunCost {
-        let add = |(sum, _): (RunCost, DetectorCost),
-                   (one, detector_cost): (RunCost, DetectorCost)| {
-            let sum = RunCost {
-                memory_bytes: sum.memory_bytes + detector_cost.memory_bytes,
-                pair_bytes: sum.pair_bytes + one.pair_bytes,
-                kept_bytes: sum.kept_bytes + one.kept_bytes,
-                ..sum
-            };
-            (sum, detector_cost)
-        };
-        alone.reduce(add).map_or(RunCost::default(), |(sum, _)| sum)
+    pub(crate) fn combined(mut alone: impl Iterator<Item = (RunCost, DetectorCost)>) -> RunCost {
+        let Some((mut sum, _)) = alone.next() else { return RunCost::default() };
+        // The first run pays for the traffic. Each further one only adds its detector and record.
+        for (run, detector) in alone {
+            sum.memory_bytes += detector.memory_bytes;
+            sum.pair_bytes += run.pair_bytes;
+            sum.kept_bytes += run.kept_bytes;
+        }
+        sum
     }
 
     /// How many runs fit into `memory` bytes at once; at least one.
@@ -158,27 +159,23 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     }
     let cluster = scenario.cluster();
     let members = f64::from(cluster.members);
+
     let (crashes, others): (Vec<_>, Vec<_>) =
         scenario.faults.iter().partition(|fault| fault.stops_nodes());
     let events =
         |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
-    let followed = crashes.iter().map(events).sum::<f64>() / 2.0
-        + FollowedMembers::expected_sample(
-            members,
-            others.iter().filter(|fault| events(fault) > 1.0).count(),
-        );
-    let share = (followed / members).min(1.0);
-    let [table_entries, bytes, payload_bytes] =
-        [cost.table_entries, cost.bytes, cost.payload_bytes].map(|all| share * all);
-    Cost { table_entries, bytes, payload_bytes, ..cost }
-}
+    // Every member that crashes is followed. A crash has two events: its start and its end.
+    let crashed = crashes.iter().map(events).sum::<f64>() / 2.0;
+    let other_faults = others.iter().filter(|fault| events(fault) > 1.0).count();
+    let followed = crashed + FollowedMembers::expected_sample(members, other_faults);
 
-/// The expected number of state changes that faults cause.
-fn expected_fault_changes(scenario: &Scenario) -> f64 {
-    let cluster = scenario.cluster();
-    let of =
-        |fault: &FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
-    scenario.faults.iter().map(of).sum()
+    let share = (followed / members).min(1.0);
+    Cost {
+        table_entries: share * cost.table_entries,
+        bytes: share * cost.bytes,
+        payload_bytes: share * cost.payload_bytes,
+        ..cost
+    }
 }
 
 /// How many copies of one message travel through the network.
@@ -215,14 +212,14 @@ impl MessageCopies<'_> {
     /// Memory for the state of links with bursts and, for each node, whether its links have
     /// overrides.
     fn link_state_bytes(&self, links: f64, nodes: f64) -> f64 {
-        let network = self.network;
         const BYTES_PER_NAME: f64 = 48.0;
-        const BYTES_PER_CHAIN: f64 = 2.0 + BYTES_PER_NAME;
+        const BYTES_PER_BURST_STATE: f64 = 2.0 + BYTES_PER_NAME;
         const BYTES_PER_NODE: f64 = 16.0;
-        let has_chains = network.deliveries().any(|delivery| delivery.bursts.is_some());
-        let each = if has_chains { BYTES_PER_CHAIN } else { 0.0 };
-        let overrides = if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
-        links * self.sent * each + overrides
+
+        let has_bursts = self.network.deliveries().any(|delivery| delivery.bursts.is_some());
+        let per_link = if has_bursts { BYTES_PER_BURST_STATE } else { 0.0 };
+        let overrides = if self.network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
+        links * self.sent * per_link + overrides
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hbsim_base::error::Error;
 use hbsim_base::units::{Span, Time};
 use hbsim_engine::control::RunControl;
-use hbsim_engine::event_log::{Event, EventFilter, TimedEvent};
+use hbsim_engine::event_log::{Event, EventFilter};
 
 use super::single_run::run_in_detail;
 use crate::scenario::Scenario;
@@ -20,7 +20,8 @@ const TIMEOUTS: f64 = 3.0;
 pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(), Error> {
     let mut short = short_runs(scenario, 1.0);
     let after_crashes = Span::from_seconds(TIMEOUTS * scenario.time_scale().longest_timeout);
-    (short.duration, short.warmup) = (short.warmup + after_crashes, Span::ZERO);
+    short.duration = short.warmup + after_crashes;
+    short.warmup = Span::ZERO;
 
     let filter = EventFilter {
         from: Time::ZERO,
@@ -33,16 +34,18 @@ pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(),
         run_in_detail(&short, 0, Some(filter.clone()), control)
             .ok_or_else(|| control.reason_to_stop())
     };
-    let (first, second) = (run()?, run()?);
+    let first = run()?;
+    let second = run()?;
 
-    let mut events = first.event_log.events.iter().zip(&second.event_log.events);
-    let differ =
-        |(one, other): &(&TimedEvent, &TimedEvent)| format!("{one:?}") != format!("{other:?}");
-    match events.find(differ) {
-        Some((one, other)) => Err(not_deterministic(scenario, Some(one.at.min(other.at)))),
-        None if first.digest != second.digest => Err(not_deterministic(scenario, None)),
-        None => Ok(()),
+    for (one, other) in first.event_log.events.iter().zip(&second.event_log.events) {
+        if format!("{one:?}") != format!("{other:?}") {
+            return Err(not_deterministic(scenario, Some(one.at.min(other.at))));
+        }
     }
+    if first.digest != second.digest {
+        return Err(not_deterministic(scenario, None));
+    }
+    Ok(())
 }
 
 /// The error for two simulations of the same run that differ, with the time if that is known.

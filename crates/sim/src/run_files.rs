@@ -56,6 +56,7 @@ impl<'a> RunFiles<'a> {
         ];
         let mut traffic = vec!["run".to_owned(), "second".to_owned()];
         traffic.extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
+
         Ok(RunFiles {
             scenario,
             wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinions)?,
@@ -66,23 +67,30 @@ impl<'a> RunFiles<'a> {
     }
 
     /// Writes buffered rows.
-    pub fn finish(self) -> io::Result<()> {
-        let tables = [self.wrong_opinions, self.messages];
-        tables.into_iter().chain(self.traffic).try_for_each(|mut table| table.flush())
+    pub fn finish(mut self) -> io::Result<()> {
+        self.wrong_opinions.flush()?;
+        self.messages.flush()?;
+        if let Some(traffic) = &mut self.traffic {
+            traffic.flush()?;
+        }
+        Ok(())
     }
 }
 
 impl RunSink for RunFiles<'_> {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        let (scenario, run) = (self.scenario, record.number.to_string());
+        let scenario = self.scenario;
+        let run = record.number.to_string();
         for wrong_opinion in &record.outcome.wrong_opinions {
             self.wrong_opinions.write_record(wrong_opinion_cells(scenario, &run, wrong_opinion))?;
         }
         self.wrong_opinions_left_out +=
             record.outcome.wrong_opinions_total() - record.outcome.wrong_opinions.len() as u64;
+
         for kind in 0..record.traffic.kinds.len() {
             self.messages.write_record(message_cells(record, kind))?;
         }
+
         if let Some(traffic) = &mut self.traffic {
             for (second, counts) in record.traffic.by_second.iter().enumerate() {
                 let mut cells = vec![run.clone(), second.to_string()];
@@ -133,9 +141,8 @@ fn wrong_opinion_cells(
 
 fn message_cells(record: &RunRecord, kind: usize) -> [String; 8] {
     let traffic = &record.traffic;
-    let count_if = |is_possible: bool, counts: &[u64]| match is_possible {
-        true => counts[kind].to_string(),
-        false => String::new(),
+    let count_if = |is_possible: bool, counts: &[u64]| {
+        if is_possible { counts[kind].to_string() } else { String::new() }
     };
     [
         record.number.to_string(),

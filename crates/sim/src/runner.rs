@@ -1,7 +1,6 @@
 //! Simulates experiments: plans their runs, executes them on several threads, and stores the
 //! results, so that an interrupted experiment can be continued.
 
-mod cell_result;
 mod execute;
 mod journal;
 mod memory;
@@ -12,9 +11,8 @@ mod shard;
 pub use hbsim_engine::control::{Progress, ProgressCallback, RunControl};
 pub use hbsim_engine::simulation::RunDetails;
 
-pub use cell_result::missing_runs;
 pub use execute::{Runner, lock, on_threads};
-pub use journal::{Journal, JournalHeader, RunId, encode_block};
+pub use journal::{Journal, JournalHeader, RunId, encode_block, missing_runs};
 pub use memory::{available_memory, free_address_space};
 pub(crate) use plan::WorkUnit;
 pub use plan::{Plan, Row};

@@ -1,4 +1,7 @@
 //! The settings of a simulation, read from a scenario file. A [`Scenario`] is always valid.
+//!
+//! All its methods are in this file, grouped by topic. The submodules have the tables of a file,
+//! the changes that options make to it, and the longer calculations.
 
 mod absent_roles;
 mod bursts;
@@ -11,9 +14,9 @@ pub mod keys;
 mod kinds;
 #[cfg(test)]
 mod manual_tests;
-mod message_size;
 mod network;
 mod node_selection;
+mod not_simulated;
 mod parameters;
 mod reading;
 mod regions;
@@ -22,7 +25,6 @@ mod short_names;
 mod steady_state;
 mod time_scale;
 mod timeout_keys;
-mod traffic;
 mod unused_links;
 mod warnings;
 
@@ -33,18 +35,26 @@ use hbsim_base::config::{
     TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional,
     read_document,
 };
-use hbsim_base::error::{Diagnostics, Error, printable};
-use hbsim_base::units::Span;
+use hbsim_base::error::{Diagnostics, Error, ErrorKind, printable};
+use hbsim_base::units::{Span, precise_number};
 use hbsim_engine::clients::{Actions, Clients, ClientsReadContext, Links};
-use hbsim_engine::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming};
+use hbsim_engine::detectors::{
+    DetectorConfig, DetectorKind, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart,
+    SteadyHeartbeats,
+};
 use hbsim_engine::faults::{FaultConfig, FaultReadContext, NoFault};
 use hbsim_engine::monitoring::VerdictPolicy;
+use hbsim_engine::network::{
+    HEADER_BYTES, MAX_DATAGRAM_BYTES, Transport, exceeds_datagram, packet_count,
+};
 use hbsim_engine::outcome::{Backlogs, Load};
-use hbsim_engine::protocol::{Cluster, NodeId, NodeRole, Properties};
+use hbsim_engine::protocol::{Cluster, Latency, NodeId, NodeRole, Properties};
 use hbsim_engine::simulation::RestartPolicy;
 use hbsim_engine::topologies::{NodePart, TopologyConfig, TopologyModel};
 use serde::Serialize;
 
+pub(crate) use bursts::possible_bursts;
+pub use bursts::worst_burst;
 use cluster::ClusterConfig;
 pub use cluster_size::NODES_KEY;
 pub use conditions::{Conditions, use_conditions_file};
@@ -53,9 +63,11 @@ pub use formulas::keys_with_formulas;
 pub(crate) use kinds::is_within;
 pub use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
-use parameters::NotSimulated;
+pub use node_selection::select_nodes;
+use not_simulated::NotSimulated;
+pub use not_simulated::{Affected, Omission};
 pub(crate) use parameters::Rule;
-pub use parameters::{Affected, Omission, Parameter, ParameterRole};
+pub use parameters::{Parameter, ParameterRole};
 use reading::{Protocol, World};
 pub use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::with_kind;
@@ -182,43 +194,34 @@ impl Load for Scenario {
     }
 }
 
+// Reading and writing.
 impl Scenario {
     /// Reads the text of a scenario. Files that it names are looked for in the current folder.
     pub fn from_toml(text: &str) -> Result<Scenario, Error> {
         Scenario::read(&Document::parse("scenario", text)?, Path::new(""))
     }
 
-    /// Whether wrong opinions have causes. In a protocol of the user's own, any cause would be a
-    /// guess, because hbsim does not know what its packets mean.
-    pub fn knows_causes(&self) -> bool {
-        self.topology.own().is_none()
-    }
-
-    /// Whether `try` is a task, which the goals grade. Beside a `notice`, that text quotes results
-    /// instead, which a change would make false.
-    pub fn is_exercise(&self) -> bool {
-        !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
-    }
-
     /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
     pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
         let diagnostics = Diagnostics::default();
-        if document.root().get(&["sweep".to_owned()]).is_some() {
+        if document.at("sweep").is_some() {
             report_unexpected_sweep(document, &diagnostics);
             return Err(document.error(diagnostics));
         }
+
+        // The parameters of a real system, and formulas, are first replaced by plain values.
         let original = document;
         let document = &*formulas::resolve(parameters::resolve(original)?)?;
         let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
             Scenario::read_from(table, document, &loader)
         });
+
         match scenario {
             Some(mut scenario) if diagnostics.count() == 0 => {
-                scenario
-                    .not_simulated
-                    .iter_mut()
-                    .for_each(|settings| settings.note_given(original));
+                for entry in &mut scenario.not_simulated {
+                    entry.remember_given(original);
+                }
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
             _ => {
@@ -233,7 +236,8 @@ impl Scenario {
     /// All keys of a scenario.
     pub(crate) fn declaration() -> TableDeclaration {
         let list = |declaration| ValueType::Table(declaration).list(0);
-        let (required, none) = (DefaultValue::Required, DefaultValue::None);
+        let required = DefaultValue::Required;
+        let none = DefaultValue::None;
         let without_detector = "required, except for topologies that detect failures themselves";
         ScenarioKeys::declaration()
             .with(
@@ -383,9 +387,36 @@ impl Scenario {
         })
     }
 
-    /// What the logs of the conditions contain, and what they cannot show.
-    pub fn conditions_notes(&self) -> &[String] {
-        self.conditions.as_ref().map_or(&[], |conditions| &conditions.notes)
+    /// A document with all its values.
+    pub fn to_document(&self) -> Result<Document, Error> {
+        let mut document = Document::parse(&self.name, &self.to_resolved_toml()?)?;
+        document.added_kinds.extend(self.topology.own().map(|own| own.added_kind.clone()));
+        Ok(document)
+    }
+
+    /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
+    pub fn to_resolved_toml(&self) -> Result<String, Error> {
+        let mut faults = self.own_faults().to_vec();
+        for &number in &self.empty_faults {
+            faults.insert(number.min(faults.len()), FaultConfig::NoFault(NoFault {}));
+        }
+        toml::to_string(&Scenario { faults, ..self.clone() })
+            .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
+    }
+}
+
+// The cluster and its protocol.
+impl Scenario {
+    /// Whether wrong opinions have causes. In a protocol of the user's own, any cause would be a
+    /// guess, because hbsim does not know what its packets mean.
+    pub fn knows_causes(&self) -> bool {
+        self.topology.own().is_none()
+    }
+
+    /// Whether `try` is a task, which the goals grade. Beside a `notice`, that text quotes results
+    /// instead, which a change would make false.
+    pub fn is_exercise(&self) -> bool {
+        !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
     }
 
     /// All nodes: members, monitors and coordinators.
@@ -410,26 +441,6 @@ impl Scenario {
     /// How the topology behaves without faults.
     pub fn topology_model(&self) -> TopologyModel {
         self.topology.model(self.cluster())
-    }
-
-    /// Each fault with the number of its table, which selects its random numbers.
-    pub fn numbered_faults(&self) -> Vec<(usize, &FaultConfig)> {
-        (0..).filter(|number| !self.empty_faults.contains(number)).zip(&self.faults).collect()
-    }
-
-    /// Names what was left out; `None` if nothing was.
-    pub fn left_out_text(&self) -> Option<String> {
-        (!self.left_out.is_empty()).then(|| format!("left out: {}", self.left_out.join(", ")))
-    }
-
-    /// Whether it was compared with the running software.
-    pub fn is_measured(&self) -> bool {
-        self.evidence.starts_with("measured against")
-    }
-
-    /// Whether it stands for a real system that it was never compared with.
-    pub fn is_unmeasured_preset(&self) -> bool {
-        !self.evidence.is_empty() && !self.is_measured()
     }
 
     /// Whether `[verdict]` limits how many nodes can be declared dead.
@@ -486,7 +497,8 @@ impl Scenario {
 
     /// The group of a member or a coordinator in a hierarchy.
     pub fn group_of(&self, node: NodeId) -> Option<&str> {
-        let (cluster, groups) = (self.cluster(), &self.members.groups);
+        let cluster = self.cluster();
+        let groups = &self.members.groups;
         let group = match cluster.role(node) {
             NodeRole::Member if cluster.coordinators > 0 => {
                 groups.partition_point(|(_, members)| members.end <= node.0)
@@ -498,36 +510,462 @@ impl Scenario {
         };
         Some(&groups[group].0)
     }
+}
 
+// Heartbeats and timeouts.
+impl Scenario {
     /// The interval of heartbeats or probes.
     pub fn heartbeat_timing(&self) -> HeartbeatTiming {
         heartbeat_timing_of(&self.topology_model())
     }
 
-    /// A document with all its values.
-    pub fn to_document(&self) -> Result<Document, Error> {
-        let mut document = Document::parse(&self.name, &self.to_resolved_toml()?)?;
-        document.added_kinds.extend(self.topology.own().map(|own| own.added_kind.clone()));
-        Ok(document)
+    /// How long things take in this scenario.
+    pub fn time_scale(&self) -> TimeScale {
+        time_scale::time_scale(self)
     }
 
-    /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
-    pub fn to_resolved_toml(&self) -> Result<String, Error> {
-        let mut faults = self.own_faults().to_vec();
-        for &number in &self.empty_faults {
-            faults.insert(number.min(faults.len()), FaultConfig::NoFault(NoFault {}));
+    /// The timeout that the settings state.
+    pub fn timeout(&self) -> Timeout {
+        time_scale::timeout(self)
+    }
+
+    /// Whether the timeout expires between two heartbeats, even if none is lost.
+    pub(crate) fn has_too_short_timeout(&self) -> bool {
+        let Some(silence) = self.detector_silence() else { return false };
+        let interval = self.heartbeat_timing().interval;
+        let tables = self.topology_model().cost.tables;
+        // Gossip needs about this many rounds to reach most members.
+        let rounds = libm::log(self.cluster().members.into()) / libm::log(1.0 + tables);
+        if tables > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
+            return true;
         }
-        toml::to_string(&Scenario { faults, ..self.clone() })
-            .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
+
+        let latency_varies = || {
+            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
+            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
+        };
+        silence.since == SilenceStart::LastHeartbeat
+            && (silence.max < interval || silence.max == interval && latency_varies())
+    }
+
+    /// How long a crashed node is silent before the detector suspects it, if that is known in
+    /// advance.
+    pub fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
+        let SilenceBeforeSuspicion { since, min, max } =
+            self.detector.kind.implementation().time_to_suspicion(&self.steady_heartbeats())?;
+        let tolerated = |span| self.detector.at_deadline.longest_tolerated(span);
+        Some(SilenceBeforeSuspicion { since, min: tolerated(min), max: tolerated(max) })
+    }
+
+    /// How long the application can stall before that affects heartbeats; `None` if it never does.
+    pub fn stall_noticed_after(&self) -> Option<Span> {
+        let process = self.topology_properties().process;
+        if process.needs_application() { Some(Span::ZERO) } else { process.stall_limit }
+    }
+
+    /// Interval, latency and loss of heartbeats without faults.
+    pub(crate) fn steady_heartbeats(&self) -> SteadyHeartbeats {
+        steady_state::steady_heartbeats(self)
+    }
+
+    /// Whether this key sets how long a silence is tolerated.
+    pub fn is_timeout_key(&self, key: &str) -> bool {
+        [self.timeout_key().0, "detector.timeout", "detector.misses"].contains(&key)
+    }
+
+    /// The keys of the other times after which somebody gives up, with their values.
+    pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
+        let topology = toml::Value::try_from(&self.topology).ok();
+        let written = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
+        let connections = self.network.connections();
+        let all = [
+            ("topology.probe_timeout", written("probe_timeout")),
+            ("topology.renew_deadline", written("renew_deadline")),
+            (
+                "network.reconnect_after",
+                connections.gives_up_on_late_reply.then_some(connections.reconnect_after),
+            ),
+            ("topology.stall_limit", self.topology_properties().process.stall_limit),
+            ("verdict.initial_delay", self.start_limit()),
+        ];
+        all.into_iter().filter_map(|(key, value)| Some((key, value?)))
+    }
+
+    /// The round trip time beyond which every probe fails, so that allowing more misses does not
+    /// help. `None` if late replies count.
+    pub fn round_trip_limit(&self) -> Option<Span> {
+        if self.detector.counts_late_replies() {
+            return None;
+        }
+        let timeout = self.heartbeat_timing().probe_timeout?;
+        match &self.topology {
+            TopologyConfig::Pull(pull) if pull.connect_within.is_some() => {
+                pull.connect_within.min(Some(timeout))
+            }
+            // The handshake takes a round trip of its own.
+            _ if self.has_handshakes() => Some(timeout.fraction(0.5)),
+            _ => Some(timeout),
+        }
+    }
+
+    /// The time that nearly all round trips stay below, on the slowest link.
+    pub fn usual_round_trip(&self) -> Span {
+        const NEARLY_ALL: f64 = 0.99;
+        let latencies = self.network.deliveries().map(|link| link.latency.quantile(NEARLY_ALL));
+        Span::from_seconds(2.0 * latencies.fold(0.0, f64::max))
+    }
+
+    /// How long a monitor can be away until a successor takes over, if there is one.
+    pub fn monitor_replaced_after(&self) -> Option<Span> {
+        self.topology_properties().process.monitor_lease?.replaced_after
+    }
+
+    /// The time that a start may take whatever the timeout is, if anything can interrupt it.
+    pub fn start_limit(&self) -> Option<Span> {
+        self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
+    }
+
+    /// The key that makes the cluster wait longer, and the step between its values. A duration has
+    /// no step.
+    pub fn timeout_key(&self) -> (&'static str, Option<f64>) {
+        timeout_keys::timeout_key(self)
+    }
+
+    /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,
+    /// or both ends of an election timeout. `None` if it is enough to set `key`. With `is_literal`,
+    /// `detector.margin` means only the margin. `round` rounds the longest election timeout, in
+    /// seconds.
+    pub fn keys_of_timeout(
+        &self,
+        key: &str,
+        timeout: Span,
+        interval: Option<Span>,
+        is_literal: bool,
+        round: fn(f64) -> f64,
+    ) -> Option<Vec<String>> {
+        timeout_keys::keys_of_timeout(self, key, timeout, interval, is_literal, round)
+    }
+}
+
+// Messages.
+impl Scenario {
+    /// Whether each heartbeat or probe waits for a TCP handshake.
+    pub fn has_handshakes(&self) -> bool {
+        self.network.connections().is_per_request
+            && self.topology_properties().process.host_message.is_none()
+    }
+
+    /// The size of the largest message without faults, and the number of its packets.
+    pub fn message_size(&self) -> (u64, u64) {
+        let bytes = self.topology_properties().heartbeats.bytes + self.topology_model().table_bytes;
+        (bytes, packet_count(bytes, self.network.mtu))
+    }
+
+    /// The default link, with the probability of losing a whole message instead of a packet.
+    pub fn message_delivery(&self) -> DeliveryConfig {
+        let (_, packets) = self.message_size();
+        self.network.default.of_messages(packets)
+    }
+
+    /// The error if messages are too large for UDP from the start. Those that grow with a list of
+    /// dead nodes can only be checked in a run.
+    pub fn too_large_message(&self) -> Option<Error> {
+        let (bytes, _) = self.message_size();
+        let has_udp = self.network.deliveries().any(|link| link.transport() == Transport::Udp);
+        (has_udp && exceeds_datagram(bytes)).then(|| self.too_large_error(bytes))
+    }
+
+    /// The error for a message of this size over UDP.
+    pub(crate) fn too_large_error(&self, bytes: u64) -> Error {
+        let reason = format!(
+            "with {} nodes, {} sends a message of {} bytes, but UDP carries at most {}",
+            self.cluster().members,
+            self.topology.kind(),
+            bytes - u64::from(HEADER_BYTES),
+            MAX_DATAGRAM_BYTES - HEADER_BYTES,
+        );
+        Error::new(ErrorKind::MessageTooLarge, reason).with_help(
+            "use TCP with --set network.transport=tcp, or make the message smaller: with fewer \
+             nodes, or in a built-in topology with a lower heartbeat_bytes or entry_bytes",
+        )
+    }
+
+    /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if
+    /// the traffic depends on verdicts.
+    pub(crate) fn traffic_key(&self) -> Option<String> {
+        if self.topology_properties().reacts_to_opinions
+            || self.restart_policy().is_some()
+            || self.load().is_some()
+        {
+            return None;
+        }
+        let without_detection = Scenario {
+            name: String::new(),
+            about: String::new(),
+            notice: String::new(),
+            suggestion: String::new(),
+            evidence: String::new(),
+            detector: DetectorConfig::disabled(),
+            verdict: VerdictConfig { policy: None },
+            actions: None,
+            clients: None,
+            expectations: Vec::new(),
+            parameters: Vec::new(),
+            rules: Vec::new(),
+            ..self.clone()
+        };
+        let mut text = without_detection.to_resolved_toml().ok()?;
+        for file in &self.files {
+            text.extend(["\n# ", file.name.as_str(), "\n", &file.text]);
+        }
+        Some(text)
+    }
+
+    /// Whether one simulation can serve this scenario and another, because they differ only in
+    /// failure detection and clients.
+    pub fn shares_traffic_with(&self, other: &Scenario) -> bool {
+        self.traffic_key().is_some_and(|traffic| other.traffic_key() == Some(traffic))
+    }
+}
+
+// Faults and conditions.
+impl Scenario {
+    /// Each fault with the number of its table, which selects its random numbers.
+    pub fn numbered_faults(&self) -> Vec<(usize, &FaultConfig)> {
+        (0..).filter(|number| !self.empty_faults.contains(number)).zip(&self.faults).collect()
+    }
+
+    /// How often faults are expected to begin or end in one run.
+    pub(crate) fn expected_fault_events(&self) -> f64 {
+        let cluster = self.cluster();
+        self.faults
+            .iter()
+            .map(|fault| fault.implementation().expected_events(&cluster, self.duration))
+            .sum()
+    }
+
+    /// Whether a fault lets the clocks of nodes run fast or slow.
+    pub(crate) fn has_clock_drift(&self) -> bool {
+        self.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)))
+    }
+
+    /// Whether a fault has no effect: it only stalls the application, and too briefly for anybody
+    /// to notice.
+    pub fn has_no_effect(&self, fault: &FaultConfig) -> bool {
+        let FaultConfig::Pause(pause) = fault else { return false };
+        let lengths = pause.schedule().timing().duration();
+        let longest = lengths.map_or(f64::INFINITY, |lengths| lengths.quantile(1.0));
+        pause.keeps_heartbeats()
+            && self.stall_noticed_after().is_none_or(|limit| longest < limit.seconds())
+    }
+
+    /// The positions of the faults that disturb living nodes once per run, however long the run is.
+    /// With such a fault, false positives have no rate.
+    pub fn one_off_faults(&self) -> impl Iterator<Item = usize> {
+        (0..self.faults.len()).filter(|position| {
+            let fault = &self.faults[*position];
+            !self.has_no_effect(fault)
+                && fault
+                    .disturbance_timing()
+                    .is_some_and(|timing| timing.is_one_off(self.warmup..self.duration))
+        })
+    }
+
+    /// Whether a fault makes some node answer late for as long as it lasts.
+    pub fn has_slow_nodes(&self) -> bool {
+        self.own_faults().iter().any(|fault| match fault {
+            FaultConfig::Slow(_) => true,
+            FaultConfig::Degrade(degrade) => !degrade.added_latency.is_zero(),
+            _ => false,
+        })
+    }
+
+    /// The faults that do not come from the conditions.
+    pub fn own_faults(&self) -> &[FaultConfig] {
+        let of_conditions =
+            self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
+        &self.faults[..self.faults.len().saturating_sub(of_conditions)]
+    }
+
+    /// What sentences call the fault at this position.
+    pub fn fault_name(&self, position: usize) -> String {
+        if let Some(conditions) = &self.conditions
+            && let Some(index) = position.checked_sub(self.own_faults().len())
+        {
+            return conditions.faults[index].name.clone();
+        }
+        let (number, fault) = self.numbered_faults()[position];
+        format!("the {} in faults.{number}", fault.kind())
+    }
+
+    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at
+    /// least ten times. No node may stay away for good.
+    pub(crate) fn shows_long_term(&self) -> bool {
+        let simulated = self.duration.seconds() * f64::from(self.replications);
+        let is_common = |fault: &FaultConfig| {
+            fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
+        };
+        let is_permanent =
+            |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
+        self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
+            && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
+    }
+
+    /// The words with which results name the conditions: `on a quiet network`.
+    pub fn conditions_text(&self) -> String {
+        conditions::conditions_text(self)
+    }
+
+    /// What the logs of the conditions contain, and what they cannot show.
+    pub fn conditions_notes(&self) -> &[String] {
+        self.conditions.as_ref().map_or(&[], |conditions| &conditions.notes)
+    }
+}
+
+// The real system that a preset stands for.
+impl Scenario {
+    /// Whether it was compared with the running software.
+    pub fn is_measured(&self) -> bool {
+        self.evidence.starts_with("measured against")
+    }
+
+    /// Whether it stands for a real system that it was never compared with.
+    pub fn is_unmeasured_preset(&self) -> bool {
+        !self.evidence.is_empty() && !self.is_measured()
+    }
+
+    /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
+    pub fn changed_parameters(&self) -> Vec<String> {
+        let mut changes = Vec::new();
+        for parameter in &self.parameters {
+            if let Some(value) = parameter.changed_value() {
+                let default = parameter.format(parameter.default);
+                changes.push(format!(
+                    "{}: {default} → {}",
+                    parameter.name,
+                    parameter.format(value)
+                ));
+            }
+        }
+        changes
+    }
+
+    /// The parameters that have another value in `other`, with that value.
+    pub fn parameters_unlike<'a>(
+        &'a self,
+        other: &'a Scenario,
+    ) -> impl Iterator<Item = (&'a Parameter, f64)> {
+        let pairs = self.parameters.iter().zip(&other.parameters);
+        pairs.filter_map(|(own, other)| {
+            let own_value = own.usable_value()?;
+            let other_value = other.value?;
+            (precise_number(own_value) != precise_number(other_value)).then_some((own, other_value))
+        })
+    }
+
+    /// The configuration of the real system: its interval, its timeout, and all other parameters
+    /// that were changed.
+    pub fn lines_to_paste(&self) -> Vec<String> {
+        self.lines_of(
+            self.parameters
+                .iter()
+                .filter(|one| one.role.is_some() || one.changed_value().is_some()),
+        )
+    }
+
+    /// What is known to be wrong with the values of the parameters, unless all have their defaults.
+    pub fn traps(&self) -> Vec<String> {
+        parameters::broken_rules(self).filter_map(Rule::message).collect()
+    }
+
+    /// Whether one of these traps depends on a parameter with one of these names, or on the key
+    /// that it stands for.
+    pub fn has_trap_about(&self, names: &[&str]) -> bool {
+        let mut named = self.parameters.iter().filter(|parameter| parameter.is_one_of(names));
+        named.any(|parameter| parameters::broken_rules(self).any(|rule| rule.is_about(parameter)))
+    }
+
+    /// The names and the new values of the parameters that follow these changed ones.
+    pub fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&str, f64)> {
+        parameters::following_parameters(self, changed)
+    }
+
+    /// The configuration of the real system for some of its parameters.
+    pub fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
+        parameters::lines_of(self, parameters)
+    }
+
+    /// What the real system does differently, if that affects these results.
+    pub fn note_on(&self, results: Affected) -> Option<&str> {
+        let is_about =
+            |entry: &&NotSimulated| entry.affects == Some(results) && entry.names.is_empty();
+        Some(&self.not_simulated.iter().find(is_about)?.note.0)
+    }
+
+    /// All that the real system does differently, apart from its settings.
+    pub fn notes_on_omissions(&self) -> impl Iterator<Item = &str> {
+        self.not_simulated
+            .iter()
+            .filter(|entry| entry.names.is_empty())
+            .map(|entry| entry.note.0.as_str())
+    }
+
+    /// The names of the settings that were given, but are not simulated.
+    pub fn ignored_settings(&self) -> Vec<&str> {
+        self.not_simulated.iter().flat_map(|settings| &settings.given).map(String::as_str).collect()
+    }
+
+    /// Whether a setting that was given, but is not simulated, affects these results.
+    pub fn ignores_setting_for(&self, results: Affected) -> bool {
+        self.not_simulated
+            .iter()
+            .any(|entry| entry.affects == Some(results) && !entry.given.is_empty())
+    }
+
+    /// What to know about the settings that were given, but are not simulated.
+    pub fn notes_on_ignored_settings(&self) -> impl Iterator<Item = String> {
+        self.not_simulated
+            .iter()
+            .filter(|settings| !settings.given.is_empty())
+            .map(NotSimulated::note_on_given)
+    }
+
+    /// The omissions that its settings, its own faults and its clients touch.
+    pub fn omissions(&self, has_restart_loop: bool) -> Vec<Omission> {
+        not_simulated::omissions(self, has_restart_loop)
+    }
+}
+
+// Warnings.
+impl Scenario {
+    /// Warnings about settings that are valid but probably not intended.
+    pub fn warnings(&self) -> Vec<String> {
+        warnings::warnings(self)
+    }
+
+    /// The warnings that something which is written does not apply. Sweeps and comparisons show
+    /// them, too.
+    pub fn notes(&self) -> Vec<String> {
+        warnings::notes(self)
+    }
+
+    /// The warnings about timeouts that expire although nothing is wrong.
+    pub fn timeout_warnings(&self) -> Vec<String> {
+        warnings::timeout_warnings(self)
+    }
+
+    /// Names what was left out; `None` if nothing was.
+    pub fn left_out_text(&self) -> Option<String> {
+        (!self.left_out.is_empty()).then(|| format!("left out: {}", self.left_out.join(", ")))
     }
 }
 
 /// Lets `--set 'detector={}'` remove that table. These tables are of no use without keys.
 pub fn remove_empty_tables(document: &mut Document) {
     for table in ["sweep", "detector", "actions", "clients"] {
-        let value = document.root().get(&[table.to_owned()]);
-        if value
-            .is_some_and(|value| matches!(&value.kind, ValueKind::Table(keys) if keys.is_empty()))
+        if let Some(value) = document.at(table)
+            && let ValueKind::Table(keys) = &value.kind
+            && keys.is_empty()
         {
             document.remove(table);
         }
@@ -574,7 +1012,8 @@ impl<C> FromValue<C> for Description {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Description> {
         const MAX_BYTES: usize = 4_000;
-        let (text, key): (String, _) = (position.read(value, context)?, position.key());
+        let text: String = position.read(value, context)?;
+        let key = position.key();
         if text.len() > MAX_BYTES {
             let reason = format!("`{key}` is longer than {MAX_BYTES} bytes");
             return position.report_with_help(value, reason, "write long texts as comments");
@@ -612,7 +1051,8 @@ impl<C> FromValue<C> for ScenarioName {
 
 impl ScenarioKeys {
     fn check(&mut self, table: &TableReader<'_>, _: &String) {
-        let (warmup, duration) = (self.warmup, self.duration);
+        let warmup = self.warmup;
+        let duration = self.duration;
         if warmup >= duration {
             let reason = format!("warmup ({warmup}) must be shorter than duration ({duration})");
             table.report("warmup", reason, "shorten warmup, or increase duration");
@@ -622,10 +1062,11 @@ impl ScenarioKeys {
 
 impl VerdictConfig {
     fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
+        if *has_detector {
+            return;
+        }
         let keys = <VerdictPolicy as Table>::declaration().keys;
-        for key in
-            keys.into_iter().map(|key| key.name).filter(|key| !has_detector && table.has(key))
-        {
+        for key in keys.into_iter().map(|key| key.name).filter(|key| table.has(key)) {
             let reason =
                 format!("`{key}` has no effect: the topology has its own failure detector");
             table.report_unused(key, reason, "delete it");

@@ -17,7 +17,7 @@ use hbsim_engine::protocol::{FaultEvent, RandomStreams};
 use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetails, RunSetup};
 use hbsim_engine::topologies::own::ProtocolFailure;
 
-use crate::scenario::{Affected, Scenario};
+use crate::scenario::{Affected, Scenario, possible_bursts};
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
@@ -71,7 +71,8 @@ enum EarlyEnd {
 }
 
 impl EarlyEnd {
-    /// A failure stops all other runs, too. A trial has no number.
+    /// Stops all other runs if this one has failed, and returns the error. `run` is `None` for a
+    /// trial.
     fn stop_all(self, scenario: &Scenario, run: Option<u32>, control: &RunControl) -> Error {
         if let EarlyEnd::Failed(failure) = self {
             control.fail(protocol_error(&failure, scenario, run));
@@ -80,6 +81,7 @@ impl EarlyEnd {
     }
 }
 
+/// Returns an error if the run had a message that is too large for UDP.
 fn unless_too_large(output: EngineOutput, scenario: &Scenario) -> Result<EngineOutput, Error> {
     match output.traffic.too_large {
         Some(bytes) => Err(scenario.too_large_error(bytes)),
@@ -143,7 +145,7 @@ pub fn run_planned(
         load: scenario.load(),
     };
 
-    // Nobody knows how many will follow, so each adds its own work to the progress.
+    // Nobody knows how many trials will follow, so each adds its own work to the progress.
     control.plan(1);
     let mut outputs = start_engine(&[scenario], None, setup, &control.with_work(1))
         .map_err(|end| end.stop_all(scenario, None, control))?;
@@ -179,6 +181,7 @@ fn simulate_until_failure(
     let end = Time::ZERO + scenario.duration;
     let plan = plan_all(&scenario.numbered_faults(), &cluster, end, random_streams);
     let faults = with_monitor_lease(plan, scenario);
+
     let setup = RunSetup {
         cluster,
         network: &scenario.network.to_network(),
@@ -209,21 +212,21 @@ fn start_engine(
     }
 
     let first = scenarios[0];
-    let detectors: Vec<_> = scenarios
-        .iter()
-        .map(|scenario| {
-            let mut policy =
-                monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
-            if setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some()) {
-                // Startup probes hold back the other checks.
-                policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
-            }
-            policy
-        })
-        .collect();
+    let mut policies = Vec::new();
+    for scenario in scenarios {
+        let mut policy =
+            monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
+        if setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some()) {
+            // Startup probes hold back the other checks.
+            policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
+        }
+        policies.push(policy);
+    }
+
+    // If a protocol of the user's own fails, the engine unwinds with a `ProtocolFailure`.
     let properties = first.topology_properties();
     let simulate =
-        || hbsim_engine::simulate(&first.topology, properties, setup, &detectors, control);
+        || hbsim_engine::simulate(&first.topology, properties, setup, &policies, control);
     match catch_unwind(AssertUnwindSafe(simulate)) {
         Ok(outputs) => outputs.ok_or(EarlyEnd::Stopped),
         Err(panic) => match panic.downcast() {
@@ -286,22 +289,26 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),
         several_regions: scenario.network.regions.len() > 1,
-        one_off_fault: scenario.has_one_off_fault(),
+        one_off_fault: scenario.one_off_faults().next().is_some(),
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
-        bursts: scenario.possible_bursts(),
+        bursts: possible_bursts(scenario),
     };
+
     let measured = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
-    let clients = scenario.clients.zip(result.history.as_ref());
-    let clients = clients.map(|(clients, history)| {
+    let mut client_outcome = None;
+    if let Some(clients) = scenario.clients
+        && let Some(history) = &result.history
+    {
         let mut outcome = clients.outcome(history, scenario.links_of(clients), measured);
         // Without the work that follows a verdict, a failover time would be too short.
         if scenario.note_on(Affected::Recovery).is_some() {
             outcome.forget_failovers();
         }
-        Box::new(outcome)
-    });
+        client_outcome = Some(Box::new(outcome));
+    }
+
     RunRecord {
-        clients,
+        clients: client_outcome,
         ..RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible)
     }
 }

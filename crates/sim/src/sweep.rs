@@ -4,24 +4,28 @@
 //! document of a cell is a copy with some values replaced. Each value keeps its location, so that
 //! errors point to the axis that caused them. Cells are created on demand, so the number of cells
 //! does not affect memory.
+//!
+//! Not every key applies to every combination: phi has no timeout. Such a key is left out, and the
+//! combination is read again. If its values contradict each other, it is impossible. Neither is an
+//! error, as long as the key applies and the values fit somewhere in the sweep.
 
 mod arguments;
 mod axis;
 mod cases;
-mod cell;
 mod cells;
 mod ranges;
 mod reading;
 
 use hbsim_base::config::formula::Formula;
 use hbsim_base::config::{Assignment, Document, InputFiles};
-use hbsim_base::error::{Diagnostics, Error, printable};
+use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, printable};
 
-use crate::scenario::{TriedKinds, remove_empty_tables, set_key};
+use crate::scenario::{
+    Scenario, TriedKinds, change_kinds, is_within, remove_empty_tables, set_key,
+};
 pub use arguments::split_axes;
 use axis::CellSetting;
 pub use axis::SweepAxis;
-pub(crate) use cell::{Cell, Combination};
 pub(crate) use cells::SweepCells;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
@@ -31,6 +35,35 @@ pub struct Sweep {
     filters: Vec<Formula>,
     combinations: u64,
     kinds: TriedKinds,
+}
+
+/// One value of each axis that applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Combination {
+    /// Its position in the product of all axes.
+    pub position: u32,
+    /// A bit for each axis that does not apply.
+    unused_axes: u32,
+}
+
+impl Combination {
+    /// The combination in which all axes apply.
+    pub(crate) fn at(position: u32) -> Combination {
+        Combination { position, unused_axes: 0 }
+    }
+
+    fn uses(self, axis: usize) -> bool {
+        self.unused_axes & (1 << axis) == 0
+    }
+}
+
+/// A combination that was read.
+pub(crate) struct Cell {
+    pub combination: Combination,
+    /// The error says why the combination is impossible.
+    pub scenario: Result<Scenario, Error>,
+    /// The paths of the keys that do not apply, each with the error that says why.
+    unused_keys: Vec<(String, Error)>,
 }
 
 impl Sweep {
@@ -91,14 +124,15 @@ impl Sweep {
         self.labels_of(Combination::at(position as u32))
     }
 
-    /// The same, with empty texts for the axes that do not apply.
+    /// The labels of a combination, with empty texts for the axes that do not apply.
     pub(crate) fn labels_of(&self, combination: Combination) -> Vec<String> {
         let mut cells = Vec::new();
         let indices = self.value_indices(combination.position.into());
         for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
-            match combination.uses(number) {
-                true => axis.add_labels(index, &mut cells),
-                false => cells.resize(cells.len() + axis.columns.len(), String::new()),
+            if combination.uses(number) {
+                axis.add_labels(index, &mut cells)
+            } else {
+                cells.resize(cells.len() + axis.columns.len(), String::new())
             }
         }
         cells
@@ -147,7 +181,7 @@ impl Sweep {
         input_files: &InputFiles,
         position: u64,
     ) -> Result<Option<Cell>, Error> {
-        self.selected_cell(base, input_files, position, None)
+        cells::selected_cell(self, base, input_files, position, None)
     }
 
     /// All selected cells that can be simulated, with their positions. The iterator ends after the
@@ -157,6 +191,79 @@ impl Sweep {
     /// a key applies to none.
     pub fn cells<'a>(&'a self, base: &'a Document, input_files: &'a InputFiles) -> SweepCells<'a> {
         SweepCells::new(self, base, input_files)
+    }
+
+    /// Reads the scenario of a combination. It is an error if a key is unknown, or if a value is
+    /// wrong whatever the other values are.
+    pub(crate) fn read(
+        &self,
+        base: &Document,
+        files: &InputFiles,
+        mut combination: Combination,
+    ) -> Result<Cell, Error> {
+        let mut unused_keys: Vec<(String, Error)> = Vec::new();
+        let scenario = loop {
+            let error = match self.read_without(&unused_keys, base, files, &mut combination) {
+                Ok(scenario) => break Ok(scenario),
+                Err(error) => error,
+            };
+
+            // Leave out one more key that does not apply, and try again.
+            let is_new = |path: &String| unused_keys.iter().all(|(known, _)| known != path);
+            let is_unused = |key: &&Misfit| key.cause == MisfitCause::Unused && is_new(&key.path);
+            let unused = error.misfits().find(is_unused).map(|key| key.path.clone());
+            let Some(path) = unused else { break Err(error) };
+            self.mark_unused(&path, &mut combination);
+            unused_keys.push((path, error));
+        };
+
+        match scenario {
+            Err(error) if !is_contradiction(&error) => Err(error),
+            scenario => Ok(Cell { combination, scenario, unused_keys }),
+        }
+    }
+
+    /// Reads a combination without the keys that are known not to apply to it.
+    fn read_without(
+        &self,
+        unused_keys: &[(String, Error)],
+        base: &Document,
+        files: &InputFiles,
+        combination: &mut Combination,
+    ) -> Result<Scenario, Error> {
+        let mut change = change_kinds(self.document(base, *combination)?, files, &self.kinds)?;
+        for fault in change.dropped.iter().filter(|path| path.starts_with("faults.")) {
+            self.mark_unused(fault, combination);
+        }
+        for (path, _) in unused_keys {
+            // For a swept key, the empty place in its column says so.
+            if change.document.remove(path).is_some() && self.axes_within(path).next().is_none() {
+                change.document.left_out.push(path.clone());
+            }
+        }
+        Scenario::read(&change.document, files.clone())
+    }
+
+    fn mark_unused(&self, path: &str, combination: &mut Combination) {
+        for axis in self.axes_within(path) {
+            combination.unused_axes |= 1 << axis;
+        }
+    }
+
+    /// The numbers of the axes that sweep this key, or a key in this table.
+    fn axes_within(&self, path: &str) -> impl Iterator<Item = usize> {
+        (0..self.axes.len()).filter(move |axis| is_within(&self.axes[*axis].path, path))
+    }
+
+    /// A combination that stands for all those which only differ in axes that do not apply.
+    pub(crate) fn identity(&self, combination: Combination) -> Combination {
+        let indices = self.value_indices(combination.position.into());
+        let mut position = 0;
+        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
+            let index = if combination.uses(number) { index } else { 0 };
+            position = position * axis.values.len() + index;
+        }
+        Combination { position: position as u32, ..combination }
     }
 
     /// Adds the name of the cell to an error message.
@@ -171,6 +278,12 @@ impl Sweep {
             .collect();
         error.with_context(format!("the error is in the cell {}", texts.join(", ")))
     }
+}
+
+/// Whether each key would be right in another combination.
+fn is_contradiction(error: &Error) -> bool {
+    let contradictions = error.misfits().filter(|misfit| misfit.cause != MisfitCause::Unknown);
+    contradictions.count() == error.diagnostics().len()
 }
 
 #[cfg(test)]

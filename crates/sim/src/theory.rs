@@ -39,6 +39,7 @@ fn up_share(scenario: &Scenario, records: &[RunRecord]) -> f64 {
     if records.is_empty() {
         return 1.0;
     }
+
     let counted_s: f64 = records.iter().map(|run| run.counted_s).sum();
     let up = records.iter().map(RunRecord::node_s).sum::<f64>() / counted_s;
     let down = f64::from(scenario.watched_nodes()) - up;
@@ -56,6 +57,10 @@ struct MinMeanMax {
 impl MinMeanMax {
     fn constant(value: f64) -> MinMeanMax {
         MinMeanMax { min: value, mean: value, max: value }
+    }
+
+    fn varies(self) -> bool {
+        self.min < self.max
     }
 
     fn times(self, factor: f64) -> MinMeanMax {
@@ -83,4 +88,10 @@ fn may_restart_within(scenario: &Scenario, latest: f64) -> bool {
         let crash = fault.crash_profile();
         crash.min_duration.is_some_and(|min| crash.is_random || min.seconds() <= latest)
     })
+}
+
+/// The expected number of crashes in a run, provided that the scenario has no other faults.
+fn expected_crashes(scenario: &Scenario) -> f64 {
+    // Each crash has two events: its start and its end.
+    scenario.expected_fault_events() / 2.0
 }

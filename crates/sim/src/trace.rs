@@ -96,40 +96,50 @@ impl Trace<'_> {
         Ok(lines)
     }
 
+    /// The names of the nodes and the channel of an event, by their keys in JSON.
     fn names_in(&self, event: &Event) -> BTreeMap<&'static str, Value> {
         let mut names: BTreeMap<&'static str, Value> =
             event.nodes().map(|(role, node)| (role, self.name(node).into())).collect();
         let list = |ranges: &Vec<Range<u32>>| -> Value {
             ranges.iter().map(|range| self.scenario.range_name(range)).collect()
         };
+
+        let mut channel = None;
         match event {
-            Event::Message { message, .. } => {
-                names.extend(
-                    self.channel(message.channel).map(|channel| ("channel", channel.into())),
-                );
-            }
+            Event::Message { message, .. } => channel = Some(message.channel),
             Event::OpinionChanged(change) => {
-                names
-                    .extend(change.reported_by.map(|node| ("reported_by", self.name(node).into())));
-            }
-            Event::FaultStarted(fault) | Event::FaultEnded(fault) => match &fault.effect {
-                FaultEffect::Partition(partition) if !partition.sides.is_empty() => {
-                    names.insert("sides", partition.sides.iter().map(list).collect());
+                if let Some(node) = change.reported_by {
+                    names.insert("reported_by", self.name(node).into());
                 }
-                FaultEffect::Degradation(degradation) => match &degradation.links {
-                    DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => (),
-                    DegradedLinks::ToAndFrom(nodes) => _ = names.insert("nodes", list(nodes)),
-                    DegradedLinks::Between(from, to) => {
-                        names.extend([("from", list(from)), ("to", list(to))])
+            }
+            Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
+                channel = fault.effect.channel();
+                match &fault.effect {
+                    FaultEffect::Partition(partition) if !partition.sides.is_empty() => {
+                        names.insert("sides", partition.sides.iter().map(list).collect());
                     }
-                },
-                _ => (),
-            },
+                    FaultEffect::Degradation(degradation) => match &degradation.links {
+                        DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => (),
+                        DegradedLinks::ToAndFrom(nodes) => {
+                            names.insert("nodes", list(nodes));
+                        }
+                        DegradedLinks::Between(from, to) => {
+                            names.insert("from", list(from));
+                            names.insert("to", list(to));
+                        }
+                    },
+                    _ => (),
+                }
+            }
             _ => (),
         }
-        if let Event::FaultStarted(fault) | Event::FaultEnded(fault) = event {
-            let channel = fault.effect.channel().and_then(|number| self.channel(number));
-            names.extend(channel.map(|channel| ("channel", channel.into())));
+
+        let channels = &self.scenario.network.channels;
+        if channels.len() > 1
+            && let Some(number) = channel
+            && let Some(channel) = channels.get(usize::from(number))
+        {
+            names.insert("channel", channel.name.as_str().into());
         }
         names
     }
@@ -150,19 +160,14 @@ impl Trace<'_> {
 
     /// The time up to which no event is missing.
     pub fn complete_until(&self) -> Time {
-        let last = self.event_log.events.last().filter(|_| self.event_log.omitted > 0);
-        last.map_or(self.window.until, |last| last.at)
+        match self.event_log.events.last() {
+            Some(last) if self.event_log.omitted > 0 => last.at,
+            _ => self.window.until,
+        }
     }
 
     fn name(&self, node: NodeId) -> String {
         self.scenario.node_name(node)
-    }
-
-    /// The name of a channel, if there are several.
-    fn channel(&self, number: u8) -> Option<&str> {
-        let channels = &self.scenario.network.channels;
-        let channel = channels.get(usize::from(number)).filter(|_| channels.len() > 1);
-        channel.map(|channel| channel.name.as_str())
     }
 }
 

@@ -2,14 +2,13 @@
 //! same traffic.
 
 use hbsim_base::units::Time;
-use hbsim_engine::detectors::SilenceStart;
-use hbsim_engine::faults::FaultConfig;
+use hbsim_engine::detectors::{SilenceStart, SteadyHeartbeats};
 use hbsim_engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use hbsim_engine::outcome::Scorer;
 use hbsim_engine::protocol::NodeId;
+use hbsim_engine::topologies::Cost;
 
-use super::tables::wrong_opinions_per_interval;
-use super::{MessageCopies, QUEUE_SLACK, cost_of_member, expected_fault_changes};
+use super::{MessageCopies, QUEUE_SLACK, cost_of_member};
 use crate::scenario::Scenario;
 use crate::single_run::footprint_of;
 
@@ -28,59 +27,31 @@ impl DetectorCost {
     /// Estimates the cost of the detector of a simulation.
     pub(super) fn of(scenario: &Scenario) -> DetectorCost {
         let cluster = scenario.cluster();
-        let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
+        let members = f64::from(cluster.members);
+        let nodes = f64::from(cluster.nodes());
         let cost = cost_of_member(scenario);
         let pairs = members * cost.watches;
         let pair_slots = pairs + members * cost.reserved_watches;
-        // Each pair receives at most one heartbeat per interval.
-        let heartbeats =
-            scenario.duration.seconds() / scenario.heartbeat_timing().interval.seconds();
-        let fault_changes = expected_fault_changes(scenario);
+        let table_entries = members * cost.table_entries;
+
         let footprint = footprint_of(scenario);
-        let kind = &scenario.detector.kind;
-        // Only tables tell a detector how many heartbeats there can be, and only if all clocks are
-        // right.
-        let has_drift =
-            scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
-        let needs_bytes = scenario
-            .topology_properties()
-            .speed
-            .shortest_interval
-            .filter(|_| !has_drift)
-            .is_none_or(|interval| {
-                kind.implementation()
-                    .needs_history_bytes_for(scenario.duration.seconds() / interval.seconds())
-            });
-        let history = kind.detector().boxed_bytes() as f64
-            + if needs_bytes { kind.implementation().history_bytes(heartbeats) } else { 0.0 };
+        let history = history_bytes(scenario);
         let copies = MessageCopies::of(&scenario.network);
         let pending_checks = match scenario.detector_silence() {
             Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
             _ => pairs,
         };
-        let counted_observers =
-            scenario.topology_properties().counted_observers(cluster, NodeId(0));
-        let observers = counted_observers
-            .map_or(cost.watches, |ranges| ranges.iter().map(|range| range.len() as f64).sum());
-        // An observer that is partitioned, or late after a pause, may suspect all nodes.
-        let affects_observers = scenario
-            .faults
-            .iter()
-            .any(|fault| !fault.is_crash() && fault.implementation().affects_observers(&cluster));
-        let suspected = if affects_observers { members } else { fault_changes.min(members) };
-        let suspected =
-            if cost.table_entries > 0.0 { suspected.min(cost.table_entries) } else { suspected };
-        // A wrong opinion lasts for about an interval.
-        let opinions = (suspected * observers).max(wrong_opinions_per_interval(scenario, cost));
+        let opinions = simultaneous_opinions(scenario, cost);
         let protocol_opinion_bytes = if scenario.topology_properties().detects_failures_itself() {
             BYTES_PER_PROTOCOL_OPINION
         } else {
             0.0
         };
+
         let memory_bytes = nodes * Scorer::BYTES_PER_NODE as f64
             + pair_slots * footprint.pair as f64
-            + members * cost.table_entries * footprint.table_entry as f64
-            + (pair_slots + members * cost.table_entries) * history
+            + table_entries * footprint.table_entry as f64
+            + (pair_slots + table_entries) * history
             + copies.channel_histories() * pair_slots * (footprint.pair as f64 + history)
             + pending_checks * footprint.event as f64 * QUEUE_SLACK
             // All watches start at the same time, so their first checks are all queued at the same
@@ -89,19 +60,93 @@ impl DetectorCost {
             + optional_state_bytes(scenario, pair_slots, nodes)
             + rate_limit_bytes(scenario, nodes, opinions)
             + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
+
         let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
-        let (pairs, pair_bytes) = (pairs + members * cost.table_entries, history + entry as f64);
-        DetectorCost { memory_bytes, pairs, pair_bytes }
+        DetectorCost {
+            memory_bytes,
+            pairs: pairs + table_entries,
+            pair_bytes: history + entry as f64,
+        }
     }
+}
+
+/// The memory in which the detector keeps the past heartbeats of one pair.
+fn history_bytes(scenario: &Scenario) -> f64 {
+    let detector = scenario.detector.kind.implementation();
+    let boxed_bytes = scenario.detector.kind.detector().boxed_bytes() as f64;
+    let duration = scenario.duration.seconds();
+
+    // A detector may do without a history if it knows how many heartbeats there can be. Only tables
+    // tell it so, and only if all clocks are right.
+    if let Some(interval) = scenario.topology_properties().speed.shortest_interval
+        && !scenario.has_clock_drift()
+        && !detector.needs_history_bytes_for(duration / interval.seconds())
+    {
+        return boxed_bytes;
+    }
+
+    // Each pair receives at most one heartbeat per interval.
+    let heartbeats = duration / scenario.heartbeat_timing().interval.seconds();
+    boxed_bytes + detector.history_bytes(heartbeats)
+}
+
+/// In how many pairs the observer may suspect its subject at the same time.
+fn simultaneous_opinions(scenario: &Scenario, cost: Cost) -> f64 {
+    let cluster = scenario.cluster();
+    let observers = match scenario.topology_properties().counted_observers(cluster, NodeId(0)) {
+        Some(ranges) => ranges.iter().map(|range| range.len() as f64).sum(),
+        None => cost.watches,
+    };
+
+    // An observer that is partitioned, or late after a pause, may suspect all nodes.
+    let affects_observers = scenario
+        .faults
+        .iter()
+        .any(|fault| !fault.is_crash() && fault.implementation().affects_observers(&cluster));
+    let mut suspected = f64::from(cluster.members);
+    if !affects_observers {
+        suspected = scenario.expected_fault_events().min(suspected);
+    }
+    if cost.table_entries > 0.0 {
+        suspected = suspected.min(cost.table_entries);
+    }
+
+    // A wrong opinion lasts for about an interval.
+    (suspected * observers).max(wrong_opinions_per_interval(scenario, cost))
+}
+
+/// The wrong opinions of all pairs in an interval, where members pass heartbeats on in tables,
+/// as in gossip. The time between two heartbeats is random there, so with a short timeout,
+/// observers often suspect living members.
+pub(super) fn wrong_opinions_per_interval(scenario: &Scenario, cost: Cost) -> f64 {
+    /// The largest number of wrong opinions of a pair in an interval.
+    const MAX_WRONG_OPINIONS: f64 = 0.6;
+    if cost.tables == 0.0 {
+        return 0.0;
+    }
+
+    // The factors below are empirical: they were measured with 20 to 1000 members.
+    let tables = cost.tables * (1.0 - scenario.steady_heartbeats().loss);
+    let interval = scenario.heartbeat_timing().interval;
+    // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
+    let loss = libm::exp(-0.8 * tables);
+    let heartbeats = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss };
+    let detector = scenario.detector.kind.implementation();
+    let Some(silence) = detector.time_to_suspicion(&heartbeats) else { return 0.0 };
+
+    let missed = tables * (silence.min.seconds() / interval.seconds() - 1.5);
+    let of_pair = 0.27 * libm::exp(-0.45 * missed - 0.05 * missed * missed.abs());
+    f64::from(scenario.cluster().members) * cost.table_entries * of_pair.min(MAX_WRONG_OPINIONS)
 }
 
 /// Memory that only some settings need: the progress of recoveries, the times of periodic scans,
 /// and the messages that went missing.
 fn optional_state_bytes(scenario: &Scenario, pair_slots: f64, nodes: f64) -> f64 {
     const BYTES_PER_TIME: f64 = size_of::<Time>() as f64;
-    let slow_return = scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
+    let requires_recovery =
+        scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
     let scans = matches!(scenario.detector.check, CheckSchedule::Scan { .. });
-    let recoveries = if slow_return { pair_slots * 2.0 * BYTES_PER_TIME } else { 0.0 };
+    let recoveries = if requires_recovery { pair_slots * 2.0 * BYTES_PER_TIME } else { 0.0 };
     let phases = if scans { nodes * BYTES_PER_TIME } else { 0.0 };
     // One list for each pair or each node, mostly with one message.
     let lists = (size_of::<Vec<Time>>() + 2 * size_of::<Time>()) as f64;
@@ -113,12 +158,10 @@ fn optional_state_bytes(scenario: &Scenario, pair_slots: f64, nodes: f64) -> f64
 /// Memory for the queue of verdicts, where an observer may declare only a limited number of nodes
 /// dead at a time. All opinions may be queued at once.
 fn rate_limit_bytes(scenario: &Scenario, nodes: f64, opinions: f64) -> f64 {
-    match scenario.verdict.policy.and_then(|policy| policy.limit) {
-        Some(_) => {
-            nodes * BYTES_PER_VERDICT_QUEUE as f64 + opinions * BYTES_PER_QUEUED_VERDICT as f64
-        }
-        None => 0.0,
+    if !scenario.limits_verdicts() {
+        return 0.0;
     }
+    nodes * BYTES_PER_VERDICT_QUEUE as f64 + opinions * BYTES_PER_QUEUED_VERDICT as f64
 }
 
 /// Whether messages can be lost without a crash.

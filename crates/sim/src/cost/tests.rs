@@ -15,7 +15,9 @@ fn scenario(name: &str, text: &str, sets: &[&str]) -> Scenario {
 
 fn scenario_with(loader: impl Into<FileLoader>, name: &str, text: &str, sets: &[&str]) -> Scenario {
     let mut document = Document::parse(name, text).expect("it is TOML");
-    sets.iter().for_each(|set| document.set(set).expect("it can be set"));
+    for set in sets {
+        document.set(set).expect("it can be set");
+    }
     Scenario::read(&document, loader).expect("it is valid")
 }
 
@@ -69,7 +71,7 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
         let scenario = scenario("gossip", &text, &[]);
         let run = simulate(&scenario);
         let wrong =
-            90.0 * tables::wrong_opinions_per_interval(&scenario, cost_of_member(&scenario));
+            90.0 * detector::wrong_opinions_per_interval(&scenario, cost_of_member(&scenario));
         // A few wrong opinions do not matter beside the events.
         let ratio =
             (run.events + run.outcome.wrong_opinions_total()) as f64 / (run.events as f64 + wrong);

@@ -45,7 +45,7 @@ struct SharedState<'a, 's> {
     /// How many runs the sinks have received.
     delivered: u32,
     /// Finished runs that the sinks have not received yet.
-    early: BTreeMap<u32, RunRecord>,
+    undelivered: BTreeMap<u32, RunRecord>,
     error: Option<Error>,
 }
 
@@ -76,6 +76,7 @@ impl Runner<'_> {
             control.plan(self.work(unit.group));
             units.push((unit, Arc::clone(&scenarios[unit.group as usize])));
         }
+        // Now only the units hold the scenarios, so the last unit of a group frees them.
         drop(scenarios);
 
         let mut state = SharedState { units: units.into_iter(), ..self.state(journal, sinks) };
@@ -101,8 +102,17 @@ impl Runner<'_> {
         journal: &'a mut Journal,
         sinks: &'a mut [&'s mut dyn RunSink],
     ) -> SharedState<'a, 's> {
-        let (units, early) = (Vec::new().into_iter(), BTreeMap::new());
-        SharedState { plan: self.plan, journal, sinks, units, delivered: 0, early, error: None }
+        let units = Vec::new().into_iter();
+        let undelivered = BTreeMap::new();
+        SharedState {
+            plan: self.plan,
+            journal,
+            sinks,
+            units,
+            delivered: 0,
+            undelivered,
+            error: None,
+        }
     }
 
     /// The units of the shard that are not finished.
@@ -170,12 +180,13 @@ impl SharedState<'_, '_> {
             if self.sinks.is_empty() {
                 record.drop_details();
             }
-            let is_needed = self.sinks.is_empty() || self.journal.is_on_disk();
-            if is_needed && !self.journal.contains(id) {
+            // With sinks, a journal in memory gets the record from `deliver`, without its details.
+            let stores_now = self.sinks.is_empty() || self.journal.is_on_disk();
+            if stores_now && !self.journal.contains(id) {
                 self.journal.add(id, &record)?;
             }
             if !self.sinks.is_empty() {
-                self.early.insert(unit.run, record);
+                self.undelivered.insert(unit.run, record);
             }
         }
         self.deliver()
@@ -185,14 +196,17 @@ impl SharedState<'_, '_> {
     fn deliver(&mut self) -> Result<(), Error> {
         while !self.sinks.is_empty() {
             let id = self.plan.run_id(0, self.delivered);
-            let mut record = match self.early.remove(&self.delivered) {
+            let mut record = match self.undelivered.remove(&self.delivered) {
                 Some(record) => record,
                 None if self.journal.contains(id) => {
                     self.journal.record(id, &self.plan.scenario(0)?)?
                 }
                 None => break,
             };
-            self.sinks.iter_mut().try_for_each(|sink| sink.add(&record))?;
+
+            for sink in self.sinks.iter_mut() {
+                sink.add(&record)?;
+            }
             if !self.journal.is_on_disk() {
                 // Only files keep the details.
                 record.drop_details();
@@ -229,7 +243,8 @@ pub fn on_threads(threads: usize, work: impl Fn() + Sync) {
     });
 }
 
-/// A panic of another thread is reported where the threads are joined.
+/// Locks a mutex even if another thread has panicked. That panic is reported where the threads
+/// are joined.
 pub fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
 }

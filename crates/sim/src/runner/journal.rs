@@ -22,6 +22,8 @@ use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
 const FORMAT: u32 = 21;
+/// A block starts with the length and the checksum of its content, of four bytes each.
+const BLOCK_PREFIX_BYTES: u64 = 8;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 
@@ -92,31 +94,36 @@ impl Journal {
         let Some(mut file) = files::open_growing(path)? else { return Ok(None) };
         let failed = |error| files::file_error("write", path, &error);
         let (header, seed) = encode_header(experiment, shard)?;
+
         let mut existing = Vec::new();
         (&file).take(header.len() as u64).read_to_end(&mut existing).map_err(failed)?;
         // The file is new, or a process was killed while it wrote the header.
         if existing.len() < header.len() && header.starts_with(&existing) {
-            let written = file.rewind().and_then(|()| file.write_all(&header));
-            written.map_err(failed)?;
+            file.rewind().map_err(failed)?;
+            file.write_all(&header).map_err(failed)?;
             let mut journal = Journal::in_memory();
             journal.storage = Arc::new(Mutex::new(file));
             journal.path = Some(path.to_path_buf());
-            (journal.end, journal.seed) = (header.len() as u64, seed);
+            journal.end = header.len() as u64;
+            journal.seed = seed;
             return Ok(Some(journal));
         }
+
         let handle = file.try_clone().map_err(failed)?;
         let (there, shard_there, mut journal) =
             Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
-        let other = match experiment.difference(&there) {
+        let mismatch = match experiment.difference(&there) {
             Some(difference) => Some(format!("belongs to another experiment: {difference}")),
             None if shard_there != shard => Some(format!("is part {shard_there}, not {shard}")),
             None => None,
         };
-        if let Some(other) = other {
-            let text = format!("cannot resume {}, because it {other}", shown(path));
+        if let Some(mismatch) = mismatch {
+            let text = format!("cannot resume {}, because it {mismatch}", shown(path));
             return Err(Error::invalid(text)
                 .with_help("use another folder, or delete the file to start again"));
         }
+
+        // Cut off what is incomplete or damaged, so that new runs follow the last good one.
         handle.set_len(journal.end).map_err(failed)?;
         journal.is_writer = true;
         Ok(Some(journal))
@@ -139,23 +146,32 @@ impl Journal {
         let length = file.metadata().map_err(failed)?.len();
         let mut reader = BufReader::with_capacity(1 << 16, &file);
         reader.rewind().map_err(failed)?;
-        let (expected, mut line) = (first_line(), Vec::new());
+
+        // The first line names the format.
+        let expected = first_line();
+        let mut line = Vec::new();
         (&mut reader).take(expected.len() as u64).read_to_end(&mut line).map_err(failed)?;
         if line != expected.as_bytes() {
-            return match line.starts_with(MAGIC.as_bytes()) {
-                _ if expected.as_bytes().starts_with(&line) => Ok(None),
-                true => Err(invalid(&format!(
-                    "does not have format {FORMAT}, so this version of hbsim cannot read it"
-                ))
-                .with_help("use the version that wrote it, or run the simulation again")),
-                false => Err(invalid("is not a part file of hbsim")),
-            };
+            if expected.as_bytes().starts_with(&line) {
+                return Ok(None);
+            }
+            if !line.starts_with(MAGIC.as_bytes()) {
+                return Err(invalid("is not a part file of hbsim"));
+            }
+            let reason =
+                format!("does not have format {FORMAT}, so this version of hbsim cannot read it");
+            return Err(invalid(&reason)
+                .with_help("use the version that wrote it, or run the simulation again"));
         }
+
+        // The first block is the header.
         let Some((content, seed)) = read_block(&mut reader, 0).map_err(failed)? else {
             let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
             return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
         };
         let (header, shard) = postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
+
+        // Each further block is a run. Nothing after a damaged block is used.
         let mut end = line.len() as u64 + block_length(&content);
         let mut runs = BTreeMap::new();
         while let Some((content, _)) = read_block(&mut reader, seed).map_err(failed)? {
@@ -164,6 +180,7 @@ impl Journal {
             end += block_length(&content);
         }
         drop(reader);
+
         let journal = Journal {
             storage: Arc::new(Mutex::new(file)),
             path: Some(path.to_path_buf()),
@@ -242,6 +259,7 @@ impl Journal {
                 return Ok(record);
             }
         }
+
         let name = self.path().map_or("a part file".to_owned(), shown);
         let reason = format!(
             "{name} is damaged: run {} of cell {} has impossible results",
@@ -261,10 +279,12 @@ impl Journal {
     fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
         let position = lock(&self.runs).get(&id).copied().unwrap_or(self.end);
         let mut storage = lock(&self.storage);
-        let found = storage.seek(SeekFrom::Start(position));
-        let block = found.and_then(|_| read_block(&mut *storage, self.seed));
-        let content = block.and_then(|block| block.map(|(content, _)| content).ok_or_else(damaged));
-        Ok(content.map_err(|error| self.error("read", &error))?)
+        let failed = |error| self.error("read", &error);
+        storage.seek(SeekFrom::Start(position)).map_err(failed)?;
+        match read_block(&mut *storage, self.seed).map_err(failed)? {
+            Some((content, _)) => Ok(content),
+            None => Err(failed(damaged()).into()),
+        }
     }
 
     /// Adds all runs of another file of the same experiment. Returns an error if a run has other
@@ -319,11 +339,18 @@ impl Drop for Journal {
     /// Deletes a file without runs. This happens while it is still locked, so that a waiting
     /// process does not use it.
     fn drop(&mut self) {
-        if let (Some(path), true, true) = (&self.path, self.is_writer, lock(&self.runs).is_empty())
+        if let Some(path) = &self.path
+            && self.is_writer
+            && lock(&self.runs).is_empty()
         {
             files::delete(path);
         }
     }
+}
+
+/// The error for stored results that are not complete.
+pub fn missing_runs() -> Error {
+    Error::invalid("runs are missing in the stored results").with_help("run the simulation again")
 }
 
 /// Without a valid header, no run can be checked.
@@ -357,15 +384,17 @@ pub fn encode_block(content: &[u8], seed: u32) -> (Vec<u8>, u32) {
 }
 
 fn block_length(content: &[u8]) -> u64 {
-    8 + content.len() as u64
+    BLOCK_PREFIX_BYTES + content.len() as u64
 }
 
 /// Reads the content of a block and its checksum; `None` if it is incomplete or damaged.
 fn read_block(from: &mut dyn Read, seed: u32) -> io::Result<Option<(Vec<u8>, u32)>> {
     let mut start = Vec::new();
-    from.take(8).read_to_end(&mut start)?;
+    from.take(BLOCK_PREFIX_BYTES).read_to_end(&mut start)?;
     let Ok([a, b, c, d, checksum @ ..]) = <[u8; 8]>::try_from(start) else { return Ok(None) };
-    let (length, expected) = (u32::from_le_bytes([a, b, c, d]), u32::from_le_bytes(checksum));
+    let length = u32::from_le_bytes([a, b, c, d]);
+    let expected = u32::from_le_bytes(checksum);
+
     let mut content = Vec::new();
     from.take(length.into()).read_to_end(&mut content)?;
     let is_valid = content.len() == length as usize && checksum_of(&content, seed) == expected;

@@ -21,40 +21,63 @@ fn free_address_space_in(root: &Path) -> Option<f64> {
     Some(limit - used)
 }
 
-/// The names of the files in a control group: the limit, the usage, and the part of it that is only
-/// a cache.
-const GROUP_FILES: [[&str; 3]; 2] = [
-    ["memory.max", "memory.current", "inactive_file"],
-    ["memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file"],
-];
+/// Where a version of Linux's control groups states the memory of a group.
+struct CgroupFiles {
+    folder: &'static str,
+    limit: &'static str,
+    usage: &'static str,
+    /// The line of `memory.stat` with the part of the usage that is only a cache.
+    cache_line: &'static str,
+}
+
+const CGROUP_V1: CgroupFiles = CgroupFiles {
+    folder: "sys/fs/cgroup/memory",
+    limit: "memory.limit_in_bytes",
+    usage: "memory.usage_in_bytes",
+    cache_line: "total_inactive_file",
+};
+
+const CGROUP_V2: CgroupFiles = CgroupFiles {
+    folder: "sys/fs/cgroup",
+    limit: "memory.max",
+    usage: "memory.current",
+    cache_line: "inactive_file",
+};
 
 fn available_memory_in(root: &Path) -> f64 {
-    // Without these files, assume a small machine.
+    // If the system states no limit at all, assume a small machine.
     const FALLBACK: f64 = 4e9;
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
-    let mut available =
-        vec![number_after("MemAvailable:", &read("proc/meminfo")).map(|kib| kib * 1024.0)];
-    available.push(free_address_space_in(root));
+
+    let mut available = Vec::new();
+    if let Some(kib) = number_after("MemAvailable:", &read("proc/meminfo")) {
+        available.push(kib * 1024.0);
+    }
+    available.extend(free_address_space_in(root));
+
+    // A line is `4:memory:/job/step` in version 1, and `0::/job/step` in version 2.
     for line in read("proc/self/cgroup").lines() {
-        let mut parts = line.splitn(3, ':').skip(1);
-        let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { continue };
-        let (folder, names) = match controllers {
-            "" => ("sys/fs/cgroup", GROUP_FILES[0]),
-            _ if controllers.split(',').any(|controller| controller == "memory") => {
-                ("sys/fs/cgroup/memory", GROUP_FILES[1])
-            }
-            _ => continue,
+        let [_, controllers, path] = Vec::from_iter(line.splitn(3, ':'))[..] else { continue };
+        let files = if controllers.is_empty() {
+            CGROUP_V2
+        } else if controllers.split(',').any(|controller| controller == "memory") {
+            CGROUP_V1
+        } else {
+            continue;
         };
+
         // The limits of all groups above count, too.
         for group in Path::new(path.trim_start_matches('/')).ancestors() {
-            let read = |name| read(&format!("{folder}/{}/{name}", group.display()));
-            let [limit, used] =
-                [names[0], names[1]].map(|name| read(name).trim().parse::<f64>().ok());
-            let cache = number_after(names[2], &read("memory.stat")).unwrap_or(0.0);
-            available.push(limit.zip(used).map(|(limit, used)| limit - used + cache));
+            let read = |name| read(&format!("{}/{}/{name}", files.folder, group.display()));
+            if let Ok(limit) = read(files.limit).trim().parse::<f64>()
+                && let Ok(used) = read(files.usage).trim().parse::<f64>()
+            {
+                let cache = number_after(files.cache_line, &read("memory.stat")).unwrap_or(0.0);
+                available.push(limit - used + cache);
+            }
         }
     }
-    available.into_iter().flatten().reduce(f64::min).unwrap_or(FALLBACK).max(0.0)
+    available.into_iter().reduce(f64::min).unwrap_or(FALLBACK).max(0.0)
 }
 
 /// The number after this text at the beginning of a line.

@@ -104,7 +104,7 @@ enum TrafficKey {
 }
 
 /// The number of cells that a thread reads at a time.
-const CELLS_PER_STEP: u64 = 64;
+const CELLS_PER_BATCH: u64 = 64;
 /// A larger sweep is simulated part by part, because its scenarios stay in memory between their
 /// runs. No table has room for so many rows.
 const CELLS_AT_ONCE: usize = 1024;
@@ -124,9 +124,13 @@ impl Plan {
     /// before the first run.
     pub fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, Error> {
         sweep.cells(&base, &input_files).check()?;
-        let (mut cells, mut impossible, mut known) = (Vec::new(), Vec::new(), BTreeSet::new());
+
+        let mut cells = Vec::new();
+        let mut impossible = Vec::new();
+        let mut known = BTreeSet::new();
         for (combination, summary) in read_all_cells(&base, &input_files, &sweep)? {
-            // Phi with two different timeouts is the same cell twice.
+            // Combinations that only differ in a key which does not apply, such as the timeout of
+            // phi, are the same cell.
             if !known.insert(sweep.identity(combination)) {
                 continue;
             }
@@ -135,6 +139,7 @@ impl Plan {
                 Err(reason) => impossible.push((combination, reason)),
             }
         }
+
         let source = CellSource::Sweep { base, input_files, sweep: Box::new(sweep) };
         Ok(Plan { impossible, ..Plan::group_by_traffic(source, cells) })
     }
@@ -146,16 +151,24 @@ impl Plan {
     }
 
     fn numbered_from(first: u32, scenarios: Vec<Scenario>, details: RunDetails) -> Plan {
-        let (may_share, by_second) = (scenarios.len() > 1, details.messages_by_second);
-        let cells = (first..).map(Combination::at).zip(&scenarios);
-        let cells =
-            cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
-        let cells = cells.collect();
+        let may_share = scenarios.len() > 1;
+        let mut cells = Vec::new();
+        for (number, scenario) in (first..).zip(&scenarios) {
+            let combination = Combination::at(number);
+            cells.push(CellSummary::of(
+                combination,
+                scenario,
+                may_share,
+                details.messages_by_second,
+            ));
+        }
         Plan { details, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
     }
 
     /// Groups the cells that share their traffic.
     fn group_by_traffic(mut source: CellSource, summaries: Vec<CellSummary>) -> Plan {
+        // Sorting brings cells with the same traffic together. Groups that are too large are split,
+        // and all are numbered in the order of their first cells.
         let traffic = |cell: &u32| summaries[*cell as usize].traffic;
         let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
         by_traffic.sort_unstable_by_key(|cell| (traffic(cell), *cell));
@@ -163,16 +176,19 @@ impl Plan {
         let mut groups: Vec<&[u32]> =
             same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
         groups.sort_unstable_by_key(|cells| cells[0]);
+
         let planned = |summary: &CellSummary| PlannedCell {
             combination: summary.combination,
             group: 0,
             has_too_short_timeout: summary.has_too_short_timeout,
         };
         let mut cells: Vec<PlannedCell> = summaries.iter().map(planned).collect();
-        let (mut planned_groups, mut grouped_cells) =
-            (Vec::new(), Vec::with_capacity(summaries.len()));
+        let mut planned_groups = Vec::new();
+        let mut grouped_cells = Vec::with_capacity(summaries.len());
         for (number, group) in (0..).zip(groups) {
-            group.iter().for_each(|cell| cells[*cell as usize].group = number);
+            for cell in group {
+                cells[*cell as usize].group = number;
+            }
             let first = &summaries[group[0] as usize];
             let costs = group.iter().map(|cell| summaries[*cell as usize].cost);
             planned_groups.push(TrafficGroup {
@@ -182,6 +198,7 @@ impl Plan {
             });
             grouped_cells.extend(group);
         }
+
         let notes = summaries.iter().flat_map(|summary| &summary.notes).cloned().collect();
         let mut names = BTreeSet::new();
         let mut files: Vec<InputFile> =
@@ -340,9 +357,9 @@ impl Plan {
     /// All simulations: the first run of each group, then the second, and so on. So all cells have a
     /// first result early.
     pub fn units(&self) -> impl Iterator<Item = WorkUnit> + use<> {
-        let largest = self.groups.iter().map(|group| group.cells.len()).max().unwrap_or(1);
+        let largest_group = self.groups.iter().map(|group| group.cells.len()).max().unwrap_or(1);
         let mut units = Vec::new();
-        for groups in self.cheapest_first().chunks(CELLS_AT_ONCE / largest) {
+        for groups in self.cheapest_first().chunks(CELLS_AT_ONCE / largest_group) {
             let start = units.len();
             for group in groups.iter().copied() {
                 units.extend((0..self.replications(group)).map(|run| WorkUnit { group, run }));
@@ -371,13 +388,20 @@ impl CellSummary {
         may_share: bool,
         by_second: bool,
     ) -> CellSummary {
-        let traffic = if may_share { scenario.traffic_key() } else { None };
-        let shared = |text: String| TrafficKey::Shared(Digest::from_text(&text));
+        let traffic = if may_share && let Some(text) = scenario.traffic_key() {
+            TrafficKey::Shared(Digest::from_text(&text))
+        } else {
+            TrafficKey::Unique(combination.position)
+        };
         CellSummary {
             combination,
             has_too_short_timeout: scenario.has_too_short_timeout(),
-            traffic: traffic.map_or(TrafficKey::Unique(combination.position), shared),
-            replications: scenario.too_large_message().map_or(scenario.replications, |_| 0),
+            traffic,
+            replications: if scenario.too_large_message().is_some() {
+                0
+            } else {
+                scenario.replications
+            },
             cost: RunCost::with_detector_cost(scenario, by_second),
             files: scenario.files.clone(),
             notes: scenario.notes(),
@@ -411,26 +435,28 @@ fn read_all_cells(
     input_files: &InputFiles,
     sweep: &Sweep,
 ) -> Result<Vec<ReadCell>, Error> {
-    let (next, failed) = (AtomicU64::new(0), AtomicBool::new(false));
-    let steps = Mutex::new(BTreeMap::new());
+    let next = AtomicU64::new(0);
+    let failed = AtomicBool::new(false);
+    let batches = Mutex::new(BTreeMap::new());
     on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
         while !failed.load(Ordering::Relaxed) {
-            let first = next.fetch_add(CELLS_PER_STEP, Ordering::Relaxed);
+            let first = next.fetch_add(CELLS_PER_BATCH, Ordering::Relaxed);
             if first >= sweep.combinations() {
                 return;
             }
-            let combinations = first..(first + CELLS_PER_STEP).min(sweep.combinations());
+            let combinations = first..(first + CELLS_PER_BATCH).min(sweep.combinations());
             let cells = combinations
                 .filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
             let cells: Result<Vec<ReadCell>, Error> = cells.collect();
             failed.fetch_or(cells.is_err(), Ordering::Relaxed);
-            lock(&steps).insert(first, cells);
+            lock(&batches).insert(first, cells);
         }
     });
-    let steps = steps.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
+
+    let batches = batches.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
     let mut cells = Vec::new();
-    for step in steps.into_values() {
-        cells.extend(step?);
+    for batch in batches.into_values() {
+        cells.extend(batch?);
     }
     Ok(cells)
 }

@@ -7,7 +7,7 @@ use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::outcome::{CrashRecord, LeavesAndJoins, MessageCounts, Outcome, WrongOpinion};
 use hbsim_engine::protocol::NodeId;
 
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, possible_bursts};
 
 /// No run has as many events. Sums of smaller counts do not overflow.
 const MAX_COUNT: u64 = 1 << 44;
@@ -15,37 +15,42 @@ const MAX_COUNT: u64 = 1 << 44;
 /// Whether a run of this scenario can have this record. Metrics and reports rely on everything that
 /// is checked here.
 pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
-    let (nodes, outcome) = (scenario.cluster().nodes(), &record.outcome);
-    let pairs = outcome
-        .wrong_opinions
-        .iter()
-        .flat_map(|opinion| [opinion.pair.observer, opinion.pair.subject]);
-    record.nodes == f64::from(nodes)
+    let cluster = scenario.cluster();
+    let outcome = &record.outcome;
+    let fits_scenario = record.nodes == f64::from(cluster.nodes())
         && record.counted_s == (scenario.duration - scenario.warmup).seconds()
-        && record.possible.bursts == scenario.possible_bursts()
-        && outcome.end == Time::ZERO + scenario.duration
-        && outcome
-            .crashes
-            .iter()
-            .map(|crash| crash.node)
-            .chain(pairs)
-            .chain(outcome.first_disturbed.iter().chain(&outcome.first_followed).copied())
-            .all(|NodeId(node)| node < nodes)
+        && record.possible.bursts == possible_bursts(scenario)
+        && outcome.end == Time::ZERO + scenario.duration;
+
+    fits_scenario
+        && all_nodes_exist(outcome, cluster.nodes())
         && outcome.crashes.iter().all(|crash| is_crash_in_order(crash, outcome.end))
         && outcome.wrong_opinions.iter().all(|opinion| is_plausible_opinion(opinion, outcome.end))
         && has_plausible_counts(outcome)
-        && outcome.sample.is_none_or(|sample| {
-            [sample.followed, sample.largest_weight]
-                .iter()
-                .all(|count| (1..=scenario.cluster().members).contains(count))
-                && [sample.false_positive_variance, sample.wrong_opinion_variance]
-                    .iter()
-                    .all(|one| (0.0..1e40).contains(one))
-        })
+        && has_plausible_sample(outcome, cluster.members)
         && record.clients.as_deref().is_none_or(is_plausible_for_clients)
         && is_plausible_traffic(&record.traffic)
 }
 
+fn all_nodes_exist(outcome: &Outcome, nodes: u32) -> bool {
+    let exists = |node: &NodeId| node.0 < nodes;
+    outcome.crashes.iter().all(|crash| exists(&crash.node))
+        && outcome
+            .wrong_opinions
+            .iter()
+            .all(|opinion| exists(&opinion.pair.observer) && exists(&opinion.pair.subject))
+        && outcome.first_disturbed.iter().chain(&outcome.first_followed).all(exists)
+}
+
+fn has_plausible_sample(outcome: &Outcome, members: u32) -> bool {
+    let Some(sample) = outcome.sample else { return true };
+    (1..=members).contains(&sample.followed)
+        && (1..=members).contains(&sample.largest_weight)
+        && is_amount(&sample.false_positive_variance)
+        && is_amount(&sample.wrong_opinion_variance)
+}
+
+/// Whether all that followed a crash lies between the crash and the end of the run, in order.
 fn is_crash_in_order(crash: &CrashRecord, end: Time) -> bool {
     let is_in_order = |times: &[Option<Time>]| {
         [&crash.at].into_iter().chain(times.iter().flatten()).chain([&end]).is_sorted()
@@ -61,8 +66,8 @@ fn is_plausible_opinion(opinion: &WrongOpinion, end: Time) -> bool {
 }
 
 fn has_plausible_counts(outcome: &Outcome) -> bool {
-    let (leadership, restarts) =
-        (outcome.leadership.unwrap_or_default(), outcome.restarts.unwrap_or_default());
+    let leadership = outcome.leadership.unwrap_or_default();
+    let restarts = outcome.restarts.unwrap_or_default();
     are_counts(&outcome.wrong_opinions_by_cause)
         && are_counts(&outcome.false_suspicions_by_cause)
         && are_counts(&outcome.false_positives_by_cause)
@@ -101,7 +106,7 @@ fn is_plausible_for_clients(clients: &ClientOutcome) -> bool {
         clients.longest_failover_s,
         clients.collapse.unwrap_or_default().seconds,
     ];
-    sums.iter().chain(&clients.failed).all(|sum| (0.0..1e40).contains(sum))
+    sums.iter().chain(&clients.failed).all(is_amount)
         && are_counts(&[clients.failovers, clients.unfinished_failovers])
 }
 
@@ -113,4 +118,9 @@ fn is_plausible_traffic(traffic: &MessageCounts) -> bool {
 
 fn are_counts(numbers: &[u64]) -> bool {
     numbers.iter().all(|number| *number < MAX_COUNT)
+}
+
+/// Whether a number is neither negative, nor absurdly large, nor NaN.
+fn is_amount(number: &f64) -> bool {
+    (0.0..1e40).contains(number)
 }

@@ -19,17 +19,7 @@ const MAX_SHARDS: u32 = 100_000;
 impl Shard {
     /// The only shard of an undivided sweep.
     pub const ALL: Shard = Shard { number: 1, count: 1 };
-}
 
-impl fmt::Display for Shard {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.number, self.count)
-    }
-}
-
-written_as_text!(Shard);
-
-impl Shard {
     fn read(text: &str) -> Result<Shard, String> {
         let numbers =
             text.split_once('/').map(|(number, count)| (parse_digits(number), parse_digits(count)));
@@ -52,10 +42,20 @@ impl Shard {
     }
 }
 
+impl fmt::Display for Shard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.number, self.count)
+    }
+}
+
+written_as_text!(Shard);
+
 /// Parses digits only, so `+3` and `3.0` are invalid.
 fn parse_digits(text: &str) -> Option<u32> {
-    let is_plain = text.bytes().all(|byte| byte.is_ascii_digit());
-    is_plain.then(|| text.parse().ok()).flatten()
+    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    text.parse().ok()
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use super::Scenario;
 const SELECTOR_KEYS: [&str; 5] = ["nodes", "isolate", "groups", "links.from", "links.to"];
 
 /// What faults can name.
-struct Names {
+struct AvailableTargets {
     cluster: Cluster,
     has_leader: bool,
     has_channels: bool,
@@ -30,7 +30,7 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
     };
     // An error is reported when the whole scenario is read.
     let Ok(scenario) = Scenario::read(&without_faults, files.clone()) else { return Vec::new() };
-    let names = Names {
+    let targets = AvailableTargets {
         cluster: scenario.cluster(),
         has_leader: scenario.topology_properties().elects_leader,
         has_channels: !scenario.network.channel_names().is_empty(),
@@ -41,7 +41,7 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
         let path = format!("faults.{number}");
         let kind = document.text_at(&format!("{path}.kind")).unwrap_or_default().to_owned();
         let mut absent = Vec::new();
-        if names.fit_fault(document, &path, &mut absent) {
+        if targets.fit_fault(document, &path, &mut absent) {
             document.left_out.extend(absent.iter().map(|name| format!("{name} in {kind}")));
         } else {
             document.left_out.push(format!("{kind} of {}", absent.join(", ")));
@@ -53,8 +53,9 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
     left_out
 }
 
-impl Names {
-    /// Returns whether enough is left for a fault. What it names in vain is added to `absent`.
+impl AvailableTargets {
+    /// Removes from a fault what the topology lacks, and adds those names to `absent`. Returns
+    /// whether enough is left for a fault.
     fn fit_fault(&self, document: &mut Document, fault: &str, absent: &mut Vec<String>) -> bool {
         if let Some(channel) = document.text_at(&format!("{fault}.channel"))
             && !self.has_channels
@@ -68,6 +69,7 @@ impl Names {
             let Some(written) = document.at(&path) else { continue };
             let Some(fitted) = self.fit_selectors(written, absent) else { return false };
 
+            // A partition that has lost all groups but one separates nobody.
             let is_single = matches!(&fitted.kind, ValueKind::List(items) if items.len() == 1);
             if key == "groups" && is_single && !absent.is_empty() {
                 return false;

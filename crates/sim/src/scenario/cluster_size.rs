@@ -18,15 +18,14 @@ pub(super) fn set_cluster_size(
     nodes: Value,
     origin: &SourceLocation,
 ) -> Result<(), String> {
-    let [cluster, regions] = ["cluster", "regions"].map(str::to_owned);
-    let counts =
-        match document.root().get(&[cluster.clone(), regions.clone()]).map(|value| &value.kind) {
-            Some(ValueKind::Table(regions)) => region_sizes(regions),
-            _ => None,
-        };
+    let counts = match document.at("cluster.regions").map(|value| &value.kind) {
+        Some(ValueKind::Table(regions)) => region_sizes(regions),
+        _ => None,
+    };
     let Some(counts) = counts else {
         return document.insert(&parse_path(NODES_KEY)?, nodes, origin);
     };
+
     let count = counts.len();
     let total = match nodes.kind {
         ValueKind::Integer(Some(total)) if (count as i64..=MAX_NODES).contains(&total) => total,
@@ -37,11 +36,12 @@ pub(super) fn set_cluster_size(
             ));
         }
     };
+
     let (names, sizes): (Vec<String>, Vec<u64>) = counts.into_iter().unzip();
     for (name, size) in names.into_iter().zip(distribute(total as u64, &sizes)) {
         let size =
             Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
-        document.insert(&[cluster.clone(), regions.clone(), name], size, origin)?;
+        document.insert(&["cluster".to_owned(), "regions".to_owned(), name], size, origin)?;
     }
     Ok(())
 }
@@ -49,13 +49,15 @@ pub(super) fn set_cluster_size(
 /// The number of nodes of each region; `None` if the table is invalid, which is reported when the
 /// scenario is read.
 fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u64)>> {
-    let count = |(name, entry): (&String, &TableEntry)| match entry.value.kind {
-        ValueKind::Integer(Some(count @ 1..=MAX_NODES)) if super::regions::is_name(name) => {
-            Some((name.clone(), count as u64))
+    let mut sizes = Vec::new();
+    for (name, entry) in regions {
+        let ValueKind::Integer(Some(size @ 1..=MAX_NODES)) = entry.value.kind else { return None };
+        if !super::regions::is_name(name) {
+            return None;
         }
-        _ => None,
-    };
-    regions.iter().map(count).collect::<Option<Vec<_>>>().filter(|counts| !counts.is_empty())
+        sizes.push((name.clone(), size as u64));
+    }
+    if sizes.is_empty() { None } else { Some(sizes) }
 }
 
 /// Distributes `total` in proportion to `sizes`. Each share is rounded down to at least 1; then
@@ -69,25 +71,20 @@ fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
     let missing = |index: usize, share: u64| {
         exact_times_sum(sizes[index]) as i128 - (u128::from(share) * sum) as i128
     };
-    loop {
-        let distributed: u64 = shares.iter().sum();
-        let indices = 0..shares.len();
-        // Of equal errors, the first is corrected.
-        let next = match distributed.cmp(&total) {
-            std::cmp::Ordering::Equal => return shares,
-            std::cmp::Ordering::Less => {
-                indices.min_by_key(|index| -missing(*index, shares[*index])).map(|index| (index, 1))
-            }
-            std::cmp::Ordering::Greater => {
-                let reducible = indices.filter(|index| shares[*index] > 1);
-                reducible
-                    .min_by_key(|index| missing(*index, shares[*index]))
-                    .map(|index| (index, -1))
-            }
-        };
-        let Some((index, step)) = next else { return shares };
-        shares[index] = shares[index].saturating_add_signed(step);
+
+    // Of equal errors, the first is corrected.
+    while shares.iter().sum::<u64>() < total {
+        let too_small = (0..shares.len()).min_by_key(|&index| -missing(index, shares[index]));
+        let Some(index) = too_small else { break };
+        shares[index] += 1;
     }
+    while shares.iter().sum::<u64>() > total {
+        let reducible = (0..shares.len()).filter(|&index| shares[index] > 1);
+        let too_large = reducible.min_by_key(|&index| missing(index, shares[index]));
+        let Some(index) = too_large else { break };
+        shares[index] -= 1;
+    }
+    shares
 }
 
 #[cfg(test)]
@@ -124,10 +121,10 @@ mod tests {
                 Err("each of the 2 regions needs at least one node; use a whole number from 2"),
             ),
         ] {
-            let (parse, origin) =
-                (|text| Document::parse("a.toml", text).expect("TOML"), SourceLocation::Document);
-            let (mut document, nodes) =
-                (parse(text), Value::from_argument(nodes, &origin).expect("a number"));
+            let parse = |text| Document::parse("a.toml", text).expect("TOML");
+            let origin = SourceLocation::Document;
+            let mut document = parse(text);
+            let nodes = Value::from_argument(nodes, &origin).expect("a number");
             let changed = set_cluster_size(&mut document, nodes, &origin)
                 .map(|()| document.root().kind.to_string());
             let expected =

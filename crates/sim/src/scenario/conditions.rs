@@ -99,8 +99,8 @@ impl Conditions {
         const LOOPBACK_LATENCY: Span = Span::from_nanos(100_000);
         self.faults.retain(|named| !named.fault.is_between_hosts());
         if self.single_losses.is_none() {
-            (self.latency, self.loss) =
-                (Some(LatencyDistribution::constant(LOOPBACK_LATENCY)), 0.0);
+            self.latency = Some(LatencyDistribution::constant(LOOPBACK_LATENCY));
+            self.loss = 0.0;
         }
         self
     }
@@ -124,14 +124,21 @@ pub fn use_conditions_file(
 ) -> Result<(), Error> {
     let kind = Document::parse(name, text)?.root().kind.clone();
     let origin = SourceLocation::Argument(format!("--in {name}").into());
+
     let mut replaced = Vec::new();
     for path in ["network.latency", "network.loss", "network.bursts"] {
-        let removed = document.remove(path).filter(|_| set.iter().all(|set| set.key != path));
-        replaced.extend(removed.map(|entry| format!("{path} = {}", entry.value.kind)));
+        if let Some(entry) = document.remove(path)
+            && set.iter().all(|assignment| assignment.key != path)
+        {
+            replaced.push(format!("{path} = {}", entry.value.kind));
+        }
     }
     // Presets only name quiet conditions because they know no better ones.
     let own = document.text_at("conditions").or(document.text_at("conditions.name"));
-    if let Some(own) = own.filter(|own| ![name, "quiet"].contains(own)) {
+    if let Some(own) = own
+        && own != name
+        && own != "quiet"
+    {
         replaced.push(format!("the conditions {}", printable(own)));
     }
     if !replaced.is_empty() {
@@ -154,78 +161,45 @@ pub fn use_conditions_file(
         .map_err(Error::invalid)
 }
 
-impl Scenario {
-    /// The faults that do not come from the conditions.
-    pub fn own_faults(&self) -> &[FaultConfig] {
-        let of_conditions =
-            self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
-        &self.faults[..self.faults.len().saturating_sub(of_conditions)]
-    }
-
-    /// What sentences call the fault at this position.
-    pub fn fault_name(&self, position: usize) -> String {
-        let of_conditions =
-            position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
-        match of_conditions {
-            Some((position, conditions)) => conditions.faults[position].name.clone(),
-            None => {
-                let (number, fault) = self.numbered_faults()[position];
-                format!("the {} in faults.{number}", fault.kind())
-            }
+/// Whether its latency or its packet loss differ from those of its conditions.
+fn has_own_network(scenario: &Scenario) -> bool {
+    /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are
+    /// faster than this.
+    const QUIET_SECONDS: f64 = 0.05;
+    let expected = scenario.conditions.as_ref().map(Conditions::delivery);
+    let is_own = |delivery: &DeliveryConfig| match &expected {
+        Some(expected) => {
+            delivery.loss != expected.loss
+                || delivery.bursts.is_some()
+                || delivery.latency.to_string() != expected.latency.to_string()
         }
-    }
+        None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
+    };
+    scenario.network.deliveries().any(is_own)
+}
 
-    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at
-    /// least ten times. No node may stay away for good.
-    pub(crate) fn shows_long_term(&self) -> bool {
-        let simulated = self.duration.seconds() * f64::from(self.replications);
-        let is_common = |fault: &FaultConfig| {
-            fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
-        };
-        let is_permanent =
-            |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
-        self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
-            && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
-    }
-
-    /// Whether its latency or its packet loss differ from those of its conditions.
-    pub(crate) fn has_own_network(&self) -> bool {
-        /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are
-        /// faster than this.
-        const QUIET_SECONDS: f64 = 0.05;
-        let expected = self.conditions.as_ref().map(Conditions::delivery);
-        let is_own = |delivery: &DeliveryConfig| match &expected {
-            Some(expected) => {
-                delivery.loss != expected.loss
-                    || delivery.bursts.is_some()
-                    || delivery.latency.to_string() != expected.latency.to_string()
-            }
-            None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
-        };
-        self.network.deliveries().any(is_own)
-    }
-
-    /// The words with which results name the conditions: `on a quiet network`.
-    pub fn conditions_text(&self) -> String {
-        let has_faults = self
-            .own_faults()
-            .iter()
-            .any(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
-        let own = match (self.has_own_network(), has_faults) {
-            (true, true) => "network and faults",
-            (true, false) => "network",
-            (false, true) => "faults",
-            (false, false) => {
-                return self
-                    .conditions
-                    .as_ref()
-                    .map_or("on a quiet network", |conditions| &conditions.about)
-                    .to_owned();
-            }
-        };
-        match self.conditions.as_ref().filter(|conditions| conditions.name != "quiet") {
-            Some(conditions) => format!("{}, with the scenario's own {own}", conditions.about),
-            None => format!("with the scenario's own {own}"),
+/// The words with which results name the conditions: `on a quiet network`.
+pub(super) fn conditions_text(scenario: &Scenario) -> String {
+    let has_faults = scenario
+        .own_faults()
+        .iter()
+        .any(|fault| !fault.stops_nodes() && !scenario.has_no_effect(fault));
+    let own = match (has_own_network(scenario), has_faults) {
+        (true, true) => "network and faults",
+        (true, false) => "network",
+        (false, true) => "faults",
+        (false, false) => {
+            return scenario
+                .conditions
+                .as_ref()
+                .map_or("on a quiet network", |conditions| &conditions.about)
+                .to_owned();
         }
+    };
+    match &scenario.conditions {
+        Some(conditions) if conditions.name != "quiet" => {
+            format!("{}, with the scenario's own {own}", conditions.about)
+        }
+        _ => format!("with the scenario's own {own}"),
     }
 }

@@ -49,14 +49,14 @@ fn is_duration(table: &str, name: &str) -> bool {
 pub(super) fn resolve(mut document: Cow<'_, Document>) -> Result<Cow<'_, Document>, Error> {
     // A formula can use the result of another, so errors only count in a round without progress.
     loop {
-        let open = keys_with_formulas(&document);
-        if open.is_empty() {
+        let unresolved = keys_with_formulas(&document);
+        if unresolved.is_empty() {
             return Ok(document);
         }
 
         let diagnostics = Diagnostics::default();
         let mut has_progress = false;
-        for path in open {
+        for path in unresolved {
             let value = document.at(&path).expect("it has a formula").clone();
             match evaluate(&value, &document).map(FormulaValue::into_toml) {
                 Ok(Ok(kind)) => {
@@ -109,7 +109,7 @@ fn evaluate(value: &Value, document: &Document) -> Result<FormulaValue, FormulaE
                  topology.probe_timeout",
             ));
         }
-        if keys_with_formulas(document).iter().any(|open| open == key) {
+        if keys_with_formulas(document).iter().any(|unresolved| unresolved == key) {
             return Err(error(
                 format!("`{name}` is a formula without a result"),
                 "formulas cannot depend on each other in a circle: write a duration for one",

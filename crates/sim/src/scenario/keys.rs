@@ -27,7 +27,7 @@ const RARELY_MEANT: [&str; 4] = ["conditions", "parameters", "rules", "not_simul
 /// The keys that people usually mean come first.
 pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {
     let mut keys = Vec::new();
-    collect(&Scenario::declaration(), ["", ""], &[], &mut keys);
+    collect(&Scenario::declaration(), "", "", &[], &mut keys);
     keys.sort_by_key(DeclaredKey::remoteness);
     keys
 });
@@ -35,7 +35,8 @@ pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {
 /// Adds the keys of a table and of the tables in it. `outer` names the tables around it.
 fn collect(
     declaration: &TableDeclaration,
-    [table, heading]: [&str; 2],
+    table: &str,
+    heading: &str,
     outer: &[&str],
     keys: &mut Vec<DeclaredKey>,
 ) {
@@ -48,14 +49,15 @@ fn collect(
     let kinds = declaration.all_kinds().iter().map(|(kind, of_kind)| (Some(*kind), of_kind));
     for (kind, part) in [(None, declaration)].into_iter().chain(kinds) {
         for key in part.all_keys() {
-            let (table, heading) = (table.to_owned(), heading.to_owned());
+            let table = table.to_owned();
+            let heading = heading.to_owned();
             let key = DeclaredKey { table, heading, kind, declaration: key.clone() };
             if let Some(inner) = key.declaration.value_type.table() {
                 let heading = match key.declaration.value_type {
                     ValueType::List(..) => format!("[[{}]]", key.path()),
                     _ => format!("[{}]", key.path()),
                 };
-                collect(&inner, [&key.path(), &heading], outer, keys);
+                collect(&inner, &key.path(), &heading, outer, keys);
             }
             keys.push(key);
         }
@@ -84,18 +86,26 @@ pub fn nearest_keys(is_meant: impl Fn(&DeclaredKey) -> bool) -> Vec<&'static Dec
     keys
 }
 
-/// The reader of a table only knows its own keys. This adds what other kinds and tables have.
+/// Improves the help for an unknown key. The reader of a table only knows its own keys, but not
+/// those of other kinds and tables.
 pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
-    let Some(misfit) = error.misfit.as_mut().filter(|one| one.cause == MisfitCause::Unknown) else {
+    let Some(misfit) = &mut error.misfit else { return };
+    if misfit.cause != MisfitCause::Unknown {
         return;
-    };
+    }
     let (table, name) = misfit.path.rsplit_once('.').unwrap_or(("", &misfit.path));
     let declared_table = without_item_numbers(table);
 
+    // The key may belong to another kind of the same table.
     let here = nearest_keys(|key| key.table == declared_table && key.declaration.name == name);
     let mut kinds = Vec::from_iter(here.iter().filter_map(|key| key.kind));
-    let own_protocols = document.added_kinds.iter().filter(|_| table == "topology");
-    kinds.extend(own_protocols.filter(|own| own.keys.contains(&name)).map(|own| own.name));
+    if table == "topology" {
+        for protocol in &document.added_kinds {
+            if protocol.keys.contains(&name) {
+                kinds.push(protocol.name);
+            }
+        }
+    }
     if !kinds.is_empty() {
         error.help =
             Some(format!("delete it, or set {table}.kind to \"{}\"", kinds.join("\" or \"")));
@@ -105,6 +115,7 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
         return;
     }
 
+    // Or it may belong to another table.
     if let Some(places) = places_of(name) {
         // A key of the same name often means something else, so those of this table come first.
         let own_keys = error.help.take().unwrap_or_default();

@@ -2,6 +2,8 @@
 //!
 //! A file describes its own kinds. Its keys stay if the readers of the new kinds accept them, and
 //! are dropped otherwise. So a new topology or detector needs no code here.
+//!
+//! A key is *given* if an option or a sweep has set it, and a *misfit* if a reader refuses it.
 
 use std::sync::LazyLock;
 
@@ -72,10 +74,11 @@ pub struct KindChange {
 /// A document after options or a sweep have set its kinds.
 struct Request<'a> {
     document: &'a Document,
-    file: &'a Document,
+    /// The document as it is written, without options.
+    written: &'a Document,
     files: &'a InputFiles,
     /// The scenario with the kinds of the file. A file with a sweep may be too incomplete for that.
-    own: Option<&'a Scenario>,
+    original: Option<&'a Scenario>,
 }
 
 /// Makes the keys of a document fit the kinds that it was given. What cannot fit stays, and is
@@ -91,27 +94,29 @@ pub fn change_kinds(
         return Ok(KindChange::of(document));
     }
 
-    let mut file = document.as_written();
-    file.remove("sweep");
-    let own = with_own_kinds(&document, &file, files)?;
-    let request = Request { document: &document, file: &file, files, own: own.as_ref() };
+    let mut written = document.as_written();
+    written.remove("sweep");
+    let original = with_original_kinds(&document, &written, files)?;
+    let request =
+        Request { document: &document, written: &written, files, original: original.as_ref() };
 
+    // A key that an option has set is only dropped if another of the tried kinds uses it.
     let is_swept = |path: &str| {
         tried.swept.iter().any(|swept| is_within(swept, path) || is_within(path, swept))
     };
     let mut change = request.fit(&|given| !is_swept(given) && request.fits_any(given, tried))?;
-    let kind =
-        document.text_at(if request.changes(TOPOLOGY_KIND) || !document.is_given(DETECTOR_KIND) {
-            TOPOLOGY_KIND
-        } else {
-            DETECTOR_KIND
-        });
+
+    // Tell the user what was changed.
+    let is_about_topology = request.changes(TOPOLOGY_KIND) || !document.is_given(DETECTOR_KIND);
+    let kind_key = if is_about_topology { TOPOLOGY_KIND } else { DETECTOR_KIND };
     if needs_timeout_detector(&document) && !request.changes(TOPOLOGY_KIND) {
         change.document.notes.push(format!(
             "the detector \"{}\" has no timeout, so it was changed to a fixed timeout",
             document.text_at(DETECTOR_KIND).unwrap_or_default()
         ));
-    } else if let Some((kind, text)) = kind.zip(change.text(&tried.swept)) {
+    } else if let Some(kind) = document.text_at(kind_key)
+        && let Some(text) = change.text(&tried.swept)
+    {
         change.document.notes.push(format!("for {kind}: {text}"));
     }
 
@@ -121,7 +126,7 @@ pub fn change_kinds(
     Ok(change)
 }
 
-/// Whether a timeout is given, but no detector, and that of the file has none.
+/// Whether an option sets a timeout, although the detector of the file has no such key.
 fn needs_timeout_detector(document: &Document) -> bool {
     let lacks_timeout = |kind| DETECTORS.keys_of_kind(kind).iter().all(|key| key.name != "timeout");
     // With another detector, a preset would no longer be its real system.
@@ -134,35 +139,36 @@ fn needs_timeout_detector(document: &Document) -> bool {
 
 /// The scenario with all changes that fit the kinds of the file. It is an error if the file has a
 /// key that does not fit them.
-fn with_own_kinds(
+fn with_original_kinds(
     document: &Document,
-    file: &Document,
+    written: &Document,
     files: &InputFiles,
 ) -> Result<Option<Scenario>, Error> {
-    let mut own = document.clone();
+    let mut original = document.clone();
     for path in [TOPOLOGY_KIND, DETECTOR_KIND] {
-        if let Some(kind) = file.text_at(path) {
-            set(&mut own, path, ValueKind::Text(kind.to_owned()));
+        if let Some(kind) = written.text_at(path) {
+            set(&mut original, path, ValueKind::Text(kind.to_owned()));
         }
     }
-    while let Some(given) = first_misfit(&own, files, &|path| document.is_given(path)) {
-        own.remove(&given);
+    while let Some(given) = first_misfit(&original, files, &|path| document.is_given(path)) {
+        original.remove(&given);
     }
 
-    let error = match Scenario::read(&own, files.clone()) {
+    let error = match Scenario::read(&original, files.clone()) {
         Ok(scenario) => return Ok(Some(scenario)),
         Err(error) => error,
     };
-    match Scenario::read(file, files.clone()) {
+    match Scenario::read(written, files.clone()) {
         // The changes need the new kinds, as a fault of a new role does.
         Ok(scenario) => Ok(Some(scenario)),
         Err(of_file) => {
+            // Only what is refused with and without the options is a mistake in the file.
             let mut misfits = of_file.diagnostics().to_vec();
             misfits.retain(|one| one.misfit.is_some() && error.diagnostics().contains(one));
             if misfits.is_empty() {
                 Ok(None)
             } else {
-                Err(Error::in_document(&file.file().name, misfits))
+                Err(Error::in_document(&written.file().name, misfits))
             }
         }
     }
@@ -195,24 +201,30 @@ fn refuses_detector(document: &Document, files: &InputFiles) -> bool {
 }
 
 fn set(document: &mut Document, path: &str, value: impl ToString) {
-    // This fails if the table is none, which is reported when the scenario is read.
+    // This fails if the parent of the key is not a table. Reading the scenario reports that.
     let _ = document.set(&Assignment::new(path, value).to_string());
 }
 
 impl Request<'_> {
+    /// Whether this key names another kind than in the file.
     fn changes(&self, kind: &str) -> bool {
-        self.document.text_at(kind) != self.file.text_at(kind)
+        self.document.text_at(kind) != self.written.text_at(kind)
     }
 
-    /// Drops and chooses keys until they fit. `is_spare` says whether a given key may be dropped.
-    fn fit(&self, is_spare: &dyn Fn(&str) -> bool) -> Result<KindChange, Error> {
+    /// Drops and chooses keys until they fit the kinds. `may_drop_given` decides about the keys
+    /// that an option or a sweep has set.
+    fn fit(&self, may_drop_given: &dyn Fn(&str) -> bool) -> Result<KindChange, Error> {
         let mut change = KindChange::of(self.document.clone());
         // An option that replaces a whole table says all that the user wants there.
         let has_new_detector = self.changes(DETECTOR_KIND) && !self.document.is_given("detector")
             || needs_timeout_detector(self.document);
         if self.changes(TOPOLOGY_KIND) || has_new_detector {
             change.document = parameters::resolve(self.document)?.into_owned();
-            if OF_REAL_SYSTEM.map(|key| change.document.remove(key).is_some()).contains(&true) {
+            let mut was_real_system = false;
+            for key in OF_REAL_SYSTEM {
+                was_real_system |= change.document.remove(key).is_some();
+            }
+            if was_real_system {
                 change.dropped.push("the names and rules of the real system".to_owned());
             }
         }
@@ -223,14 +235,17 @@ impl Request<'_> {
             change.choose(DETECTOR_KIND, "timeout");
         }
 
+        // Read the scenario again and again, each time without one more key that was refused.
         loop {
             self.complete_detector(&mut change);
-            let may_drop = |path: &str| match self.document.is_given(path) {
-                _ if change.has_chosen(path) => false,
-                true => path != DETECTOR_KIND && is_spare(path),
-                false => {
-                    self.changes(TOPOLOGY_KIND) || has_new_detector && path.starts_with("detector.")
+            let may_drop = |path: &str| {
+                if change.has_chosen(path) {
+                    return false;
                 }
+                if self.document.is_given(path) {
+                    return path != DETECTOR_KIND && may_drop_given(path);
+                }
+                self.changes(TOPOLOGY_KIND) || (has_new_detector && path.starts_with("detector."))
             };
             match first_misfit(&change.document, self.files, &may_drop) {
                 // Every topology takes a plain timeout.
@@ -249,6 +264,7 @@ impl Request<'_> {
 
     /// Whether a key stays with one of the kinds that are tried.
     fn fits_any(&self, path: &str, tried: &TriedKinds) -> bool {
+        // One document for each combination of a topology and a detector.
         let mut documents = vec![self.document.clone()];
         for (key, kinds) in [(TOPOLOGY_KIND, &tried.topologies), (DETECTOR_KIND, &tried.detectors)]
         {
@@ -259,6 +275,7 @@ impl Request<'_> {
                 }
             }
         }
+
         documents.iter().any(|document| {
             let Ok(KindChange { mut document, .. }) = Request { document, ..*self }.fit(&|_| true)
             else {
@@ -271,30 +288,31 @@ impl Request<'_> {
 
     /// The interval and the timeout that the new kinds should have.
     fn timing(&self) -> Option<(Span, Span)> {
-        let own = self.own?;
-        let interval = own.heartbeat_timing().interval;
+        let original = self.original?;
+        let interval = original.heartbeat_timing().interval;
         // The wait for a confirmation has a key of its own.
-        let confirmation = own.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
-        let timeout = rounded_up(Span::from_seconds(own.time_scale().timeout - confirmation));
+        let confirmation =
+            original.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+        let timeout = rounded_up(Span::from_seconds(original.time_scale().timeout - confirmation));
         Some((interval, timeout.max(interval)))
     }
 
     fn given_timeout(&self) -> Option<Span> {
-        self.document
-            .text_at(TIMEOUT_KEY)
-            .filter(|_| self.document.is_given(TIMEOUT_KEY))?
-            .parse()
-            .ok()
+        if !self.document.is_given(TIMEOUT_KEY) {
+            return None;
+        }
+        self.document.text_at(TIMEOUT_KEY)?.parse().ok()
     }
 
+    /// Carries the number of monitors and the timing of the file over to the new topology.
     fn complete_topology(&self, change: &mut KindChange) {
-        let has = |document: &Document, name: &str| {
+        let has_key = |document: &Document, name: &str| {
             let kind = document.text_at(TOPOLOGY_KIND).unwrap_or_default();
             TOPOLOGIES.keys_of_kind(kind).iter().any(|key| key.name == name)
         };
         for [old, new] in MONITOR_COUNTS {
-            if has(self.document, new)
-                && has(self.file, old)
+            if has_key(self.document, new)
+                && has_key(self.written, old)
                 && let Some(entry) = change.document.remove(&format!("topology.{old}"))
             {
                 change.choose_if_missing(&format!("topology.{new}"), entry.value.kind);
@@ -307,8 +325,8 @@ impl Request<'_> {
 
         // The defaults of an election are much shorter than those of all other topologies.
         let Some((interval, timeout)) = self.timing() else { return };
-        let [had_election, has_election] =
-            [self.file, self.document].map(|document| has(document, "election_timeout"));
+        let had_election = has_key(self.written, "election_timeout");
+        let has_election = has_key(self.document, "election_timeout");
         if had_election || has_election {
             change.choose_if_missing("topology.interval", interval);
         }
@@ -323,14 +341,16 @@ impl Request<'_> {
         }
     }
 
+    /// Gives the new detector the keys with which it waits about as long as the old one.
     fn complete_detector(&self, change: &mut KindChange) {
-        let (Some(own), Some((interval, timeout))) = (self.own, self.timing()) else { return };
-        if own.detector.is_disabled()
-            && self.document.text_at(TOPOLOGY_KIND) != Some(own.topology.kind())
+        let Some(original) = self.original else { return };
+        let Some((interval, timeout)) = self.timing() else { return };
+        if original.detector.is_disabled()
+            && self.document.text_at(TOPOLOGY_KIND) != Some(original.topology.kind())
         {
             change.choose_if_missing(DETECTOR_KIND, "timeout");
         }
-        let [old, new] = [self.file, &change.document]
+        let [old, new] = [self.written, &change.document]
             .map(|document| document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned());
 
         if old == new && change.dropped.is_empty() {

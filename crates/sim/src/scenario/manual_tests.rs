@@ -61,13 +61,15 @@ fn type_cell(value_type: &ValueType, anchors: &Anchors<'_>) -> String {
 /// Adds this table and all tables below it, by the names of their types.
 fn collect(table: &TableDeclaration, found: &mut BTreeMap<&str, TableDeclaration>) {
     if found.insert(table.name, table.clone()).is_none() {
-        table
-            .keys
-            .iter()
-            .filter_map(|key| key.value_type.table())
-            .for_each(|nested| collect(&nested, found));
-        table.parts.iter().for_each(|part| collect(part, found));
-        table.kinds.iter().for_each(|(_, kind)| collect(kind, found));
+        for nested in table.keys.iter().filter_map(|key| key.value_type.table()) {
+            collect(&nested, found);
+        }
+        for part in &table.parts {
+            collect(part, found);
+        }
+        for (_, kind) in &table.kinds {
+            collect(kind, found);
+        }
     }
 }
 
@@ -117,10 +119,12 @@ impl Page {
 
     /// The links from this page to all tables. A table on the same page is preferred.
     fn anchors<'a>(&'a self, pages: &'a [Page]) -> Anchors<'a> {
-        let (mut anchors, mut anchor) = (Anchors::new(), String::new());
+        let mut anchors = Anchors::new();
+        let mut anchor = String::new();
         for page in [self].into_iter().chain(pages) {
             for line in page.text.lines() {
-                if let Some((_, heading)) = line.split_once("# ").filter(|_| line.starts_with('#'))
+                if line.starts_with('#')
+                    && let Some((_, heading)) = line.split_once("# ")
                 {
                     let is_kept = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
                     anchor = heading
@@ -145,6 +149,7 @@ impl Page {
         while let Some(line) = lines.next() {
             let _ = writeln!(updated, "{line}");
             let Some(names) = names_in(line) else { continue };
+            // Skip the old table.
             while lines.next_if(|line| line.starts_with('|') || line.is_empty()).is_some() {}
             updated.push_str("\n| key | type | default | meaning |\n|---|---|---|---|\n");
             for name in names {
@@ -160,7 +165,8 @@ impl Page {
 
 #[test]
 fn the_tables_of_the_manual_are_complete_and_up_to_date() {
-    let (mut tables, pages) = (BTreeMap::new(), pages());
+    let mut tables = BTreeMap::new();
+    let pages = pages();
     collect(&Scenario::declaration(), &mut tables);
     tables.retain(|_, table| !table.keys.is_empty());
     for page in &pages {

@@ -115,7 +115,7 @@ pub(crate) struct NetworkReadContext<'a> {
     pub(super) topology: Option<(&'a TopologyConfig, &'a Properties)>,
     /// The values of missing keys.
     default: &'a DeliveryConfig,
-    /// Whether these are the values in the scenario.
+    /// False if `[network]` has errors, so that `default` is only a placeholder.
     default_is_valid: bool,
 }
 
@@ -140,8 +140,10 @@ impl NetworkConfig {
     ) -> Option<NetworkConfig> {
         let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
         let delivery = DeliveryConfig::read(table, &context);
-        let (default, default_is_valid) =
-            (delivery.as_ref().unwrap_or(default), delivery.is_some());
+
+        // Links and channels inherit what `[network]` itself says.
+        let default = delivery.as_ref().unwrap_or(default);
+        let default_is_valid = delivery.is_some();
         NetworkConfig::read(table, &NetworkReadContext { default, default_is_valid, ..context })
     }
 
@@ -151,6 +153,7 @@ impl NetworkConfig {
         if self.on_disconnect.is_some() {
             self.check_disconnect_policy(table, context);
         }
+
         let limit = Network::MAX_OVERRIDES;
         if self.between_regions.is_some() && self.regions.len() + self.links.len() > limit {
             let reason = format!("there can be only {limit} regions and links together");
@@ -181,23 +184,24 @@ impl NetworkConfig {
                 reject(key, "connection = \"per-request\"", "connection = \"lasting\"");
             }
         }
+
         if let Some((topology, Properties { heartbeats, .. })) = context.topology
             && self.connections().gives_up_on_late_reply
         {
             let has_probes = heartbeats.are_replies
                 && matches!(topology, TopologyConfig::Pull(_) | TopologyConfig::Peers(_));
             if !has_probes && !heartbeats.are_acknowledged {
-                table.report_unused("reconnect_on", "`reconnect_on` has no effect, because not every \
-                     heartbeat gets a reply",
-   "use \"pull\", or \"centralized\" with acknowledge = true; or delete reconnect_on");
+                let reason =
+                    "`reconnect_on` has no effect, because not every heartbeat gets a reply";
+                let help = "use \"pull\", or \"centralized\" with acknowledge = true; or delete \
+                    reconnect_on";
+                table.report_unused("reconnect_on", reason, help);
             }
         }
 
-        let has_fixed_peers = |topology: &Properties| {
-            !topology.heartbeats.are_relayed && !topology.detects_failures_itself()
-        };
         if self.connections().is_per_request
-            && context.topology.is_some_and(|(_, topology)| !has_fixed_peers(topology))
+            && let Some((_, properties)) = context.topology
+            && (properties.heartbeats.are_relayed || properties.detects_failures_itself())
         {
             table.report(
                 "connection",
@@ -209,8 +213,8 @@ impl NetworkConfig {
             let reason = "with such a short connect_timeout, nodes would do nothing but connect";
             table.report("connect_timeout", reason, "write at least \"10ms\"");
         }
-        if let Some(MinMax { min, max }) =
-            self.reconnect_delay.filter(|delay| delay.min > delay.max)
+        if let Some(MinMax { min, max }) = self.reconnect_delay
+            && min > max
         {
             let reason = format!("the minimum wait {min} is longer than the maximum {max}");
             table.report("reconnect_delay", reason, "write the shorter one first");
@@ -218,16 +222,14 @@ impl NetworkConfig {
     }
 
     fn check_disconnect_policy(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
-        let has_channels = !self.channels.is_empty();
-        let has_connections = self.default.transport() != Transport::Udp && !has_channels;
         let help = "delete on_disconnect";
-        if has_channels {
+        if !self.channels.is_empty() {
             table.report_unused(
                 "on_disconnect",
                 "`on_disconnect` has no effect with [[network.channels]]",
                 help,
             );
-        } else if !has_connections {
+        } else if self.default.transport() == Transport::Udp {
             let reason =
                 "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
             table.report_unused(
@@ -235,8 +237,8 @@ impl NetworkConfig {
                 reason,
                 "write transport = \"tcp\", or delete on_disconnect",
             );
-        } else if let Some((topology, _)) =
-            context.topology.filter(|(_, properties)| properties.heartbeats.are_relayed)
+        } else if let Some((topology, properties)) = context.topology
+            && properties.heartbeats.are_relayed
         {
             let kind = topology.kind();
             let reason = format!(
@@ -258,6 +260,7 @@ impl NetworkConfig {
         if count == 0 {
             return;
         }
+
         let required = *self.required_channels.get_or_insert(1);
         if required as usize > count {
             let reason =
@@ -272,14 +275,15 @@ impl NetworkConfig {
                 "keep one of them",
             );
         }
+
         for (number, ChannelConfig { name, .. }) in self.channels.iter().enumerate() {
             if self.channels[..number].iter().any(|other| other.name == *name) {
                 let reason = format!("another channel has the name `{name}`");
                 table.report(&format!("channels.{number}.name"), reason, "choose a different name");
             }
         }
-        if let Some((topology, _)) =
-            context.topology.filter(|(_, properties)| !properties.heartbeats.are_one_way)
+        if let Some((topology, properties)) = context.topology
+            && !properties.heartbeats.are_one_way
         {
             let kind = topology.kind();
             let reason = format!(
@@ -295,22 +299,29 @@ impl NetworkConfig {
 
     /// The network for the engine.
     pub fn to_network(&self) -> Network<'_> {
-        let out_of_regions = self.regions.iter().filter_map(|region| {
-            let others = self.regions.iter().filter(|other| other.name != region.name);
-            Some(LinkOverride {
-                link: self.between_regions.as_ref()?.to_engine(),
-                from: region.machines.clone(),
-                to: others.flat_map(|other| other.machines.clone()).collect(),
-            })
-        });
-        let links = self.links.iter().map(|link| LinkOverride {
-            from: link.from.ranges(),
-            to: link.to.ranges(),
-            link: link.delivery.to_engine(),
-        });
+        // The last override that matches a link applies, so single links come after the regions.
+        let mut overrides = Vec::new();
+        if let Some(between_regions) = &self.between_regions {
+            for region in &self.regions {
+                let others = self.regions.iter().filter(|other| other.name != region.name);
+                overrides.push(LinkOverride {
+                    from: region.machines.clone(),
+                    to: others.flat_map(|other| other.machines.clone()).collect(),
+                    link: between_regions.to_engine(),
+                });
+            }
+        }
+        for link in &self.links {
+            overrides.push(LinkOverride {
+                from: link.from.ranges(),
+                to: link.to.ranges(),
+                link: link.delivery.to_engine(),
+            });
+        }
+
         Network {
             default_link: self.default.to_engine(),
-            overrides: out_of_regions.chain(links).collect(),
+            overrides,
             mtu: self.mtu,
             regions: &self.regions,
             channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),

@@ -8,47 +8,48 @@ use hbsim_engine::faults::{FaultReadContext, NodeSet};
 
 use super::Scenario;
 
-impl Scenario {
-    /// The nodes that match selectors such as `n3,n0..n9,monitors`. `option` is the option that
-    /// they were passed to.
-    pub fn select_nodes(&self, option: &str, selectors: &str) -> Result<Vec<Range<u32>>, Error> {
-        let loader = FileLoader::from(std::path::Path::new(""));
-        let regions = Some(&self.network.regions[..]);
-        let (cluster, has_leader, duration) =
-            (self.cluster(), self.topology_properties().elects_leader, self.duration);
-        let context = FaultReadContext {
-            cluster,
-            regions,
-            groups: &self.members.groups,
-            channels: None,
-            has_leader,
-            allows_leaves: false,
-            has_one_host: false,
-            duration,
-            loader: &loader,
-        };
-        let argument = format!("{option} {selectors}");
-        let mut ranges = Vec::new();
-        for selector in selectors.split(',') {
-            let mut document = Document::parse(option, "")?;
-            document.set_value(&argument, "nodes", &format!("{:?}", selector.trim()))?;
-            let diagnostics = Diagnostics::default();
-            let nodes: Option<NodeSet> =
-                read_table(document.root(), option, &diagnostics, |table| {
-                    let entry = table.entry("nodes")?;
-                    table.position(option).read(&entry.value, &context)
-                });
-            match nodes {
-                Some(nodes) => ranges.extend(nodes.ranges()),
-                None => {
-                    let mut errors = diagnostics.into_sorted();
-                    for help in errors.iter_mut().filter_map(|error| error.help.as_mut()) {
-                        *help = help.replace(&format!("{option} = "), &format!("{option} "));
-                    }
-                    return Err(Error::in_document(option, errors));
+/// The nodes that match selectors such as `n3,n0..n9,monitors`. `option` is the option that
+/// they were passed to.
+pub fn select_nodes(
+    scenario: &Scenario,
+    option: &str,
+    selectors: &str,
+) -> Result<Vec<Range<u32>>, Error> {
+    let loader = FileLoader::from(std::path::Path::new(""));
+    let context = FaultReadContext {
+        cluster: scenario.cluster(),
+        regions: Some(&scenario.network.regions),
+        groups: &scenario.members.groups,
+        channels: None,
+        has_leader: scenario.topology_properties().elects_leader,
+        allows_leaves: false,
+        has_one_host: false,
+        duration: scenario.duration,
+        loader: &loader,
+    };
+
+    // Each selector is put into a document, so that the reader of faults can check it.
+    let argument = format!("{option} {selectors}");
+    let mut ranges = Vec::new();
+    for selector in selectors.split(',') {
+        let mut document = Document::parse(option, "")?;
+        document.set_value(&argument, "nodes", &format!("{:?}", selector.trim()))?;
+        let diagnostics = Diagnostics::default();
+        let nodes: Option<NodeSet> = read_table(document.root(), option, &diagnostics, |table| {
+            let entry = table.entry("nodes")?;
+            table.position(option).read(&entry.value, &context)
+        });
+        match nodes {
+            Some(nodes) => ranges.extend(nodes.ranges()),
+            None => {
+                // The help is written for a file, but an option has no `=` before its value.
+                let mut errors = diagnostics.into_sorted();
+                for help in errors.iter_mut().filter_map(|error| error.help.as_mut()) {
+                    *help = help.replace(&format!("{option} = "), &format!("{option} "));
                 }
+                return Err(Error::in_document(option, errors));
             }
         }
-        Ok(ranges)
     }
+    Ok(ranges)
 }

@@ -3,7 +3,6 @@
 //! The keys of the scenario decide what is simulated. The value of a parameter is calculated from
 //! them. Setting a parameter sets the keys that depend on it.
 
-mod not_simulated;
 #[cfg(test)]
 mod tests;
 
@@ -20,9 +19,7 @@ use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation,
 use hbsim_base::units::{Span, precise_number};
 use serde::{Deserialize, Serialize};
 
-use super::{Description, Scenario};
-pub(crate) use not_simulated::NotSimulated;
-pub use not_simulated::{Affected, Omission};
+use super::{Description, NODES_KEY, NotSimulated, Scenario};
 
 /// A duration with a unit can have three decimals.
 const FINEST_STEP: f64 = 0.001;
@@ -136,6 +133,17 @@ hbsim_base::table! {
     one_of [error] or [warning];
 }
 
+impl Rule {
+    /// Its error or its warning.
+    pub(super) fn message(&self) -> Option<String> {
+        Some(self.error.as_ref().or(self.warning.as_ref())?.0.clone())
+    }
+
+    pub(super) fn is_about(&self, parameter: &Parameter) -> bool {
+        self.when.paths.iter().any(|path| path.steps.join(".") == parameter.name_in_formulas())
+    }
+}
+
 /// The values of parameters, by name.
 struct Values(BTreeMap<String, FormulaValue>);
 
@@ -145,7 +153,7 @@ impl Values {
         Values(parameters.iter().filter_map(named).collect())
     }
 
-    fn meet(&self, condition: Option<&Formula>) -> bool {
+    fn satisfy(&self, condition: Option<&Formula>) -> bool {
         condition.is_none_or(|condition| condition.matches(self) == Ok(Some(true)))
     }
 }
@@ -185,6 +193,12 @@ impl Parameter {
         (self.name_in_formulas(), self.with_unit(number))
     }
 
+    /// Whether these names include its own, or that of a key from which it is calculated.
+    pub(super) fn is_one_of(&self, names: &[&str]) -> bool {
+        names.contains(&&*self.name)
+            || self.equals.paths.iter().any(|path| names.contains(&&*path.steps.join(".")))
+    }
+
     /// Whether it is nothing but another name for this key.
     pub fn stands_for(&self, key: &str) -> bool {
         self.equals.as_path().is_some_and(|path| path == key)
@@ -194,7 +208,7 @@ impl Parameter {
     fn lines(&self, values: &Values) -> Vec<[&str; 2]> {
         let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
         for NeededLine { line, place, when } in &self.needs {
-            if values.meet(when.as_ref()) {
+            if values.satisfy(when.as_ref()) {
                 lines.push([&place.as_ref().unwrap_or(&self.place).0, &line.0]);
             }
         }
@@ -202,13 +216,13 @@ impl Parameter {
     }
 
     /// Its value, unless that is the default.
-    fn changed_value(&self) -> Option<f64> {
+    pub(super) fn changed_value(&self) -> Option<f64> {
         self.usable_value().filter(|value| precise_number(*value) != precise_number(self.default))
     }
 
     /// Its value, unless keys of the scenario have made that a fraction of something that is
     /// counted.
-    fn usable_value(&self) -> Option<f64> {
+    pub(super) fn usable_value(&self) -> Option<f64> {
         self.value.filter(|value| self.unit.is_some() || is_multiple(*value, self.step))
     }
 
@@ -245,6 +259,9 @@ impl Parameter {
         if !self.words.is_empty() {
             return self.accept_word(written);
         }
+        if self.value.is_none() {
+            return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
+        }
 
         let number = written
             .lookup(&[])
@@ -253,11 +270,10 @@ impl Parameter {
         // A system that reads units also reads `500ms` and `1.5s`.
         let step =
             if self.written_unit().is_empty() { self.step } else { self.step.min(FINEST_STEP) };
-        let (min, max) = (self.min.unwrap_or(step), self.max.unwrap_or(f64::INFINITY));
+        let min = self.min.unwrap_or(step);
+        let max = self.max.unwrap_or(f64::INFINITY);
+
         let expected = match number {
-            _ if self.value.is_none() => {
-                return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
-            }
             None if self.unit.is_some() => "a number or a duration".to_owned(),
             None => "a number".to_owned(),
             Some(number) if number < min => format!("at least {}", self.format(min)),
@@ -274,11 +290,12 @@ impl Parameter {
         let text = if let ValueKind::Text(text) = &written.kind { text } else { "" };
         let is_written = |name: &Description| name.0.eq_ignore_ascii_case(text);
         let position = self.words.iter().position(|words| words.names.iter().any(is_written));
-        position.map(|position| position as f64).ok_or_else(|| {
-            let all =
-                Vec::from_iter((0..self.words.len()).map(|position| self.format(position as f64)));
-            format!("`{}` must be {}", self.name, all.join(" or "))
-        })
+        if let Some(position) = position {
+            return Ok(position as f64);
+        }
+        let all =
+            Vec::from_iter((0..self.words.len()).map(|position| self.format(position as f64)));
+        Err(format!("`{}` must be {}", self.name, all.join(" or ")))
     }
 }
 
@@ -293,7 +310,9 @@ pub(super) fn read_tables(
 ) -> (Vec<Parameter>, Vec<Rule>) {
     let mut parameters = table.tables("parameters", |table| Parameter::read(table, &()));
     let rules = table.tables("rules", |table| Rule::read(table, &()));
-    parameters.iter_mut().for_each(|parameter| parameter.value = parameter.value_in(document));
+    for parameter in &mut parameters {
+        parameter.value = parameter.value_in(document);
+    }
     if !table.has_errors() {
         check_formulas(&parameters, &rules, table.diagnostics());
     }
@@ -304,11 +323,13 @@ pub(super) fn read_tables(
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
     let mut defaults = Values(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
     defaults.0.insert(NODES.to_owned(), FormulaValue::Number(1.0));
+
     let of_keys =
         parameters.iter().flat_map(|parameter| &parameter.sets).flat_map(DependentKey::formulas);
     let of_lines =
         parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
     let followed = parameters.iter().flat_map(|parameter| &parameter.follows);
+
     for formula in
         of_keys.chain(followed).chain(of_lines).chain(rules.iter().map(|rule| &rule.when))
     {
@@ -333,17 +354,21 @@ fn names(parameters: &[Parameter]) -> String {
 
 /// Replaces the parameters that a document sets by the keys that depend on them.
 pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
-    if original.root().get(&["parameters".to_owned()]).is_none() {
+    if original.at("parameters").is_none() {
         return Ok(Cow::Borrowed(original));
     }
+
     // Errors in these tables are reported when the whole scenario is read.
     let tables = read_document(original, "", &Diagnostics::default(), |table| {
         table.ignore_unknown_keys();
         Some((read_tables(table, original), NotSimulated::read_all(table)))
     });
     let ((mut parameters, rules), not_simulated) = tables.unwrap_or_default();
-    let (mut document, diagnostics) = (original.clone(), Diagnostics::default());
-    let mut origins: BTreeMap<String, SourceLocation> = BTreeMap::new();
+
+    // Take the parameters out of the document. They are not keys of a scenario.
+    let mut document = original.clone();
+    let diagnostics = Diagnostics::default();
+    let mut origins = Origins::new();
     for parameter in &mut parameters {
         let Some(entry) = document.remove(&parameter.name) else { continue };
         match parameter.accept(&entry.value) {
@@ -357,64 +382,72 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             }
         }
     }
-    not_simulated.iter().flat_map(NotSimulated::names).for_each(|name| drop(document.remove(name)));
+    for name in not_simulated.iter().flat_map(NotSimulated::names) {
+        document.remove(name);
+    }
     report_misspelt(&document, &parameters, &diagnostics);
+
+    // Formulas can use the size of the cluster like a parameter that was set.
     let mut values = Values::of(&parameters);
-    if let Some(nodes) = original.root().get(&["cluster", NODES].map(str::to_owned)) {
-        values.0.extend(nodes.lookup(&[]).map(|number| (NODES.to_owned(), number)));
+    if let Some(nodes) = original.at(NODES_KEY) {
+        if let Some(number) = nodes.lookup(&[]) {
+            values.0.insert(NODES.to_owned(), number);
+        }
         origins.insert(NODES.to_owned(), nodes.origin.clone());
     }
-    let origin_in = |formula: &Formula| {
-        formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")))
-    };
-    let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
-        let inserted = parse_path(key).and_then(|steps| match original.root().get(&steps) {
-            // A key on the command line takes precedence.
-            Some(Value { origin: SourceLocation::Argument(_), .. }) => Ok(()),
-            _ => document.insert(
-                &steps,
-                Value { kind: value.into_toml()?, origin: origin.clone() },
-                origin,
-            ),
-        });
-        inserted.unwrap_or_else(|reason| {
-            diagnostics.add(origin, format!("{}: {reason}", printable(key)), None)
-        });
+
+    // Set the key that each of these parameters equals, and the keys that are calculated from them.
+    let mut set = |key: &str, value, origin: &SourceLocation| {
+        // A key on the command line takes precedence.
+        if let Some(Value { origin: SourceLocation::Argument(_), .. }) = original.at(key) {
+            return;
+        }
+        if let Err(reason) = insert_value(&mut document, key, value, origin) {
+            diagnostics.add(origin, format!("{}: {reason}", printable(key)), None);
+        }
     };
     for parameter in &parameters {
         let name = parameter.name_in_formulas();
-        if let Some((key, origin)) = parameter.equals.as_path().zip(origins.get(&name)) {
+        if let Some(key) = parameter.equals.as_path()
+            && let Some(origin) = origins.get(&name)
+        {
             set(&key, values.0[&name].clone(), origin);
         }
-        for dependent in
-            parameter.sets.iter().filter(|dependent| values.meet(dependent.when.as_ref()))
-        {
-            let DependentKey { key, to, .. } = dependent;
-            match (dependent.formulas().find_map(origin_in), to.evaluate(&values)) {
-                (None, _) => {}
-                (Some(origin), Ok(Some(value))) => set(key, value, origin),
-                (Some(origin), _) => diagnostics.add(
-                    origin,
-                    format!("{} cannot be calculated", printable(key)),
-                    None,
-                ),
+
+        for dependent in &parameter.sets {
+            if !values.satisfy(dependent.when.as_ref()) {
+                continue;
+            }
+            let origin = dependent.formulas().find_map(|formula| first_origin(formula, &origins));
+            let Some(origin) = origin else { continue };
+            if let Ok(Some(value)) = dependent.to.evaluate(&values) {
+                set(&dependent.key, value, origin);
+            } else {
+                let reason = format!("{} cannot be calculated", printable(&dependent.key));
+                diagnostics.add(origin, reason, None);
             }
         }
     }
-    // A parameter can follow another one.
-    for parameter in parameters
-        .iter_mut()
-        .filter(|parameter| !origins.contains_key(&parameter.name_in_formulas()))
-    {
-        parameter.value = parameter.value_in(&document);
+
+    // The new keys can change the parameters that were not set.
+    for parameter in &mut parameters {
+        if !origins.contains_key(&parameter.name_in_formulas()) {
+            parameter.value = parameter.value_in(&document);
+        }
     }
+
+    // Refuse what the real system would refuse.
     let values = Values::of(&parameters);
-    for rule in rules.iter().filter(|rule| values.meet(Some(&rule.when))) {
-        if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
+    for rule in &rules {
+        if values.satisfy(Some(&rule.when))
+            && let Some(error) = &rule.error
+            && let Some(origin) = first_origin(&rule.when, &origins)
+        {
             let misfit = Misfit { path: "rules".to_owned(), cause: MisfitCause::Conflict };
             diagnostics.add_misfit(origin, &error.0, "change one of these parameters", misfit);
         }
     }
+
     if diagnostics.count() == 0 {
         Ok(Cow::Owned(document))
     } else {
@@ -422,27 +455,50 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     }
 }
 
+/// Where the user has set parameters, by their names in formulas.
+type Origins = BTreeMap<String, SourceLocation>;
+
+/// Where the user has set a parameter of this formula; `None` if none of them was set.
+fn first_origin<'a>(formula: &Formula, origins: &'a Origins) -> Option<&'a SourceLocation> {
+    formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")))
+}
+
+fn insert_value(
+    document: &mut Document,
+    key: &str,
+    value: FormulaValue,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    document.insert(
+        &parse_path(key)?,
+        Value { kind: value.into_toml()?, origin: origin.clone() },
+        origin,
+    )
+}
+
 /// Reports names on the command line that are neither parameters nor similar to a key of the
 /// scenario.
 fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &Diagnostics) {
     let ValueKind::Table(entries) = &document.root().kind else { return };
-    for (key, entry) in
-        entries.iter().filter(|(_, entry)| matches!(entry.key, SourceLocation::Argument(_)))
-    {
+    for (key, entry) in entries {
+        let SourceLocation::Argument(_) = entry.key else { continue };
         if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some()
         {
             continue;
         }
-        let (mut name, mut value) = (key.clone(), &entry.value);
+
+        // A name with dots has become nested tables, so put it together again.
+        let mut name = key.clone();
+        let mut value = &entry.value;
         while let ValueKind::Table(inner) = &value.kind
             && let Some((step, next)) = inner.first_key_value()
         {
-            (name, value) = (format!("{name}.{step}"), &next.value);
+            name = format!("{name}.{step}");
+            value = &next.value;
         }
-        let help = match closest_match(
-            &name,
-            parameters.iter().map(|parameter| parameter.name.as_str()),
-        ) {
+
+        let known = parameters.iter().map(|parameter| parameter.name.as_str());
+        let help = match closest_match(&name, known) {
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("use {}, or a path such as topology.interval", names(parameters)),
         };
@@ -454,106 +510,69 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
     }
 }
 
-impl Scenario {
-    /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
-    pub fn changed_parameters(&self) -> Vec<String> {
-        let change = |parameter: &Parameter| {
-            let [before, after] = [parameter.default, parameter.changed_value()?]
-                .map(|value| parameter.format(value));
-            Some(format!("{}: {before} → {after}", parameter.name))
-        };
-        self.parameters.iter().filter_map(change).collect()
-    }
-
-    /// The names and the new values of the parameters that follow these changed ones.
-    pub fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&str, f64)> {
-        let mut values = Values::of(&self.parameters);
-        let new_value = |name: &str| {
-            changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value)
-        };
-        for parameter in &self.parameters {
-            values.0.extend(new_value(&parameter.name).map(|value| parameter.in_formulas(value)));
+/// The names and the new values of the parameters that follow these changed ones.
+pub(super) fn following_parameters<'a>(
+    scenario: &'a Scenario,
+    changed: &[(&str, f64)],
+) -> Vec<(&'a str, f64)> {
+    let mut values = Values::of(&scenario.parameters);
+    let new_value =
+        |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
+    for parameter in &scenario.parameters {
+        if let Some(value) = new_value(&parameter.name) {
+            values.0.insert(parameter.name_in_formulas(), parameter.with_unit(value));
         }
-        let following = self.parameters.iter().filter_map(|parameter| {
-            let formula =
-                parameter.follows.as_ref().filter(|_| new_value(&parameter.name).is_none())?;
-            formula.paths.iter().find_map(|path| new_value(&path.steps.join(".")))?;
-            let value = parameter.without_unit(&formula.evaluate(&values).ok()??)?;
-            (Some(value) != parameter.value).then_some((&*parameter.name, value))
-        });
-        following.collect()
     }
 
-    /// The parameters that have another value in `other`, with that value.
-    pub fn parameters_unlike<'a>(
-        &'a self,
-        other: &'a Scenario,
-    ) -> impl Iterator<Item = (&'a Parameter, f64)> {
-        let pairs = self.parameters.iter().zip(&other.parameters);
-        pairs.filter_map(|(own, other)| {
-            let (own_value, other_value) = own.usable_value().zip(other.value)?;
-            (precise_number(own_value) != precise_number(other_value)).then_some((own, other_value))
-        })
+    let mut following = Vec::new();
+    for parameter in &scenario.parameters {
+        let Some(formula) = &parameter.follows else { continue };
+        let uses_changed =
+            formula.paths.iter().any(|path| new_value(&path.steps.join(".")).is_some());
+        if !uses_changed || new_value(&parameter.name).is_some() {
+            continue;
+        }
+        if let Ok(Some(result)) = formula.evaluate(&values)
+            && let Some(value) = parameter.without_unit(&result)
+            && Some(value) != parameter.value
+        {
+            following.push((parameter.name.as_str(), value));
+        }
     }
+    following
+}
 
-    /// The configuration of the real system: its interval, its timeout, and all other parameters
-    /// that were changed.
-    pub fn lines_to_paste(&self) -> Vec<String> {
-        self.lines_of(
-            self.parameters
-                .iter()
-                .filter(|one| one.role.is_some() || one.changed_value().is_some()),
-        )
-    }
-
-    /// The configuration of the real system for some of its parameters.
-    pub fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
-        let (mut places, values) = (Vec::<Vec<String>>::new(), Values::of(&self.parameters));
-        for parameter in parameters {
-            let Some(value) = parameter.usable_value() else { continue };
-            let text = if parameter.words.is_empty() {
-                precise_number(value)
-            } else {
-                parameter.format(value)
-            };
-            for [place, line] in parameter.lines(&values) {
-                let (heading, line) = (format!("# {place}"), line.replace("{}", &text));
-                match places.iter_mut().find(|lines| lines[0] == heading) {
-                    Some(lines) if lines.contains(&line) => (),
-                    Some(lines) => lines.push(line),
-                    None => places.push(vec![heading, line]),
-                }
+/// The configuration of the real system for some of its parameters.
+pub(super) fn lines_of<'a>(
+    scenario: &'a Scenario,
+    parameters: impl Iterator<Item = &'a Parameter>,
+) -> Vec<String> {
+    // For each place, such as a file: a heading, followed by its lines.
+    let mut places = Vec::<Vec<String>>::new();
+    let values = Values::of(&scenario.parameters);
+    for parameter in parameters {
+        let Some(value) = parameter.usable_value() else { continue };
+        let text = if parameter.words.is_empty() {
+            precise_number(value)
+        } else {
+            parameter.format(value)
+        };
+        for [place, line] in parameter.lines(&values) {
+            let heading = format!("# {place}");
+            let line = line.replace("{}", &text);
+            match places.iter_mut().find(|lines| lines[0] == heading) {
+                Some(lines) if lines.contains(&line) => (),
+                Some(lines) => lines.push(line),
+                None => places.push(vec![heading, line]),
             }
         }
-        places.concat()
     }
+    places.concat()
+}
 
-    /// What is known to be wrong with the values of the parameters, unless all have their defaults.
-    pub fn traps(&self) -> Vec<String> {
-        self.broken_rules()
-            .filter_map(|rule| Some(rule.error.as_ref().or(rule.warning.as_ref())?.0.clone()))
-            .collect()
-    }
-
-    /// Whether one of these traps depends on a parameter with one of these names, or on the key
-    /// that it stands for.
-    pub fn has_trap_about(&self, names: &[&str]) -> bool {
-        let is_named = |one: &&Parameter| {
-            names.contains(&&*one.name)
-                || one.equals.paths.iter().any(|path| names.contains(&&*path.steps.join(".")))
-        };
-        let mut paths = self.broken_rules().flat_map(|rule| &rule.when.paths);
-        paths.any(|path| {
-            self.parameters
-                .iter()
-                .filter(is_named)
-                .any(|one| one.name_in_formulas() == path.steps.join("."))
-        })
-    }
-
-    fn broken_rules(&self) -> impl Iterator<Item = &Rule> {
-        let (is_changed, values) =
-            (!self.changed_parameters().is_empty(), Values::of(&self.parameters));
-        self.rules.iter().filter(move |rule| is_changed && values.meet(Some(&rule.when)))
-    }
+/// The rules whose conditions hold. None count as long as all parameters have their defaults.
+pub(super) fn broken_rules(scenario: &Scenario) -> impl Iterator<Item = &Rule> {
+    let is_changed = !scenario.changed_parameters().is_empty();
+    let values = Values::of(&scenario.parameters);
+    scenario.rules.iter().filter(move |rule| is_changed && values.satisfy(Some(&rule.when)))
 }

@@ -48,28 +48,25 @@ impl Protocol {
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
             read_topology(table, document, members.as_ref())
         });
-        if let (Some(members), Some(TopologyConfig::Hierarchical(hierarchy))) = (members, &topology)
+        if let Some(members) = members
+            && let Some(TopologyConfig::Hierarchical(hierarchy)) = &topology
         {
             members.groups.clone_from(&hierarchy.named_groups);
         }
 
-        let (cluster, properties, heartbeats) = match &topology {
-            Some(topology) => {
-                let cluster = topology.cluster(count);
-                (
-                    cluster,
-                    Some(topology.properties(cluster)),
-                    heartbeat_timing_of(&topology.model(cluster)),
-                )
-            }
-            None => {
-                let [monitors, coordinators, globals] = [UNKNOWN_NODE_COUNT; 3];
-                (
-                    Cluster { members: count, monitors, coordinators, globals },
-                    None,
-                    HeartbeatTiming::DEFAULT,
-                )
-            }
+        let cluster = match &topology {
+            Some(topology) => topology.cluster(count),
+            None => Cluster {
+                members: count,
+                monitors: UNKNOWN_NODE_COUNT,
+                coordinators: UNKNOWN_NODE_COUNT,
+                globals: UNKNOWN_NODE_COUNT,
+            },
+        };
+        let properties = topology.as_ref().map(|topology| topology.properties(cluster));
+        let heartbeats = match &topology {
+            Some(topology) => heartbeat_timing_of(&topology.model(cluster)),
+            None => HeartbeatTiming::DEFAULT,
         };
 
         let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
@@ -116,7 +113,8 @@ impl World {
         duration: Span,
         loader: &FileLoader,
     ) -> World {
-        let (cluster, properties) = (protocol.cluster, protocol.properties.as_ref());
+        let cluster = protocol.cluster;
+        let properties = protocol.properties.as_ref();
         let known = if properties.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
         let regions = members.map(|members| members.place(known));
         let context = FaultReadContext {
@@ -196,13 +194,13 @@ fn read_conditions(
     Some(if context.has_one_host { conditions.within_host() } else { conditions })
 }
 
-/// The topology must know this, but faults can only be read after it.
+/// Whether nodes leave or join. The topology must know this before the faults can be read.
 fn has_leaves(document: &Document) -> bool {
     let is_planned = |fault: &Value| {
         let kind = fault.get(&["kind".to_owned()]).map(|kind| &kind.kind);
         matches!(kind, Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join")
     };
-    let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
+    let faults = document.at("faults").map(|faults| &faults.kind);
     matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
 }
 
@@ -238,8 +236,10 @@ fn read_actions_and_clients(
     let is_elected_by_majority = has_leader && cluster.non_members() == 0;
     let context = ClientsReadContext { cluster, has_leader, is_elected_by_majority, actions };
     let clients = table.optional_table("clients", |table| Clients::read(table, &context));
-    if let Some(action) =
-        actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
+
+    if let Some(actions) = actions
+        && let Some(action) = actions.only_for_clients()
+        && !table.has("clients")
     {
         let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
         table.report_unused(

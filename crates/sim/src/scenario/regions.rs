@@ -34,6 +34,7 @@ impl<C> FromValue<C> for Regions {
             let help = "write regions = { us = 400, eu = 200 }";
             return position.report_with_help(value, "`regions` is empty", help);
         }
+
         let read = |(name, entry): (&String, &TableEntry)| {
             let count = position.read::<C, u32>(&entry.value, context);
             if !is_name(name) {
@@ -46,6 +47,7 @@ impl<C> FromValue<C> for Regions {
         };
         // All regions are read before the result is collected, so that every error is reported.
         let counts: Vec<_> = entries.iter().map(read).collect();
+
         let mut regions = Vec::new();
         let mut first = 0;
         for (name, count) in counts.into_iter().collect::<Option<Vec<_>>>()? {
@@ -96,7 +98,7 @@ pub(super) fn is_name(name: &str) -> bool {
         && name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_')
 }
 
-/// The same as a regular expression for the JSON schema.
+/// [`is_name`] as a regular expression for the JSON schema.
 pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 
 pub(super) fn serialize_regions<S: Serializer>(

@@ -14,6 +14,9 @@ pub fn scenario_schema() -> String {
     let declaration = Scenario::declaration();
     let mut schema = allowed_keys(&declaration);
     schema["properties"]["sweep"] = reference("sweep");
+
+    // `[detector]` is required, unless the topology detects failures itself. Then it may only
+    // have a timeout.
     let mut required = required_keys(&declaration);
     let without_detector = json!({
         "properties": { "topology": has_kind(&kinds_without_detector()) },
@@ -26,14 +29,17 @@ pub fn scenario_schema() -> String {
     required["then"] =
         json!({ "properties": { "detector": only_timeout }, "additionalProperties": true });
     required["else"] = json!({ "required": ["detector"], "additionalProperties": true });
+
     // An empty table stands for no clients.
     let with_clients = required["properties"]["clients"].take();
     required["properties"]["clients"] = json!({ "anyOf": [with_clients, { "maxProperties": 0 }] });
+
     let mut definitions = definitions(&declaration);
     definitions.insert("scenario.required".to_owned(), required);
     definitions.insert("sweep".to_owned(), sweep());
     definitions.insert("axis".to_owned(), axis());
-    // A sweep may set required keys.
+
+    // Keys are only required without a sweep, because a sweep may set them.
     schema["if"] = json!({ "required": ["sweep"], "additionalProperties": true });
     schema["then"] = json!({ "additionalProperties": true });
     schema["else"] = reference("scenario.required");

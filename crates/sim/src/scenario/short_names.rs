@@ -20,7 +20,7 @@ const WITH_KINDS: [&str; 2] = ["topology", "detector"];
 const MAIN_KEYS: [&str; 5] =
     [NODES_KEY, "topology.interval", TIMEOUT_KEY, "network.loss", "network.latency"];
 
-/// The path that `topology=gossip` stands for. Any other stays as it is.
+/// Turns the path of `topology=gossip` into `topology.kind`. Other paths stay as they are.
 pub(crate) fn with_kind(mut steps: Vec<String>, value: &Value) -> Vec<String> {
     if WITH_KINDS.contains(&&*steps.join(".")) && matches!(value.kind, ValueKind::Text(_)) {
         steps.push("kind".to_owned());
@@ -57,19 +57,25 @@ pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
         return Ok(format!("topology.{key}"));
     }
     if let Some(path) = main_key(name) {
-        return own_name_of(name, path, document).map_or(Ok(format!("{path}{rest}")), Err);
+        return match advice_to_use_own_name(name, path, document) {
+            Some(help) => Err(help),
+            None => Ok(format!("{path}{rest}")),
+        };
     }
 
+    // Look in one place after the other, until one has a key of this name.
     let mut paths = in_named_faults(document, name, rest);
+    // A key at the top of the file, such as `seed`, is its own path.
     if paths.is_empty() && declares("", None, name) {
         return Ok(key.to_owned());
     }
     if paths.is_empty() {
-        paths = match settings.is_empty() {
-            true => in_tables(document, name).into_iter().map(|path| path + rest).collect(),
+        paths = if settings.is_empty() {
+            in_tables(document, name).into_iter().map(|path| path + rest).collect()
+        } else {
             // A real system can mean something else by the name of an inner key, as HAProxy does by
             // `retries`.
-            false => other_spellings(&settings, key),
+            other_spellings(&settings, key)
         };
     }
     // It may be meant for a kind that another option sets. For a real system, a later error lists
@@ -77,6 +83,7 @@ pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
     if paths.is_empty() && (settings.is_empty() || document.at("detector").is_none()) {
         paths = in_other_kinds(document, name).map(|table| format!("{table}.{key}")).collect();
     }
+
     match &paths[..] {
         [] => Ok(key.to_owned()),
         [path] => Ok(path.clone()),
@@ -101,7 +108,7 @@ pub fn main_key(name: &str) -> Option<&'static str> {
 }
 
 /// What to write instead of `interval` or `timeout`, if the scenario has its own name for that.
-fn own_name_of(name: &str, path: &str, document: &Document) -> Option<String> {
+fn advice_to_use_own_name(name: &str, path: &str, document: &Document) -> Option<String> {
     let mut parameters = items_at(document.root(), "parameters").peekable();
     if ["interval", "timeout"].contains(&name) && parameters.peek().is_some() {
         let own = parameters.find(|one| text_at(one, "role") == Some(name));
@@ -112,10 +119,12 @@ fn own_name_of(name: &str, path: &str, document: &Document) -> Option<String> {
             ),
         });
     }
-    (name == "timeout" && document.text_at(TOPOLOGY_KIND) == Some("leader")).then(|| {
-        "an election decides when a leader is dead: write election_timeout instead of timeout"
-            .to_owned()
-    })
+    if name == "timeout" && document.text_at(TOPOLOGY_KIND) == Some("leader") {
+        let advice =
+            "an election decides when a leader is dead: write election_timeout instead of timeout";
+        return Some(advice.to_owned());
+    }
+    None
 }
 
 /// The paths for `pause.for` or `faults.for`, which name faults without their numbers.
@@ -124,6 +133,7 @@ fn in_named_faults(document: &Document, name: &str, rest: &str) -> Vec<String> {
     let faults = tables_of(document).filter(|table| {
         table.declared_as == "faults" && (name == "faults" || table.kind() == Some(name))
     });
+    // Prefer the faults that already have this key.
     let (written, others): (Vec<_>, Vec<_>) = faults.partition(|fault| fault.writes(key));
     let faults = if written.is_empty() { others } else { written };
     let faults = faults.iter().filter(|fault| fault.accepts(key));
@@ -132,12 +142,13 @@ fn in_named_faults(document: &Document, name: &str, rest: &str) -> Vec<String> {
 
 /// The paths of the keys with this name in the tables of a scenario.
 fn in_tables(document: &Document, name: &str) -> Vec<String> {
-    let tables = Vec::from_iter(tables_of(document).filter(|table| table.accepts(name)));
+    let mut tables = Vec::from_iter(tables_of(document).filter(|table| table.accepts(name)));
     // All faults accept the keys for their times, but the one that has such a key is meant.
     let is_likely = |table: &DocumentTable<'_>| table.declared_as != "faults" || table.writes(name);
-    let has_likely = tables.iter().any(is_likely);
-    let tables = tables.iter().filter(|table| !has_likely || is_likely(table));
-    let mut paths = Vec::from_iter(tables.map(|table| format!("{}.{name}", table.path)));
+    if tables.iter().any(is_likely) {
+        tables.retain(is_likely);
+    }
+    let mut paths = Vec::from_iter(tables.iter().map(|table| format!("{}.{name}", table.path)));
 
     if paths.is_empty() {
         for table in tables_of(document) {
@@ -155,7 +166,9 @@ fn find_written(value: &Value, path: &str, name: &str, paths: &mut Vec<String>) 
     for (key, entry) in entries {
         let path = format!("{path}.{key}");
         find_written(&entry.value, &path, name, paths);
-        paths.extend((key == name).then_some(path));
+        if key == name {
+            paths.push(path);
+        }
     }
 }
 
@@ -167,9 +180,11 @@ fn in_other_kinds(document: &Document, name: &str) -> impl Iterator<Item = &'sta
         .filter(move |table| declares(table, None, name) || is_added && *table == "topology")
 }
 
-/// Without a `kind`, the keys of all kinds count.
+/// Whether a table of this kind can have a key of this name. Without a `kind`, the keys of all
+/// kinds count.
 fn declares(table: &str, kind: Option<&str>, name: &str) -> bool {
-    let is_of_kind = |declared: Option<&str>| kind.zip(declared).is_none_or(|(a, b)| a == b);
+    let is_of_kind =
+        |declared: Option<&str>| kind.is_none() || declared.is_none() || kind == declared;
     ALL_KEYS
         .iter()
         .any(|key| key.table == table && key.declaration.name == name && is_of_kind(key.kind))
@@ -186,18 +201,18 @@ struct DocumentTable<'a> {
 }
 
 fn tables_of(document: &Document) -> impl Iterator<Item = DocumentTable<'_>> {
-    let main = USUAL_TABLES.into_iter().chain(OPTIONAL_TABLES).filter_map(|name| {
+    let mut tables = Vec::new();
+    for name in USUAL_TABLES.into_iter().chain(OPTIONAL_TABLES) {
         let value = document.at(name);
-        let table = DocumentTable { path: name.to_owned(), declared_as: name, value };
-        (value.is_some() || USUAL_TABLES.contains(&name)).then_some(table)
-    });
-    let faults =
-        items_at(document.root(), "faults").enumerate().map(|(number, fault)| DocumentTable {
-            path: format!("faults.{number}"),
-            declared_as: "faults",
-            value: Some(fault),
-        });
-    main.chain(faults)
+        if value.is_some() || USUAL_TABLES.contains(&name) {
+            tables.push(DocumentTable { path: name.to_owned(), declared_as: name, value });
+        }
+    }
+    for (number, fault) in items_at(document.root(), "faults").enumerate() {
+        let path = format!("faults.{number}");
+        tables.push(DocumentTable { path, declared_as: "faults", value: Some(fault) });
+    }
+    tables.into_iter()
 }
 
 impl DocumentTable<'_> {
@@ -222,21 +237,26 @@ struct SystemSetting<'a> {
 }
 
 fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
-    let context_of =
-        |one: &Value| ["place", "line"].map(|key| text_at(one, key).unwrap_or_default()).concat();
-    let parameters = items_at(root, "parameters").filter_map(|one| {
-        Some(SystemSetting { name: text_at(one, "name")?, context: context_of(one) })
-    });
-    // These have no line, but stand beside the parameters.
-    let others =
-        items_at(root, "not_simulated").flat_map(|one| items_at(one, "names")).filter_map(|name| {
-            let ValueKind::Text(name) = &name.kind else { return None };
-            Some(SystemSetting {
-                name,
-                context: items_at(root, "parameters").map(context_of).collect(),
-            })
-        });
-    parameters.chain(others).collect()
+    let mut settings = Vec::new();
+    let mut all_contexts = String::new();
+    for parameter in items_at(root, "parameters") {
+        let context =
+            ["place", "line"].map(|key| text_at(parameter, key).unwrap_or_default()).concat();
+        all_contexts += &context;
+        if let Some(name) = text_at(parameter, "name") {
+            settings.push(SystemSetting { name, context });
+        }
+    }
+
+    // Settings that are not simulated have no line, but stand beside the parameters.
+    for entry in items_at(root, "not_simulated") {
+        for name in items_at(entry, "names") {
+            if let ValueKind::Text(name) = &name.kind {
+                settings.push(SystemSetting { name, context: all_contexts.clone() });
+            }
+        }
+    }
+    settings
 }
 
 /// The settings that a key can mean. Clients differ in case and separators, and configurations in
@@ -244,10 +264,18 @@ fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
 fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
     let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
     let key = letters(key);
+
+    // The key may be a whole name, after something that stands in the configuration.
     let is_whole = |setting: &&SystemSetting<'_>| {
         key.strip_suffix(&letters(setting.name))
             .is_some_and(|before| letters(&setting.context).contains(before))
     };
+    let longest = settings.iter().filter(is_whole).max_by_key(|setting| setting.name.len());
+    if let Some(setting) = longest {
+        return vec![setting.name.to_owned()];
+    }
+
+    // Or it may be the last words of a name.
     let is_end = |setting: &&SystemSetting<'_>| {
         let mut separators = setting.name.match_indices(['.', '-']);
         // A single word says too little.
@@ -255,10 +283,7 @@ fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
             letters(&setting.name[at..]) == key && setting.name[at + 1..].contains(['.', '-', '_'])
         })
     };
-    let whole = settings.iter().filter(is_whole).max_by_key(|setting| setting.name.len());
-    let found =
-        whole.map_or_else(|| settings.iter().filter(is_end).collect(), |setting| vec![setting]);
-    found.into_iter().map(|setting| setting.name.to_owned()).collect()
+    settings.iter().filter(is_end).map(|setting| setting.name.to_owned()).collect()
 }
 
 fn items_at<'a>(table: &'a Value, key: &str) -> std::slice::Iter<'a, Value> {

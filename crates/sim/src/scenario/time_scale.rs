@@ -4,7 +4,6 @@
 //! them: a protocol can have further timeouts, and only the engine knows which one expires first.
 
 use hbsim_base::units::{MinMax, Span};
-use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::monitoring::HeartbeatTimestamp;
 use hbsim_engine::topologies::{DetectionModel, IntervalMode, WaitsFor};
 
@@ -74,121 +73,127 @@ pub struct TimeScale {
     pub heartbeats: f64,
 }
 
-impl Scenario {
-    /// How long things take in this scenario.
-    pub fn time_scale(&self) -> TimeScale {
-        let (topology, policy) = (self.topology_model(), self.verdict.policy);
-        let interval = topology.heartbeat_schedule.interval.seconds();
-        let (gap, gap_after_failure) = self.gaps();
-        let MinMax { min, max } = self.first_timeouts();
-        let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
-        let mut heartbeats = timeout / interval;
-        let detector = self.detector.kind.implementation();
-        if let Some((probes, probe_timeout)) = detector.probes_to_miss().zip(topology.probe_timeout)
-        {
-            let probes = f64::from(probes);
-            if !self.detector.counts_late_replies() {
-                heartbeats -= probe_timeout.seconds() / interval;
-            }
-            timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
-        }
-        let recovery = policy.map_or(0.0, |policy| {
-            let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
-            hold + policy.probation.seconds() + f64::from(policy.successes) * gap
-        });
-        let check = self.detector.check.period().seconds();
-        // A heartbeat that only counts from the next check waits for one, too.
-        let checks =
-            if self.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
-        let jitter = policy.map_or(0.0, |policy| policy.confirm_jitter.seconds());
-        let longest_timeout = timeout + (max - min) + jitter + checks * check;
-        let learning = if detector.learns() {
-            detector.time_to_learn(Span::from_seconds(gap)).seconds()
-        } else {
-            0.0
-        };
-        let limit = policy.and_then(|policy| policy.limit?.steady_rate);
-        let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
-        let [refills, push_pull] =
-            [REFILLS_IN_WARMUP * refill, topology.push_pull_interval.seconds()]
-                .map(|wait| wait.min(MOST_HEARTBEATS_TO_SETTLE * gap));
-        let warmup = learning.max(refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
+/// How long things take in this scenario.
+pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
+    let topology = scenario.topology_model();
+    let policy = scenario.verdict.policy;
+    let interval = topology.heartbeat_schedule.interval.seconds();
+    let (gap, gap_after_failure) = gaps(scenario);
 
-        let restart =
-            self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
-        let restart =
-            (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
-        let has_drift = self.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
-        TimeScale {
-            gap,
-            cycle: gap.max(check) * if has_drift { CYCLES_WITH_DRIFT } else { 1.0 },
-            push_pull,
-            timeout,
-            longest_timeout,
-            recovery,
-            restart,
-            warmup,
-            heartbeats,
+    let MinMax { min, max } = first_timeouts(scenario);
+    let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+    let mut heartbeats = timeout / interval;
+    let detector = scenario.detector.kind.implementation();
+    if let Some(probes) = detector.probes_to_miss()
+        && let Some(probe_timeout) = topology.probe_timeout
+    {
+        let probes = f64::from(probes);
+        if !scenario.detector.counts_late_replies() {
+            heartbeats -= probe_timeout.seconds() / interval;
         }
+        // The detector assumes one interval for each probe. Use the real gaps instead.
+        timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
     }
 
-    /// The timeout that the settings state.
-    pub fn timeout(&self) -> Timeout {
-        if let Some(timeout) = self.timeout_of_topology() {
-            return timeout;
+    let recovery = policy.map_or(0.0, |policy| {
+        let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
+        hold + policy.probation.seconds() + f64::from(policy.successes) * gap
+    });
+
+    let check = scenario.detector.check.period().seconds();
+    // A heartbeat that only counts from the next check waits for one, too.
+    let checks =
+        if scenario.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
+    let jitter = policy.map_or(0.0, |policy| policy.confirm_jitter.seconds());
+    let longest_timeout = timeout + (max - min) + jitter + checks * check;
+
+    // The warm-up lasts until the slowest mechanism has settled.
+    let learning = if detector.learns() {
+        detector.time_to_learn(Span::from_seconds(gap)).seconds()
+    } else {
+        0.0
+    };
+    let limit = policy.and_then(|policy| policy.limit?.steady_rate);
+    let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
+    let longest_wait = MOST_HEARTBEATS_TO_SETTLE * gap;
+    let refills = (REFILLS_IN_WARMUP * refill).min(longest_wait);
+    let push_pull = topology.push_pull_interval.seconds().min(longest_wait);
+    let warmup = learning.max(refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
+
+    let restart_time =
+        scenario.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
+    let restart = (restart_time <= LONGEST_RESTART)
+        .then_some(restart_time + scenario.time_to_start().seconds());
+
+    let cycles = if scenario.has_clock_drift() { CYCLES_WITH_DRIFT } else { 1.0 };
+    TimeScale {
+        gap,
+        cycle: gap.max(check) * cycles,
+        push_pull,
+        timeout,
+        longest_timeout,
+        recovery,
+        restart,
+        warmup,
+        heartbeats,
+    }
+}
+
+/// The timeout that the settings state.
+pub(super) fn timeout(scenario: &Scenario) -> Timeout {
+    if let Some(timeout) = timeout_of_topology(scenario) {
+        return timeout;
+    }
+    let detector = scenario.detector.kind.implementation();
+    match detector.timeout() {
+        Some(timeout) => Timeout::Fixed(timeout),
+        None if detector.learns() => Timeout::Learned,
+        None => Timeout::Fixed(Span::from_seconds(time_scale(scenario).timeout)),
+    }
+}
+
+/// The timeout that the topology sets; `None` if it leaves that to the detector.
+fn timeout_of_topology(scenario: &Scenario) -> Option<Timeout> {
+    match scenario.topology_model().detection {
+        DetectionModel::Probes { suspicion_timeout, .. } => {
+            Some(Timeout::Between(suspicion_timeout))
         }
-        let detector = self.detector.kind.implementation();
-        match detector.timeout() {
-            Some(timeout) => Timeout::Fixed(timeout),
-            None if detector.learns() => Timeout::Learned,
-            None => Timeout::Fixed(Span::from_seconds(self.time_scale().timeout)),
+        DetectionModel::ElectionTimeout { min, max, .. } => {
+            Some(Timeout::Between(MinMax { min, max }))
         }
+        _ => scenario.topology.own_timeout().map(Timeout::Fixed),
+    }
+}
+
+/// The seconds of silence after which an observer first gives up, at the least and at the most.
+fn first_timeouts(scenario: &Scenario) -> MinMax {
+    let interval = scenario.heartbeat_timing().interval;
+    let of_detector = scenario.detector.kind.implementation().shortest_time_to_suspicion(interval);
+    let usual = interval.times(USUAL_HEARTBEATS);
+    let MinMax { min, max } = match (timeout_of_topology(scenario), of_detector) {
+        (Some(Timeout::Between(range)), _) => range,
+        (Some(Timeout::Fixed(timeout)), _) => MinMax { min: timeout, max: timeout },
+        (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
+        (_, None) => MinMax { min: usual, max: usual },
+    };
+    MinMax { min: min.seconds(), max: max.seconds() }
+}
+
+/// The mean time until the next heartbeat: after one that arrives, and after one that fails.
+fn gaps(scenario: &Scenario) -> (f64, f64) {
+    let topology = scenario.topology_model();
+    let schedule = topology.heartbeat_schedule;
+    let gap = schedule.interval.seconds() * (1.0 + schedule.mean_jitter());
+    if schedule.schedule == IntervalMode::FixedRate {
+        return (gap, gap.max(topology.probe_timeout.unwrap_or_default().seconds()));
     }
 
-    /// `None` if the topology leaves that to the detector.
-    fn timeout_of_topology(&self) -> Option<Timeout> {
-        match self.topology_model().detection {
-            DetectionModel::Probes { suspicion_timeout, .. } => {
-                Some(Timeout::Between(suspicion_timeout))
-            }
-            DetectionModel::ElectionTimeout { min, max, .. } => {
-                Some(Timeout::Between(MinMax { min, max }))
-            }
-            _ => self.topology.own_timeout().map(Timeout::Fixed),
+    match topology.next_heartbeat_waits_for {
+        WaitsFor::Reply(timeout) if topology.probe_timeout.is_none() => (gap, timeout.seconds()),
+        WaitsFor::Reply(timeout) => {
+            (gap, topology.retry_interval.map_or(gap, Span::seconds) + timeout.seconds())
         }
-    }
-
-    /// The seconds of silence after which an observer first gives up, at the least and at the most.
-    fn first_timeouts(&self) -> MinMax {
-        let interval = self.heartbeat_timing().interval;
-        let of_detector = self.detector.kind.implementation().shortest_time_to_suspicion(interval);
-        let usual = interval.times(USUAL_HEARTBEATS);
-        let MinMax { min, max } = match (self.timeout_of_topology(), of_detector) {
-            (Some(Timeout::Between(range)), _) => range,
-            (Some(Timeout::Fixed(timeout)), _) => MinMax { min: timeout, max: timeout },
-            (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
-            (_, None) => MinMax { min: usual, max: usual },
-        };
-        MinMax { min: min.seconds(), max: max.seconds() }
-    }
-
-    /// The mean time after a heartbeat that arrives, and after one that fails.
-    fn gaps(&self) -> (f64, f64) {
-        let topology = self.topology_model();
-        let schedule = topology.heartbeat_schedule;
-        let gap = schedule.interval.seconds() * (1.0 + schedule.mean_jitter());
-        match (topology.next_heartbeat_waits_for, topology.probe_timeout) {
-            (_, timeout) if schedule.schedule == IntervalMode::FixedRate => {
-                (gap, gap.max(timeout.unwrap_or_default().seconds()))
-            }
-            (WaitsFor::Reply(timeout), None) => (gap, timeout.seconds()),
-            (WaitsFor::Reply(timeout), Some(_)) => {
-                (gap, topology.retry_interval.map_or(gap, Span::seconds) + timeout.seconds())
-            }
-            (WaitsFor::ReplyTimeout(timeout), _) => {
-                (gap + timeout.seconds(), gap + timeout.seconds())
-            }
-            _ => (gap, gap),
-        }
+        WaitsFor::ReplyTimeout(timeout) => (gap + timeout.seconds(), gap + timeout.seconds()),
+        WaitsFor::Nothing | WaitsFor::Unknown => (gap, gap),
     }
 }

@@ -3,332 +3,331 @@
 use std::ops::Range;
 
 use hbsim_base::units::Span;
-use hbsim_engine::detectors::SilenceStart;
 use hbsim_engine::faults::{FaultConfig, FaultTiming};
 use hbsim_engine::monitoring::{AtDeadline, PauseGuard};
 use hbsim_engine::protocol::{Latency, NodeId, NodeRole};
 use hbsim_engine::topologies::TopologyConfig;
 
 use super::Scenario;
+use super::unused_links::unused_link_warnings;
 
-impl Scenario {
-    /// Warnings about settings that are valid but probably not intended.
-    pub fn warnings(&self) -> Vec<String> {
-        let mut warnings = [self.notes(), self.traps(), self.timeout_warnings()].concat();
-        warnings.extend(self.notes_on_ignored_settings());
-        let min_timeout = self.detector_silence().map(|silence| silence.min);
-        if let Some(timeout) =
-            min_timeout.filter(|timeout| !self.detector.is_disabled() && *timeout >= self.duration)
-        {
-            warnings.push(format!(
-                "a timeout of {} is not shorter than a run of {}: no crash can be detected",
-                self.as_written(timeout),
-                self.duration
-            ));
-        }
-        warnings.extend(self.pause_guard_warning());
-        warnings.extend(self.suspicion_warning());
-        if self.stall_noticed_after().is_none()
-            && self.clients.is_none()
-            && self.own_faults().iter().any(|fault| matches!(fault, FaultConfig::Hang(_)))
-        {
-            warnings.push("a hang is never detected here, because the rest of the process keeps sending heartbeats; to change that, write cluster.heartbeats_by = \"application\"".to_owned());
-        }
-        warnings.extend(self.left_out_text());
-        if self.faults.is_empty() {
-            warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
-        }
-        warnings
+/// All warnings, in the order in which they are shown.
+pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
+    let mut warnings = [notes(scenario), scenario.traps(), timeout_warnings(scenario)].concat();
+    warnings.extend(scenario.notes_on_ignored_settings());
+
+    if let Some(silence) = scenario.detector_silence()
+        && !scenario.detector.is_disabled()
+        && silence.min >= scenario.duration
+    {
+        warnings.push(format!(
+            "a timeout of {} is not shorter than a run of {}: no crash can be detected",
+            as_written(scenario, silence.min),
+            scenario.duration
+        ));
+    }
+    warnings.extend(pause_guard_warning(scenario));
+    warnings.extend(suspicion_warning(scenario));
+
+    if scenario.stall_noticed_after().is_none()
+        && scenario.clients.is_none()
+        && scenario.own_faults().iter().any(|fault| matches!(fault, FaultConfig::Hang(_)))
+    {
+        warnings.push(
+            "a hang is never detected here, because the rest of the process keeps sending \
+             heartbeats; to change that, write cluster.heartbeats_by = \"application\""
+                .to_owned(),
+        );
     }
 
-    /// The warnings that something which is written does not apply. Sweeps and comparisons show
-    /// them, too.
-    pub fn notes(&self) -> Vec<String> {
-        let of_faults = self.faults.iter().filter_map(|fault| self.fault_warning(fault)).collect();
-        [
-            self.replaced.clone(),
-            self.warnings_without_effect(),
-            of_faults,
-            self.unused_link_warnings(),
-        ]
-        .concat()
+    warnings.extend(scenario.left_out_text());
+    if scenario.faults.is_empty() {
+        warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
+    }
+    warnings
+}
+
+/// The warnings that something which is written does not apply. Sweeps and comparisons show
+/// them, too.
+pub(super) fn notes(scenario: &Scenario) -> Vec<String> {
+    let of_faults =
+        scenario.faults.iter().filter_map(|fault| fault_warning(scenario, fault)).collect();
+    [
+        scenario.replaced.clone(),
+        keys_without_effect(scenario),
+        of_faults,
+        unused_link_warnings(scenario),
+    ]
+    .concat()
+}
+
+/// The warnings about timeouts that expire although nothing is wrong.
+pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let interval = scenario.heartbeat_timing().interval;
+    if let Some(silence) = scenario.detector_silence()
+        && scenario.has_too_short_timeout()
+    {
+        let when = if scenario.topology_model().cost.tables > 0.0 {
+            "before their heartbeats have spread"
+        } else {
+            "between two heartbeats"
+        };
+        warnings.push(format!(
+            "a timeout of {} is too short for heartbeats every {interval}: living nodes will \
+             be declared dead {when}",
+            as_written(scenario, silence.max)
+        ));
     }
 
-    /// The warnings about timeouts that expire although nothing is wrong.
-    pub fn timeout_warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        let interval = self.heartbeat_timing().interval;
-        if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
-            let when = match self.topology_model().cost.tables > 0.0 {
-                true => "before their heartbeats have spread",
-                false => "between two heartbeats",
+    let usual_links =
+        [&scenario.network.default].into_iter().chain(&scenario.network.between_regions);
+    let median_latency = usual_links.map(|link| link.latency.quantile(0.5)).fold(0.0, f64::max);
+    if let Some(timeout) = scenario.heartbeat_timing().probe_timeout
+        && 2.0 * median_latency > timeout.seconds()
+        && !scenario.detector.counts_late_replies()
+    {
+        warnings.push(format!(
+            "the probe_timeout of {timeout} is shorter than most round trips: living nodes \
+             will be suspected"
+        ));
+    }
+    warnings.extend(lease_warning(scenario));
+    warnings
+}
+
+/// Keys that other settings make useless. They are no errors, because a sweep may change these
+/// settings.
+fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
+    let is_lease = matches!(scenario.topology, TopologyConfig::Lease(_));
+    let process = scenario.topology_properties().process;
+    let mut warnings = Vec::new();
+
+    if let TopologyConfig::Swim(swim) = &scenario.topology
+        && swim.has_two_timeouts()
+    {
+        warnings.push(
+            "`timeout` replaces the shortest time of a suspicion that `suspicion_mult` gives",
+        );
+    }
+    if scenario.members.heartbeats_by.is_kernel() && process.host_message.is_none() {
+        warnings.push(
+            "a host or a machine only answers the probes of `pull`, so the process handles the \
+             heartbeats here; for heartbeats that go on during a pause, write \
+             scope = \"application\" in the pause",
+        );
+    }
+
+    let starts_nodes = scenario.restart_policy().is_some()
+        || scenario.faults.iter().any(FaultConfig::starts_nodes);
+    if scenario.time_to_start() > Span::ZERO && !starts_nodes {
+        warnings.push(
+            "the time to start and the initial delay have no effect, because no node starts: \
+             add a join, or `for` to a crash or a leave",
+        );
+    }
+
+    let mut timings = scenario
+        .faults
+        .iter()
+        .filter_map(|fault| fault.failure_timing().or(fault.disturbance_timing()));
+    if timings.any(|timing| timing.is_staggered() && timing.latest_start() > scenario.duration) {
+        warnings.push(
+            "the run ends before a fault has gone through all its nodes: write a shorter \
+             `stagger`, or a longer duration",
+        );
+    }
+
+    if let TopologyConfig::Pull(pull) = &scenario.topology
+        && pull.connect_within.is_some()
+        && !scenario.has_handshakes()
+    {
+        warnings.push(
+            "`connect_within` replaces `probe_timeout`, because no probe waits for a reply on \
+             a connection of its own",
+        );
+    }
+    if is_lease && scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery()) {
+        warnings.push(
+            "`probation` and `successes` have no effect, because a node whose lease has \
+             expired is no longer watched",
+        );
+    }
+    if let Some(actions) = scenario.actions
+        && let Some(fail_over) = actions.fail_over
+        && fail_over.needs_majority
+        && scenario.cluster().monitors == 0
+    {
+        warnings.push("`needs_majority` has no effect, because this topology has no monitors");
+    }
+    if process.discovery_takes.is_some() && !scenario.network.connections().gives_up_on_late_reply {
+        warnings.push(
+            "`discovery_takes` has no effect without reconnect_on = \"late-reply\" in \
+             [network]",
+        );
+    }
+    if is_lease && scenario.network.reacts_to_close() {
+        warnings.push("`on_disconnect` has no effect, because a lease only ends when it expires");
+    }
+
+    // A preset gets no warning, because it is ready for a `local_share` that the user adds.
+    if let Some(clients) = scenario.clients
+        && clients.async_replication
+        && clients.local_share == 0.0
+        && scenario.parameters.is_empty()
+        && !matches!(scenario.topology, TopologyConfig::Leader(_))
+    {
+        warnings.push(
+            "`async_replication` has no effect, because no client reaches a leader that is cut \
+             off: write a `local_share` above 0",
+        );
+    }
+    warnings.into_iter().map(str::to_owned).collect()
+}
+
+fn lease_warning(scenario: &Scenario) -> Option<String> {
+    let TopologyConfig::Lease(lease) = &scenario.topology else { return None };
+    let deadline = lease.renew_deadline;
+    let time_to_stop = lease.time_to_stop();
+    if 2.0 * scenario.network.default.latency.quantile(0.5) > deadline.seconds() {
+        return Some(format!(
+            "the renew_deadline of {deadline} is shorter than most round trips: no node can \
+             keep the lease"
+        ));
+    }
+
+    let duration = scenario.detector_silence()?.min;
+    if duration >= time_to_stop {
+        return None;
+    }
+    Some(format!(
+        "a leader that is cut off needs up to {time_to_stop} to stop, but its lease \
+         expires after {duration}: there can be two leaders"
+    ))
+}
+
+/// Warns of a suspicion that is shorter than in memberlist, where it lasts at least an
+/// interval.
+fn suspicion_warning(scenario: &Scenario) -> Option<String> {
+    let interval = scenario.heartbeat_timing().interval;
+    let timeout = scenario.timeout().shortest()?;
+    if scenario.protocol_timeout.is_none() || timeout >= interval {
+        return None;
+    }
+    Some(format!(
+        "a timeout of {timeout} is shorter than the interval \
+         of {interval}: a suspected node has hardly any time to refute the suspicion"
+    ))
+}
+
+/// A guard must notice all pauses that make an observer suspect living nodes.
+fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
+    let guard = scenario.verdict.policy?.local_pause_guard?;
+    let timeout = scenario.detector_silence()?.min;
+    let PauseGuard { over, hold } = guard;
+    if over < timeout {
+        return None;
+    }
+
+    let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
+    let timeout = as_written(scenario, timeout);
+    Some(format!(
+        "an observer that was paused for longer than {timeout} suspects living nodes, but \
+         {key} = \"{over}\" ignores pauses of up to {over}: make it shorter than \
+         {timeout}, preferably by an interval"
+    ))
+}
+
+/// A timeout as it is written in the scenario.
+fn as_written(scenario: &Scenario, silence: Span) -> Span {
+    match scenario.detector.at_deadline {
+        AtDeadline::InTime => silence,
+        AtDeadline::Late => silence + Span::NANOSECOND,
+    }
+}
+
+/// A warning about a fault.
+fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
+    match fault {
+        FaultConfig::Pause(pause)
+            if pause.keeps_heartbeats()
+                && scenario.stall_noticed_after().is_none()
+                && scenario.clients.is_none() =>
+        {
+            Some(
+                "a pause of the application has no effect here, because the rest of the \
+                 process keeps sending heartbeats; to change that, write \
+                 cluster.heartbeats_by = \"application\""
+                    .to_owned(),
+            )
+        }
+        FaultConfig::Surge(_) if scenario.clients.is_none_or(|one| one.capacity.is_none()) => Some(
+            "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
+                .to_owned(),
+        ),
+        FaultConfig::Partition(_) if never_heals_after(scenario, fault) => Some(
+            "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
+             good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
+                .to_owned(),
+        ),
+        FaultConfig::Partition(partition) => {
+            let ungrouped = group_by_role(
+                scenario,
+                partition.observers_in_no_group(&scenario.cluster(), &scenario.network.regions),
+            );
+            let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
+            let names: Vec<String> =
+                ungrouped.iter().map(|range| selector_for(scenario, range)).collect();
+            let (is_or_are, it_or_them) = match count {
+                0 => return None,
+                1 => ("is", "it"),
+                _ => ("are", "them"),
             };
-            warnings.push(format!(
-                "a timeout of {} is too short for heartbeats every {interval}: living nodes will \
-                 be declared dead {when}",
-                self.as_written(silence.max)
-            ));
+            Some(format!(
+                "{} {is_or_are} in no group of the partition and can reach all nodes: add \
+                 {it_or_them} to a group, such as groups = {}",
+                names.join(", "),
+                partition.groups_with(&names)
+            ))
         }
-        let usual_links = [&self.network.default].into_iter().chain(&self.network.between_regions);
-        let latency = usual_links.map(|link| link.latency.quantile(0.5)).fold(0.0, f64::max);
-        if let Some(timeout) = self.heartbeat_timing().probe_timeout
-            && 2.0 * latency > timeout.seconds()
-            && !self.detector.counts_late_replies()
-        {
-            warnings.push(format!(
-                "the probe_timeout of {timeout} is shorter than most round trips: living nodes \
-                 will be suspected"
-            ));
-        }
-        warnings.extend(self.lease_warning());
-        warnings
+        _ => None,
     }
+}
 
-    /// Keys that other settings make useless. They are no errors, because a sweep may change these
-    /// settings.
-    fn warnings_without_effect(&self) -> Vec<String> {
-        let is_lease = matches!(self.topology, TopologyConfig::Lease(_));
-        // A preset is ready for a `local_share` that the user adds.
-        let own_clients = self.clients.filter(|_| {
-            self.parameters.is_empty() && !matches!(self.topology, TopologyConfig::Leader(_))
-        });
-        let waits_for_connection =
-            matches!(&self.topology, TopologyConfig::Pull(pull) if pull.connect_within.is_some());
-        let starts_nodes =
-            self.restart_policy().is_some() || self.faults.iter().any(FaultConfig::starts_nodes);
-        let is_cut_short = |fault: &FaultConfig| {
-            let timing = fault.failure_timing().or(fault.disturbance_timing());
-            timing.is_some_and(|timing| {
-                timing.is_staggered() && timing.latest_start() > self.duration
-            })
-        };
-        let cases = [
-            (
-                matches!(&self.topology, TopologyConfig::Swim(swim) if swim.has_two_timeouts()),
-                "`timeout` replaces the shortest time of a suspicion that `suspicion_mult` gives",
-            ),
-            (
-                self.members.heartbeats_by.is_kernel()
-                    && self.topology_properties().process.host_message.is_none(),
-                "a host or a machine only answers the probes of `pull`, so the process handles the \
-                 heartbeats here; for heartbeats that go on during a pause, write \
-                 scope = \"application\" in the pause",
-            ),
-            (
-                self.time_to_start() > Span::ZERO && !starts_nodes,
-                "the time to start and the initial delay have no effect, because no node starts: \
-                 add a join, or `for` to a crash or a leave",
-            ),
-            (
-                self.faults.iter().any(is_cut_short),
-                "the run ends before a fault has gone through all its nodes: write a shorter \
-                 `stagger`, or a longer duration",
-            ),
-            (
-                waits_for_connection && !self.has_handshakes(),
-                "`connect_within` replaces `probe_timeout`, because no probe waits for a reply on \
-                 a connection of its own",
-            ),
-            (
-                is_lease && self.verdict.policy.is_some_and(|policy| policy.requires_recovery()),
-                "`probation` and `successes` have no effect, because a node whose lease has \
-                 expired is no longer watched",
-            ),
-            (
-                self.cluster().monitors == 0
-                    && self
-                        .actions
-                        .and_then(|actions| actions.fail_over)
-                        .is_some_and(|one| one.needs_majority),
-                "`needs_majority` has no effect, because this topology has no monitors",
-            ),
-            (
-                self.topology_properties().process.discovery_takes.is_some()
-                    && !self.network.connections().gives_up_on_late_reply,
-                "`discovery_takes` has no effect without reconnect_on = \"late-reply\" in \
-                 [network]",
-            ),
-            (
-                is_lease && self.network.reacts_to_close(),
-                "`on_disconnect` has no effect, because a lease only ends when it expires",
-            ),
-            (
-                own_clients
-                    .is_some_and(|clients| clients.async_replication && clients.local_share == 0.0),
-                "`async_replication` has no effect, because no client reaches a leader that is cut \
-                 off: write a `local_share` above 0",
-            ),
-        ];
-        cases
-            .into_iter()
-            .filter(|(applies, _)| *applies)
-            .map(|(_, warning)| warning.to_owned())
-            .collect()
-    }
+/// Whether a partition usually ends only when no member contacts the other side any more.
+fn never_heals_after(scenario: &Scenario, partition: &FaultConfig) -> bool {
+    let TopologyConfig::Swim(swim) = &scenario.topology else { return false };
+    let Some(limit) = swim.last_contact_with_dead() else { return false };
+    let lengths = partition.disturbance_timing().and_then(FaultTiming::duration);
+    lengths.is_some_and(|lengths| lengths.quantile(0.5) > limit.seconds())
+}
 
-    fn lease_warning(&self) -> Option<String> {
-        let TopologyConfig::Lease(lease) = &self.topology else { return None };
-        let (deadline, time_to_stop) = (lease.renew_deadline, lease.time_to_stop());
-        if 2.0 * self.network.default.latency.quantile(0.5) > deadline.seconds() {
-            return Some(format!(
-                "the renew_deadline of {deadline} is shorter than most round trips: no node can \
-                 keep the lease"
-            ));
-        }
-        let duration = self.detector_silence()?.min;
-        (duration < time_to_stop).then(|| {
-            format!(
-                "a leader that is cut off needs up to {time_to_stop} to stop, but its lease \
-                expires after {duration}: there can be two leaders"
-            )
-        })
-    }
-
-    /// In memberlist, the shortest suspicion lasts for one interval.
-    fn suspicion_warning(&self) -> Option<String> {
-        let interval = self.heartbeat_timing().interval;
-        let timeout = self.timeout().shortest().filter(|_| self.protocol_timeout.is_some())?;
-        (timeout < interval).then(|| {
-            format!(
-                "a timeout of {timeout} is shorter than the interval \
-            of {interval}: a suspected node has hardly any time to refute the suspicion"
-            )
-        })
-    }
-
-    /// Whether the timeout expires between two heartbeats, even if none is lost.
-    pub(crate) fn has_too_short_timeout(&self) -> bool {
-        let Some(silence) = self.detector_silence() else { return false };
-        let interval = self.heartbeat_timing().interval;
-        let tables = self.topology_model().cost.tables;
-        // Gossip needs about this many rounds to reach most members.
-        let rounds = libm::log(self.cluster().members.into()) / libm::log(1.0 + tables);
-        if tables > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
-            return true;
-        }
-        let latency_varies = || {
-            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
-            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
-        };
-        silence.since == SilenceStart::LastHeartbeat
-            && (silence.max < interval || silence.max == interval && latency_varies())
-    }
-
-    /// A guard must notice all pauses that make an observer suspect living nodes.
-    fn pause_guard_warning(&self) -> Option<String> {
-        let guard = self.verdict.policy?.local_pause_guard?;
-        let timeout = self.detector_silence()?.min;
-        let PauseGuard { over, hold } = guard;
-        (over >= timeout).then(|| {
-            let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
-            let timeout = self.as_written(timeout);
-            format!(
-                "an observer that was paused for longer than {timeout} suspects living nodes, but \
-                 {key} = \"{over}\" ignores pauses of up to {over}: make it shorter than \
-                 {timeout}, preferably by an interval"
-            )
-        })
-    }
-
-    /// A timeout as it is written in the scenario.
-    fn as_written(&self, silence: Span) -> Span {
-        match self.detector.at_deadline {
-            AtDeadline::InTime => silence,
-            AtDeadline::Late => silence + Span::NANOSECOND,
-        }
-    }
-
-    /// A warning about a fault.
-    fn fault_warning(&self, fault: &FaultConfig) -> Option<String> {
-        match fault {
-            FaultConfig::Pause(pause)
-                if pause.keeps_heartbeats()
-                    && self.stall_noticed_after().is_none()
-                    && self.clients.is_none() =>
+/// Combines consecutive nodes of the same role into ranges.
+fn group_by_role(scenario: &Scenario, nodes: impl Iterator<Item = NodeId>) -> Vec<Range<u32>> {
+    let cluster = scenario.cluster();
+    let mut ranges: Vec<Range<u32>> = Vec::new();
+    for node in nodes {
+        match ranges.last_mut() {
+            Some(last)
+                if last.end == node.0 && cluster.role(NodeId(last.start)) == cluster.role(node) =>
             {
-                Some(
-                    "a pause of the application has no effect here, because the rest of the \
-                     process keeps sending heartbeats; to change that, write \
-                     cluster.heartbeats_by = \"application\""
-                        .to_owned(),
-                )
+                last.end += 1;
             }
-            FaultConfig::Surge(_) if self.clients.is_none_or(|one| one.capacity.is_none()) => Some(
-                "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
-                    .to_owned(),
-            ),
-            FaultConfig::Partition(_) if self.never_heals_after(fault) => Some(
-                "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
-                 good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
-                    .to_owned(),
-            ),
-            FaultConfig::Partition(partition) => {
-                let ungrouped = self.group_by_role(
-                    partition.observers_in_no_group(&self.cluster(), &self.network.regions),
-                );
-                let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
-                let names: Vec<String> =
-                    ungrouped.iter().map(|range| self.selector_for(range)).collect();
-                let (is_or_are, it_or_them) = match count {
-                    0 => return None,
-                    1 => ("is", "it"),
-                    _ => ("are", "them"),
-                };
-                Some(format!(
-                    "{} {is_or_are} in no group of the partition and can reach all nodes: add \
-                     {it_or_them} to a group, such as groups = {}",
-                    names.join(", "),
-                    partition.groups_with(&names)
-                ))
-            }
-            _ => None,
+            _ => ranges.push(node.0..node.0 + 1),
         }
     }
+    ranges
+}
 
-    /// Whether a partition usually ends only when no member contacts the other side any more.
-    fn never_heals_after(&self, partition: &FaultConfig) -> bool {
-        let TopologyConfig::Swim(swim) = &self.topology else { return false };
-        let length = partition
-            .disturbance_timing()
-            .and_then(FaultTiming::duration)
-            .map(|lengths| lengths.quantile(0.5));
-        length
-            .zip(swim.last_contact_with_dead())
-            .is_some_and(|(length, limit)| length > limit.seconds())
-    }
-
-    /// Combines consecutive nodes of the same role into ranges.
-    fn group_by_role(&self, nodes: impl Iterator<Item = NodeId>) -> Vec<Range<u32>> {
-        let cluster = self.cluster();
-        let mut ranges: Vec<Range<u32>> = Vec::new();
-        for node in nodes {
-            match ranges.last_mut() {
-                Some(last)
-                    if last.end == node.0
-                        && cluster.role(NodeId(last.start)) == cluster.role(node) =>
-                {
-                    last.end += 1;
-                }
-                _ => ranges.push(node.0..node.0 + 1),
-            }
-        }
-        ranges
-    }
-
-    /// The selector of a range of nodes of one role.
-    fn selector_for(&self, range: &Range<u32>) -> String {
-        let role = self.cluster().role(NodeId(range.start));
-        let (first, last) =
-            (self.node_name(NodeId(range.start)), self.node_name(NodeId(range.end - 1)));
-        match role {
-            _ if first == last => first,
-            NodeRole::Monitor if *range == self.cluster().range(role) => "monitors".to_owned(),
-            NodeRole::Coordinator if *range == self.cluster().range(role) => {
-                "coordinators".to_owned()
-            }
-            NodeRole::Global if *range == self.cluster().range(role) => "globals".to_owned(),
-            _ => format!("{first}..{last}"),
-        }
+/// The selector of a range of nodes of one role.
+fn selector_for(scenario: &Scenario, range: &Range<u32>) -> String {
+    let role = scenario.cluster().role(NodeId(range.start));
+    let is_whole_role = range.len() > 1 && *range == scenario.cluster().range(role);
+    match role {
+        NodeRole::Monitor if is_whole_role => "monitors".to_owned(),
+        NodeRole::Coordinator if is_whole_role => "coordinators".to_owned(),
+        NodeRole::Global if is_whole_role => "globals".to_owned(),
+        _ => scenario.range_name(range),
     }
 }
 
@@ -414,7 +413,8 @@ mod tests {
     #[test]
     fn an_observer_outside_all_partition_groups_causes_a_warning() {
         let groups = |groups: &str| format!("kind = 'partition'\ngroups = {groups}");
-        let (eu, us) = ("\"n0..n3\"", "\"n4..n9\"");
+        let eu = "\"n0..n3\"";
+        let us = "\"n4..n9\"";
         for (topology, fault, ungrouped) in [
             (
                 "kind = 'centralized'",

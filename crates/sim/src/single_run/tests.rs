@@ -15,7 +15,9 @@ use super::*;
 fn each_scenario(mut check: impl FnMut(&str, &Scenario)) {
     let mut read = |name: &str, text: &str, sets: &[&str], loader: FileLoader| {
         let mut document = Document::parse(name, text).expect("a document");
-        sets.iter().for_each(|set| document.set(set).expect("a change"));
+        for set in sets {
+            document.set(set).expect("a change");
+        }
         if let Ok(scenario) = Scenario::read(&document, loader) {
             check(name, &scenario);
         }
@@ -36,7 +38,8 @@ fn each_scenario(mut check: impl FnMut(&str, &Scenario)) {
 
 /// Selects all events.
 fn everything() -> EventFilter {
-    let (from, until) = (Time::ZERO, Time::NEVER);
+    let from = Time::ZERO;
+    let until = Time::NEVER;
     EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(|_| true) }
 }
 
@@ -57,7 +60,11 @@ fn logging_does_not_change_the_outcome() {
 
 #[test]
 fn the_log_contains_every_message_crash_and_wrong_opinion() {
-    let (mut lost, mut blocked, mut dropped, mut crashes, mut wrong_opinions) = (0, 0, 0, 0, 0);
+    let mut lost = 0;
+    let mut blocked = 0;
+    let mut dropped = 0;
+    let mut crashes = 0;
+    let mut wrong_opinions = 0;
     each_scenario(|name, scenario| {
         let EngineOutput { outcome, traffic, event_log, .. } =
             outcome(scenario, Some(everything()));

@@ -4,10 +4,12 @@
 /// quotes.
 pub fn split_axes(argument: &str) -> Vec<String> {
     let mut axes = Vec::new();
-    let (mut start, mut depth, mut quote) = (0, 0u32, None);
+    let mut start = 0;
+    let mut depth = 0u32;
+    let mut quote = None;
     for (position, c) in argument.char_indices() {
         match (quote, c) {
-            (Some(open), _) => quote = Some(open).filter(|open| *open != c),
+            (Some(open), _) if open == c => quote = None,
             (None, '"' | '\'') => quote = Some(c),
             (None, '[' | '{') => depth += 1,
             (None, ']' | '}') => depth = depth.saturating_sub(1),

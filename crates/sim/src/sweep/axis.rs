@@ -124,11 +124,13 @@ impl SweepAxis {
     pub(super) fn add_labels(&self, index: usize, cells: &mut Vec<String>) {
         let value = &self.values[index].kind;
         if self.columns.len() == 1 && !matches!(value, ValueKind::Table(_)) {
-            return cells.push(cell_text(value));
+            cells.push(cell_text(value));
+            return;
         }
+
         let mut texts = BTreeMap::new();
         visit_leaves(&self.path, value, &mut |column, value| {
-            drop(texts.insert(column.to_owned(), cell_text(value)))
+            texts.insert(column.to_owned(), cell_text(value));
         });
         cells.extend(self.columns.iter().map(|column| texts.remove(column).unwrap_or_default()));
     }
@@ -174,6 +176,7 @@ pub(super) fn normalized(value: &ValueKind) -> ValueKind {
         ValueKind::Integer(Some(number)) if number.unsigned_abs() < 1 << 53 => {
             ValueKind::Float(*number as f64)
         }
+        // The pattern matches -0.0, too.
         ValueKind::Float(0.0) => ValueKind::Float(0.0),
         ValueKind::List(items) => {
             let normalized_item = |item: &Value| Value {
@@ -184,7 +187,9 @@ pub(super) fn normalized(value: &ValueKind) -> ValueKind {
         }
         ValueKind::Table(entries) => {
             let mut entries = entries.clone();
-            entries.values_mut().for_each(|entry| entry.value.kind = normalized(&entry.value.kind));
+            for entry in entries.values_mut() {
+                entry.value.kind = normalized(&entry.value.kind);
+            }
             ValueKind::Table(entries)
         }
         other => other.clone(),

@@ -26,30 +26,27 @@ pub(super) struct PathSetting {
     pub(super) value: Value,
 }
 
+impl PathSetting {
+    /// Whether an axis sets the same key. Either of them may set it as part of a whole table.
+    fn overlaps(&self, axis: &SweepAxis) -> bool {
+        if axis.steps().is_empty() {
+            return false;
+        }
+        let contains =
+            |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
+        if let Some(inner) = self.steps.strip_prefix(axis.steps()) {
+            return axis.values.iter().any(|value| contains(value, inner));
+        }
+        axis.steps().strip_prefix(&self.steps[..]).is_some_and(|inner| contains(&self.value, inner))
+    }
+}
+
 /// Help for invalid cases.
 const EXAMPLE: &str =
     "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
 
-/// Reads the `cases` of a sweep.
-pub(super) fn read_sweep_cases(
-    entry: &TableEntry,
-    document: &Document,
-    diagnostics: &Diagnostics,
-) -> Vec<NamedCase> {
-    let cases = read_cases(entry, document, diagnostics);
-    if let Some((first, others)) = cases.split_first() {
-        let in_all = |steps: &[String]| others.iter().all(|case| case.sets(steps));
-        report_useless_arguments(
-            first.settings.iter().filter(|setting| in_all(&setting.steps)),
-            document,
-            diagnostics,
-        );
-    }
-    cases
-}
-
 /// Reads `cases`, a table with one table for each case, in the order of the file.
-fn read_cases(
+pub(super) fn read_sweep_cases(
     entry: &TableEntry,
     document: &Document,
     diagnostics: &Diagnostics,
@@ -66,12 +63,17 @@ fn read_cases(
     if entries.is_empty() {
         diagnostics.add(&entry.key, "there are no cases", example());
     }
+
     let mut named: Vec<(&String, &TableEntry)> = entries.iter().collect();
     // The keys of a table are sorted by name, so the order of the file is restored here.
     named.sort_by_key(|(_, entry)| entry.position);
-    let read =
-        |(name, entry): (&String, &TableEntry)| read_case(name, entry, document, diagnostics);
-    named.into_iter().filter_map(read).collect()
+    let cases: Vec<NamedCase> = named
+        .into_iter()
+        .filter_map(|(name, entry)| read_case(name, entry, document, diagnostics))
+        .collect();
+
+    report_useless_arguments(&cases, document, diagnostics);
+    cases
 }
 
 fn read_case(
@@ -86,29 +88,19 @@ fn read_case(
         return None;
     }
     let what = format!("the case `{}`", printable(name));
-    let settings = read_settings(entry, &what, document, diagnostics)?;
-    Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
-}
-
-/// Reads a table from paths to values. `what` names it in error messages.
-fn read_settings(
-    entry: &TableEntry,
-    what: &str,
-    document: &Document,
-    diagnostics: &Diagnostics,
-) -> Option<Vec<PathSetting>> {
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!("{what} must be a table, found {}", entry.value.kind.describe());
         diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
         return None;
     };
+
     let mut settings = Vec::new();
     collect_settings(entries, &[], &mut settings, diagnostics);
     settings.retain_mut(|PathSetting { steps, key, value }| {
         expand_short_name(steps, value, key, document, diagnostics)
     });
     report_duplicates(&settings, &format!("in {what}"), diagnostics);
-    Some(settings)
+    Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
 }
 
 /// Collects the settings of a case. A nested table continues the path, unless it is written in
@@ -148,21 +140,12 @@ impl NamedCase {
 
     /// Reports settings that are also swept by an axis.
     pub(super) fn report_overlaps(&self, axes: &[SweepAxis], diagnostics: &Diagnostics) {
-        let contains =
-            |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
-        for PathSetting { steps, key, value } in &self.settings {
-            let overlaps = |axis: &&SweepAxis| match (
-                steps.strip_prefix(axis.steps()),
-                axis.steps().strip_prefix(&steps[..]),
-            ) {
-                (Some(inner), _) => axis.values.iter().any(|value| contains(value, inner)),
-                (None, Some(inner)) => contains(value, inner),
-                (None, None) => false,
-            };
-            if let Some(axis) = axes.iter().filter(|axis| !axis.steps().is_empty()).find(overlaps) {
-                let (path, name) = (printable(&axis.path), printable(&self.name));
+        for setting in &self.settings {
+            if let Some(axis) = axes.iter().find(|axis| setting.overlaps(axis)) {
+                let path = printable(&axis.path);
+                let name = printable(&self.name);
                 let reason = format!("`{path}` is swept and also set in the case `{name}`");
-                diagnostics.add(key, reason, Some("keep one of them".to_owned()));
+                diagnostics.add(&setting.key, reason, Some("keep one of them".to_owned()));
             }
         }
     }
@@ -171,17 +154,16 @@ impl NamedCase {
 /// Reports paths that are set twice. `within` says where, for the error message.
 fn report_duplicates(settings: &[PathSetting], within: &str, diagnostics: &Diagnostics) {
     for (index, setting) in settings.iter().enumerate() {
-        let others = settings.iter().enumerate().filter(|(other, _)| *other != index);
-        let is_duplicate = |(other, earlier): (usize, &PathSetting)| match setting
-            .steps
-            .strip_prefix(&earlier.steps[..])
-        {
-            // If the same path is set twice, only the second one is reported.
-            Some([]) => other < index,
-            Some(inner) => earlier.value.get(inner).is_some(),
-            None => false,
-        };
-        if others.into_iter().any(is_duplicate) {
+        let is_duplicate = settings.iter().enumerate().any(|(other_index, other)| {
+            match setting.steps.strip_prefix(&other.steps[..]) {
+                // If the same path is set twice, only the second one is reported.
+                Some([]) => other_index < index,
+                // The other setting may be a whole table that contains this key.
+                Some(inner) => other.value.get(inner).is_some(),
+                None => false,
+            }
+        });
+        if is_duplicate {
             let path = printable(&setting.steps.join("."));
             let reason = format!("`{path}` is set twice {within}");
             diagnostics.add(&setting.key, reason, Some("keep one of them".to_owned()));
@@ -190,13 +172,12 @@ fn report_duplicates(settings: &[PathSetting], within: &str, diagnostics: &Diagn
 }
 
 /// Reports arguments without effect, because every case sets the same path.
-fn report_useless_arguments<'a>(
-    settings: impl Iterator<Item = &'a PathSetting>,
-    document: &Document,
-    diagnostics: &Diagnostics,
-) {
-    for PathSetting { steps, key, .. } in settings {
-        if let Some(argument) = document.root().get(steps).and_then(argument_setting) {
+fn report_useless_arguments(cases: &[NamedCase], document: &Document, diagnostics: &Diagnostics) {
+    let Some((first, others)) = cases.split_first() else { return };
+    for PathSetting { steps, key, .. } in &first.settings {
+        if others.iter().all(|case| case.sets(steps))
+            && let Some(argument) = document.root().get(steps).and_then(argument_setting)
+        {
             let path = printable(&steps.join("."));
             let reason =
                 format!("`{}` has no effect: every case sets `{path}`", printable(argument));
@@ -224,6 +205,7 @@ pub(super) fn select_cases(
         ValueKind::List(items) if !items.is_empty() => items.as_slice(),
         _ => std::slice::from_ref(value),
     };
+
     let mut found = Vec::new();
     let mut used = BTreeSet::new();
     for name in names {

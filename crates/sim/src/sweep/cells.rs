@@ -17,7 +17,7 @@ pub struct SweepCells<'a> {
     next: u64,
     seen_paths: SeenPaths,
     /// Why the first cell that cannot be simulated is impossible.
-    impossibility: Option<Error>,
+    first_contradiction: Option<Error>,
     /// The keys that have made a cell impossible, and so apply to it.
     contradicted_keys: BTreeSet<String>,
     /// The keys that have applied to no cell so far, each with its error. `None` until a cell can
@@ -41,16 +41,16 @@ impl<'a> SweepCells<'a> {
         input_files: &'a InputFiles,
     ) -> SweepCells<'a> {
         let seen_paths = SeenPaths::new(&sweep.filters);
-        let (impossibility, contradicted_keys, unused_keys) = Default::default();
+
         SweepCells {
             sweep,
             base,
             input_files,
             next: 0,
             seen_paths,
-            impossibility,
-            contradicted_keys,
-            unused_keys,
+            first_contradiction: None,
+            contradicted_keys: BTreeSet::new(),
+            unused_keys: None,
         }
     }
 
@@ -72,10 +72,11 @@ impl<'a> SweepCells<'a> {
             self.next += 1;
             let seen = Some(&mut self.seen_paths);
             let Some(cell) =
-                self.sweep.selected_cell(self.base, self.input_files, position, seen)?
+                selected_cell(self.sweep, self.base, self.input_files, position, seen)?
             else {
                 continue;
             };
+
             match cell.scenario {
                 Ok(scenario) => {
                     self.note_unused_keys(cell.unused_keys);
@@ -83,14 +84,16 @@ impl<'a> SweepCells<'a> {
                 }
                 Err(error) => {
                     self.contradicted_keys.extend(error.misfits().map(|key| key.path.clone()));
-                    self.impossibility
+                    self.first_contradiction
                         .get_or_insert_with(|| self.sweep.with_cell_name(error, position));
                 }
             }
         }
-        self.check_whole_sweep().map(|()| None)
+        self.check_whole_sweep()?;
+        Ok(None)
     }
 
+    /// Keeps only those unused keys that are unused in this cell, too.
     fn note_unused_keys(&mut self, here: Vec<(String, Error)>) {
         match &mut self.unused_keys {
             Some(keys) => keys.retain(|(path, _)| here.iter().any(|(other, _)| other == path)),
@@ -103,23 +106,28 @@ impl<'a> SweepCells<'a> {
         let diagnostics = Diagnostics::default();
         let conditions = &self.sweep.filters;
         let Some(unused_keys) = &self.unused_keys else {
-            return Err(self.impossibility.clone().unwrap_or_else(|| {
-                let reason =
-                    format!("none of the {} cells matches the conditions", self.sweep.combinations);
-                let help = Some("relax a condition".to_owned());
-                diagnostics.add(&conditions[0].source.origin, reason, help);
-                self.base.error(diagnostics)
-            }));
+            // No cell can be simulated.
+            if let Some(error) = &self.first_contradiction {
+                return Err(error.clone());
+            }
+            let reason =
+                format!("none of the {} cells matches the conditions", self.sweep.combinations);
+            let help = Some("relax a condition".to_owned());
+            diagnostics.add(&conditions[0].source.origin, reason, help);
+            return Err(self.base.error(diagnostics));
         };
-        let mut useless =
-            unused_keys.iter().filter(|(path, _)| !self.contradicted_keys.contains(path));
-        if let Some((path, error)) = useless.next() {
-            return Err(error.about_key(path));
+
+        for (path, error) in unused_keys {
+            if !self.contradicted_keys.contains(path) {
+                return Err(error.about_key(path));
+            }
         }
-        for (condition, is_found) in conditions.iter().zip(&self.seen_paths.found) {
-            for (path, _) in
-                condition.paths.iter().zip(is_found).filter(|(_, is_found)| !**is_found)
-            {
+
+        for (condition, found) in conditions.iter().zip(&self.seen_paths.found) {
+            for (path, is_found) in condition.paths.iter().zip(found) {
+                if *is_found {
+                    continue;
+                }
                 let name = path.steps.join(".");
                 let help = self.seen_paths.suggestion(&name);
                 let reason = format!("no cell has `{name}`");
@@ -145,66 +153,68 @@ impl Iterator for SweepCells<'_> {
     }
 }
 
-/// The next position of an iterator that has nothing more to say.
+/// The next position of an iterator that has ended.
 const ENDED: u64 = u64::MAX;
 
-impl Sweep {
-    /// The cell at a position, if the conditions select it. Paths found on the way are added to
-    /// `seen`.
-    pub(super) fn selected_cell(
-        &self,
-        base: &Document,
-        input_files: &InputFiles,
-        position: u64,
-        mut seen: Option<&mut SeenPaths>,
-    ) -> Result<Option<Cell>, Error> {
-        let combination = Combination::at(position as u32);
-        let in_cell = |error| self.with_cell_name(error, position);
-        let read = || self.read(base, input_files, combination).map_err(in_cell);
-        if self.filters.is_empty() {
-            return read().map(Some);
-        }
+/// The cell at a position, if the conditions select it. Paths found on the way are added to
+/// `seen`.
+pub(super) fn selected_cell(
+    sweep: &Sweep,
+    base: &Document,
+    input_files: &InputFiles,
+    position: u64,
+    mut seen: Option<&mut SeenPaths>,
+) -> Result<Option<Cell>, Error> {
+    let combination = Combination::at(position as u32);
+    let in_cell = |error| sweep.with_cell_name(error, position);
+    let read = || sweep.read(base, input_files, combination).map_err(in_cell);
+    if sweep.filters.is_empty() {
+        return read().map(Some);
+    }
 
-        let document = self.document(base, combination).map_err(in_cell)?;
-        if let Some(seen) = &mut seen {
-            seen.add_document(&self.filters, document.root());
+    // First try the conditions on the document, so that an excluded cell need not be valid.
+    let document = sweep.document(base, combination).map_err(in_cell)?;
+    if let Some(seen) = &mut seen {
+        seen.add_document(&sweep.filters, document.root());
+    }
+    let results: Vec<_> =
+        sweep.filters.iter().map(|condition| condition.matches(document.root())).collect();
+    if results.contains(&Ok(Some(false))) {
+        // The cell is excluded, but its defaults may still contain a missing path.
+        if let Some(seen) = seen.filter(|seen| seen.has_missing_paths())
+            && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
+        {
+            seen.add_resolved(&sweep.filters, &resolved);
         }
-        let results: Vec<_> =
-            self.filters.iter().map(|condition| condition.matches(document.root())).collect();
-        if results.contains(&Ok(Some(false))) {
-            // The cell is excluded, but its defaults may still contain a missing path.
-            if let Some(seen) = seen.filter(|seen| seen.has_missing_paths())
-                && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
-            {
-                seen.add_resolved(&self.filters, &resolved);
+        return Ok(None);
+    }
+
+    let cell = read()?;
+    let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
+    let is_decided = results.iter().all(|result| *result == Ok(Some(true)));
+    if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
+        return Ok(Some(cell));
+    }
+
+    // A condition can also be about a default, which only the whole scenario has.
+    let resolved = resolved_toml(scenario).map_err(in_cell)?;
+    if let Some(seen) = seen {
+        seen.add_resolved(&sweep.filters, &resolved);
+    }
+    let mut is_selected = true;
+    let diagnostics = Diagnostics::default();
+    for condition in &sweep.filters {
+        match condition.matches(&resolved) {
+            Ok(holds) => is_selected &= holds != Some(false),
+            Err(FormulaError { span, reason, help }) => {
+                diagnostics.add(&condition.source.location_of(&span), reason, help);
             }
-            return Ok(None);
-        }
-        let cell = read()?;
-        let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
-        let is_decided = results.iter().all(|result| *result == Ok(Some(true)));
-        if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
-            return Ok(Some(cell));
-        }
-        let resolved = resolved_toml(scenario).map_err(in_cell)?;
-        if let Some(seen) = seen {
-            seen.add_resolved(&self.filters, &resolved);
-        }
-        let mut is_selected = true;
-        let diagnostics = Diagnostics::default();
-        for condition in &self.filters {
-            match condition.matches(&resolved) {
-                Ok(holds) => is_selected &= holds != Some(false),
-                Err(FormulaError { span: part, reason, help }) => {
-                    diagnostics.add(&condition.source.location_of(&part), reason, help);
-                }
-            }
-        }
-        match diagnostics.count() {
-            0 => Ok(is_selected.then_some(cell)),
-            _ => Err(in_cell(base.error(diagnostics))),
         }
     }
+    if diagnostics.count() > 0 {
+        return Err(in_cell(base.error(diagnostics)));
+    }
+    Ok(is_selected.then_some(cell))
 }
 
 /// The scenario with all defaults.
@@ -271,14 +281,17 @@ fn collect_paths(prefix: &str, value: &toml::Value, paths: &mut BTreeSet<String>
         |step: &str| if prefix.is_empty() { step.to_owned() } else { format!("{prefix}.{step}") };
     match value {
         toml::Value::Table(table) => {
-            table.iter().for_each(|(key, value)| collect_paths(&path_to(key), value, paths));
+            for (key, value) in table {
+                collect_paths(&path_to(key), value, paths);
+            }
         }
         toml::Value::Array(items) if items.iter().any(toml::Value::is_table) => {
-            let numbered = items.iter().enumerate();
-            numbered.for_each(|(number, item)| {
-                collect_paths(&path_to(&number.to_string()), item, paths)
-            });
+            for (number, item) in items.iter().enumerate() {
+                collect_paths(&path_to(&number.to_string()), item, paths);
+            }
         }
-        _ => drop(paths.insert(prefix.to_owned())),
+        _ => {
+            paths.insert(prefix.to_owned());
+        }
     }
 }

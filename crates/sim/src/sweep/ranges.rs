@@ -11,7 +11,15 @@ use hbsim_base::units::Span;
 use super::Sweep;
 
 /// An error message, and what to write instead.
-pub(super) type RangeError = (String, String);
+#[derive(Debug, PartialEq)]
+pub(super) struct RangeError {
+    pub reason: String,
+    pub help: String,
+}
+
+fn invalid<T>(reason: impl Into<String>, help: impl Into<String>) -> Result<T, RangeError> {
+    Err(RangeError { reason: reason.into(), help: help.into() })
+}
 
 /// The type of the values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,30 +43,35 @@ const MAX_DIGITS: u32 = 18;
 
 /// The values of a range.
 pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
-    let error = |reason: &str, help: &str| (reason.to_owned(), help.to_owned());
     let Some((first, rest)) = text.split_once("..") else {
         let text = printable(text.trim());
         let help = format!(
             "write [\"{text}\"] for a single value, or a range such as \"1s..10s step 1s\""
         );
-        return Err((format!("`{text}` is not a range"), help));
+        return invalid(format!("`{text}` is not a range"), help);
     };
-    let stepped = rest.split_once("step").map(|(last, step)| (last, "step", step));
-    let (last, mode, step) = stepped
-        .or_else(|| rest.split_once("log").map(|(last, count)| (last, "log", count)))
-        .unwrap_or((rest, "", ""));
-    let (first, last) = (parse_bound(first, text)?, parse_bound(last, text)?);
+    let (last, mode, step) = if let Some((last, step)) = rest.split_once("step") {
+        (last, "step", step)
+    } else if let Some((last, count)) = rest.split_once("log") {
+        (last, "log", count)
+    } else {
+        (rest, "", "")
+    };
+
+    let first = parse_bound(first, text)?;
+    let last = parse_bound(last, text)?;
     if (first.kind == NumberKind::Duration) != (last.kind == NumberKind::Duration) {
-        return Err(error(
+        return invalid(
             "the range mixes a duration and a number",
             "write both ends with a unit, or both without",
-        ));
+        );
     }
-    if is_less(last, first) || !is_less(first, last) {
+    if !is_less(first, last) {
         let reason =
             format!("a range must ascend, but {} is not above {}", last.to_text(), first.to_text());
-        return Err((reason, "write the smaller value first".to_owned()));
+        return invalid(reason, "write the smaller value first");
     }
+
     match mode {
         "log" => logarithmic_steps(first, last, step),
         "step" => linear_steps(first, last, parse_bound(step, text)?),
@@ -69,7 +82,7 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
             let text = printable(text.trim());
             let help =
                 format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
-            Err(("the range has no step".to_owned(), help))
+            invalid("the range has no step", help)
         }
     }
 }
@@ -82,11 +95,9 @@ fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
         return Ok(number);
     }
     if text.is_empty() {
-        return Err((
-            "the range is incomplete".to_owned(),
-            "write for example \"1s..10s step 1s\"".to_owned(),
-        ));
+        return invalid("the range is incomplete", "write for example \"1s..10s step 1s\"");
     }
+
     let starts_with_digit = text.starts_with(|c: char| c.is_ascii_digit());
     match text.parse::<Span>() {
         Ok(span) => Ok(Decimal {
@@ -95,12 +106,15 @@ fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
             kind: NumberKind::Duration,
         }),
         Err(error) if starts_with_digit && text.ends_with(char::is_alphabetic) => {
-            Err((error.to_string(), "write for example \"1s..10s step 1s\"".to_owned()))
+            invalid(error.to_string(), "write for example \"1s..10s step 1s\"")
         }
         Err(_) => {
             let reason = format!("`{}` is neither a number nor a duration", printable(text));
             let range = printable(range.trim());
-            Err((reason, format!("if \"{range}\" is one value, write it as a list: [\"{range}\"]")))
+            invalid(
+                reason,
+                format!("if \"{range}\" is one value, write it as a list: [\"{range}\"]"),
+            )
         }
     }
 }
@@ -112,6 +126,7 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
         None => (text, 0),
     };
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+
     let is_digits = |digits: &str| digits.chars().all(|c| c.is_ascii_digit());
     let unsigned = whole.strip_prefix(['-', '+']).unwrap_or(whole);
     let is_number = !unsigned.is_empty() && is_digits(unsigned) && is_digits(fraction);
@@ -122,12 +137,15 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
     if too_many_digits || exponent.unsigned_abs() > MAX_DIGITS {
         return None;
     }
+
     let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
     let kind = if mantissa.len() < text.len() || !fraction.is_empty() {
         NumberKind::Float
     } else {
         NumberKind::Integer
     };
+
+    // Apply the exponent: 1.5e-2 has the digits 15 and three decimals, 1.5e2 has 150 and none.
     let decimals = fraction.len() as i32 - exponent;
     let shift = 10i128.pow(decimals.min(0).unsigned_abs());
     let digits = digits
@@ -159,7 +177,8 @@ impl Decimal {
             return Span::from_nanos(u64::try_from(self.digits).unwrap_or(0)).to_string();
         }
         let scale = 10u128.pow(self.decimals);
-        let (sign, size) = (if self.digits < 0 { "-" } else { "" }, self.digits.unsigned_abs());
+        let sign = if self.digits < 0 { "-" } else { "" };
+        let size = self.digits.unsigned_abs();
         match self.decimals {
             0 => format!("{sign}{size}"),
             decimals => format!(
@@ -196,15 +215,13 @@ fn linear_steps(
             NumberKind::Duration => ("duration", "write the step with a unit: step 1s"),
             _ => ("number", "write the step without a unit: step 1"),
         };
-        return Err((
-            format!("the step must be a {expected}, like the ends of the range"),
-            help.to_owned(),
-        ));
+        return invalid(format!("the step must be a {expected}, like the ends of the range"), help);
     }
     if step.digits <= 0 {
         let reason = format!("the step must be above zero, found {}", step.to_text());
-        return Err((reason, "write a larger step".to_owned()));
+        return invalid(reason, "write a larger step");
     }
+
     let decimals = first.decimals.max(last.decimals).max(step.decimals);
     let is_whole = [first, last, step].iter().all(|number| number.kind == NumberKind::Integer);
     let kind = match first.kind {
@@ -214,11 +231,12 @@ fn linear_steps(
     };
     let [first, last, step] =
         [first, last, step].map(|number| number.with_decimals(decimals).digits);
+
     let steps = (last - first) / step;
     if steps >= Sweep::MAX_VALUES as i128 {
         let reason =
             format!("{} values are more than the limit of {}", steps + 1, Sweep::MAX_VALUES);
-        return Err((reason, "use a larger step".to_owned()));
+        return invalid(reason, "use a larger step");
     }
     let kinds =
         (0..=steps).map(|count| Decimal { digits: first + count * step, decimals, kind }.to_toml());
@@ -234,24 +252,29 @@ fn logarithmic_steps(
     let count = match count.trim().parse::<usize>() {
         Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
         _ => {
-            let (limit, found) = (Sweep::MAX_VALUES, printable(count.trim()));
+            let limit = Sweep::MAX_VALUES;
+            let found = printable(count.trim());
             let reason =
                 format!("expected a number of values from 2 to {limit} after log, found `{found}`");
-            return Err((reason, "write for example \"1s..100s log 5\"".to_owned()));
+            return invalid(reason, "write for example \"1s..100s log 5\"");
         }
     };
     if first.digits <= 0 {
         let reason = format!("a range with log must start above zero, found {}", first.to_text());
-        return Err((reason, "start above zero, or use step instead of log".to_owned()));
+        return invalid(reason, "start above zero, or use step instead of log");
     }
+
     let kind = match (first.kind, last.kind) {
         (NumberKind::Integer, NumberKind::Float) => NumberKind::Float,
         (kind, _) => kind,
     };
-    let (low, high) = (first.to_f64(), last.to_f64());
+    let low = first.to_f64();
+    let high = last.to_f64();
     let growth = libm::log(high / low) / (count - 1) as f64;
     let exact: Vec<f64> =
         (1..count - 1).map(|position| low * libm::exp(growth * position as f64)).collect();
+
+    // Use the fewest digits that keep as many of the inner values different as possible.
     let mut best: Vec<Decimal> = Vec::new();
     for digits in 3..=15 {
         let rounded = strictly_rising(
@@ -259,13 +282,14 @@ fn logarithmic_steps(
             last,
             exact.iter().filter_map(|value| round_to_digits(*value, digits, kind)),
         );
-        if rounded.len() > best.len() || digits == 3 {
+        if rounded.len() > best.len() {
             best = rounded;
         }
         if best.len() == exact.len() {
             break;
         }
     }
+
     let all = [first].into_iter().chain(best).chain([last]);
     Ok(all.map(|number| Decimal { kind, ..number }.to_toml()).collect())
 }
@@ -290,13 +314,13 @@ fn strictly_rising(
     last: Decimal,
     inner: impl Iterator<Item = Decimal>,
 ) -> Vec<Decimal> {
+    let mut rising = Vec::new();
     let mut previous = first;
-    let rising = inner.filter(|number| {
-        let is_larger = is_less(previous, *number) && is_less(*number, last);
-        if is_larger {
-            previous = *number;
+    for number in inner {
+        if is_less(previous, number) && is_less(number, last) {
+            rising.push(number);
+            previous = number;
         }
-        is_larger
-    });
-    rising.collect()
+    }
+    rising
 }

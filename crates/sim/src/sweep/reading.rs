@@ -31,7 +31,11 @@ pub(super) fn extract_sweep(
 ) -> Option<Sweep> {
     let table = document.remove("sweep");
     let document = &without_swept_topology(document, table.as_ref(), sweeps);
-    let (mut raw_axes, mut filters, mut named_cases) = (Vec::new(), Vec::new(), Vec::new());
+
+    // Read the table `[sweep]` of the file.
+    let mut raw_axes = Vec::new();
+    let mut filters = Vec::new();
+    let mut named_cases = Vec::new();
     if let Some(TableEntry { key, value, .. }) = &table {
         match &value.kind {
             ValueKind::Table(entries) => {
@@ -51,6 +55,7 @@ pub(super) fn extract_sweep(
             }
         }
     }
+
     // The keys of a table are sorted by name, so the order of the file is restored here.
     raw_axes.sort_by_key(|axis| match axis.value.origin {
         SourceLocation::File { start, .. } => (0, start),
@@ -58,26 +63,35 @@ pub(super) fn extract_sweep(
     });
     raw_axes.retain_mut(|axis| axis.expand_short_name(document, diagnostics));
     remove_duplicates(&mut raw_axes, diagnostics);
-    sweeps.iter().for_each(|argument| add_argument(argument, document, &mut raw_axes, diagnostics));
+
+    // Add `--sweep` and `--where`.
+    for argument in sweeps {
+        add_argument(argument, document, &mut raw_axes, diagnostics);
+    }
     for argument in conditions {
         let origin = SourceLocation::Argument(format!("--where {argument}").into());
         let value = Value { kind: ValueKind::Text(argument.clone()), origin };
         read_filters(&value, &mut filters, diagnostics);
     }
+
+    // Expand the short names in conditions, but only to keys that exist. Any other word may be a
+    // text that lacks its quotes, which has an error of its own.
     for path in filters.iter_mut().flat_map(|filter| &mut filter.paths) {
-        // Any other word may be a text that lacks its quotes, which has an error of its own.
-        let full = full_path(document, &path.steps.join(".")).and_then(|full| parse_path(&full));
-        let exists = |full: &Vec<String>| {
-            raw_axes.iter().any(|axis| axis.steps == *full) || document.root().get(full).is_some()
-        };
-        if let Some(full) = full.ok().filter(exists) {
-            path.steps = full;
+        if let Ok(full) = full_path(document, &path.steps.join("."))
+            && let Ok(steps) = parse_path(&full)
+            && (raw_axes.iter().any(|axis| axis.steps == steps)
+                || document.root().get(&steps).is_some())
+        {
+            path.steps = steps;
         }
     }
-    let case = raw_axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]);
-    if let Some(RawAxis { key, value, .. }) = case.map(|case| raw_axes.remove(case)) {
+
+    // `--sweep case=a,b` is no axis, but selects among the named cases.
+    if let Some(index) = raw_axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]) {
+        let RawAxis { key, value, .. } = raw_axes.remove(index);
         named_cases = cases::select_cases(named_cases, &key, &value, diagnostics);
     }
+
     if raw_axes.is_empty() && named_cases.is_empty() && diagnostics.count() == 0 {
         let position = table.as_ref().map(|table| &table.key);
         if let Some(position) = position.or(filters.first().map(|filter| &filter.source.origin)) {
@@ -86,11 +100,21 @@ pub(super) fn extract_sweep(
         }
     }
     report_invalid_paths(&raw_axes, document, diagnostics);
-    let axes: Vec<SweepAxis> =
+
+    let mut axes: Vec<SweepAxis> =
         raw_axes.into_iter().filter_map(|axis| axis.read(diagnostics)).collect();
     report_overlaps(&axes, diagnostics);
-    let axes = with_cases(named_cases, axes, diagnostics);
+
+    // The named cases are the first axis.
+    for case in &named_cases {
+        case.report_overlaps(&axes, diagnostics);
+    }
+    if let Some(first) = named_cases.first() {
+        let key = first.key.clone();
+        axes.insert(0, SweepAxis::of_cases(named_cases, key));
+    }
     let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
+
     let [topologies, detectors] = [TOPOLOGY_KIND, DETECTOR_KIND]
         .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
     let swept = axes.iter().map(|axis| axis.path.clone()).collect();
@@ -116,18 +140,6 @@ fn without_swept_topology(
         document.remove(TOPOLOGY_KIND);
     }
     document
-}
-
-/// Adds the axis of named cases before the others.
-fn with_cases(
-    named_cases: Vec<cases::NamedCase>,
-    axes: Vec<SweepAxis>,
-    diagnostics: &Diagnostics,
-) -> Vec<SweepAxis> {
-    let Some(first) = named_cases.first() else { return axes };
-    named_cases.iter().for_each(|case| case.report_overlaps(&axes, diagnostics));
-    let key = first.key.clone();
-    std::iter::once(SweepAxis::of_cases(named_cases, key)).chain(axes).collect()
 }
 
 /// Collects the axes of a table. A nested table continues the path.
@@ -183,7 +195,9 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
             if !items.is_empty()
                 && items.iter().all(|item| matches!(item.kind, ValueKind::Text(_))) =>
         {
-            items.iter().for_each(|item| read_filters(item, filters, diagnostics));
+            for item in items {
+                read_filters(item, filters, diagnostics);
+            }
         }
         other => {
             let reason = format!("expected a condition in quotes, found {}", other.describe());
@@ -203,36 +217,33 @@ fn add_argument(
 ) {
     let key = SourceLocation::Argument(format!("--sweep {argument}").into());
     let Assignment { key: path, value: text } = argument;
-    match parse_path(path).and_then(|steps| Ok((steps, values_of_argument(text, &key)?))) {
-        Err(reason) => diagnostics.add(&key, reason, None),
-        Ok((steps, value)) => {
-            let mut axis = RawAxis { steps, key, value };
-            if !axis.expand_short_name(document, diagnostics) {
-                return;
-            }
-            match raw_axes.iter_mut().find(|other| other.steps == axis.steps) {
-                Some(other) => *other = axis,
-                None => raw_axes.push(axis),
-            }
-        }
+    let (steps, value) = match (parse_path(path), values_of_argument(text, &key)) {
+        (Ok(steps), Ok(value)) => (steps, value),
+        (Err(reason), _) | (_, Err(reason)) => return diagnostics.add(&key, reason, None),
+    };
+
+    let mut axis = RawAxis { steps, key, value };
+    if !axis.expand_short_name(document, diagnostics) {
+        return;
+    }
+    match raw_axes.iter_mut().find(|other| other.steps == axis.steps) {
+        Some(other) => *other = axis,
+        None => raw_axes.push(axis),
     }
 }
 
 /// The values in an argument: a TOML list, a range, or plain values with commas between them.
 fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
-    // Tables with commas between them only lack the brackets of a list.
-    let as_list = |error| {
-        if text.starts_with('{') {
-            Value::from_argument(&format!("[{text}]"), origin)
-        } else {
-            Err(error)
-        }
+    let value = match Value::from_argument(text, origin) {
+        // Tables with commas between them only lack the brackets of a list.
+        Err(_) if text.starts_with('{') => Value::from_argument(&format!("[{text}]"), origin)?,
+        parsed => parsed?,
     };
-    let value = Value::from_argument(text, origin).or_else(as_list)?;
+
     let listed = |items| Ok(Value { kind: ValueKind::List(items), origin: origin.clone() });
     match &value.kind {
         ValueKind::List(_) => Ok(value),
-        // A value in quotes is a single TOML string, as in the file.
+        // Plain values, such as `1s,2s`. A text in quotes is not split, as in the file.
         ValueKind::Text(bare)
             if bare == text.trim() && (bare.contains(',') || !bare.contains("..")) =>
         {
@@ -315,25 +326,28 @@ impl RawAxis {
             diagnostics.add(origin, reason, Some(help));
             None
         };
+
         let mut values = match value.kind {
             ValueKind::List(items) => items,
             ValueKind::Text(text) => match ranges::range_values(&text) {
                 Ok(kinds) => {
                     kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect()
                 }
-                Err((reason, help)) => return fail(&origin, reason, help),
+                Err(ranges::RangeError { reason, help }) => return fail(&origin, reason, help),
             },
             other => {
                 let reason = format!("expected several values, found {}", other.describe());
                 return fail(&origin, reason, VALUES_EXAMPLE.to_owned());
             }
         };
+
         // Tables and charts need numbers.
         for value in &mut values {
             if let Some(share) = value.kind.as_share() {
                 value.kind = ValueKind::Float(share);
             }
         }
+
         if values.is_empty() {
             return fail(
                 &origin,
@@ -361,13 +375,12 @@ impl RawAxis {
 fn report_overlaps(axes: &[SweepAxis], diagnostics: &Diagnostics) {
     for whole in axes {
         for part in axes {
-            let Some(inner) =
-                part.steps().strip_prefix(whole.steps()).filter(|inner| !inner.is_empty())
-            else {
-                continue;
-            };
-            if whole.values.iter().any(|value| value.get(inner).is_some()) {
-                let (part_path, whole_path) = (printable(&part.path), printable(&whole.path));
+            if let Some(inner) = part.steps().strip_prefix(whole.steps())
+                && !inner.is_empty()
+                && whole.values.iter().any(|value| value.get(inner).is_some())
+            {
+                let part_path = printable(&part.path);
+                let whole_path = printable(&whole.path);
                 let reason = format!(
                     "`{part_path}` is swept and also contained in the values of `{whole_path}`"
                 );
@@ -384,12 +397,12 @@ fn count_combinations(
     diagnostics: &Diagnostics,
 ) -> Option<u64> {
     let counts = axes.iter().map(|axis| axis.values.len() as u64);
-    let combinations = counts.clone().try_fold(1u64, u64::checked_mul);
-    if let Some(combinations) =
-        combinations.filter(|combinations| *combinations <= Sweep::MAX_COMBINATIONS)
+    if let Some(combinations) = counts.clone().try_fold(1u64, u64::checked_mul)
+        && combinations <= Sweep::MAX_COMBINATIONS
     {
         return Some(combinations);
     }
+
     let factors = counts.map(|count| count.to_string()).collect::<Vec<_>>().join(" × ");
     let reason =
         format!("{factors} combinations are more than the limit of {}", Sweep::MAX_COMBINATIONS);

@@ -14,7 +14,7 @@ fn load(scenario: &Scenario) -> Option<(f64, f64)> {
     Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
 }
 
-/// Whether its messages leave it no idle time, so that it never works off a backlog.
+/// Whether the busiest observer has no idle time, so that it never works off a backlog.
 pub fn is_overloaded(scenario: &Scenario) -> bool {
     let interval = scenario.heartbeat_timing().interval.seconds();
     load(scenario).is_some_and(|(messages, per_message)| messages * per_message >= interval)
@@ -24,35 +24,26 @@ pub fn is_overloaded(scenario: &Scenario) -> bool {
 pub(super) fn capacity_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
     let Some((messages, per_message)) = load(scenario) else { return Vec::new() };
     let interval = scenario.heartbeat_timing().interval.seconds();
-    let busy = messages * per_message / interval;
-    let claim = |what: &str, unit, formula: &str, numbers: String, value| {
-        TheoryClaim::of(ClaimTopic::Capacity, what, unit).with_value(
-            formula,
-            numbers,
-            PredictedValue::Exactly(value),
-        )
-    };
-    let mut claims = vec![claim(
-        "utilisation, if all nodes are up",
-        ValueUnit::Share,
+    let utilisation = messages * per_message / interval;
+
+    let numbers = format!(
+        "{} × {} / {}",
+        format_number(messages),
+        format_seconds(per_message),
+        format_seconds(interval)
+    );
+    let claim = |what| TheoryClaim::of(ClaimTopic::Capacity, what, ValueUnit::Share);
+    let mut claims = vec![claim("utilisation, if all nodes are up").with_value(
         "messages per interval × time for each / interval",
-        format!(
-            "{} × {} / {}",
-            format_number(messages),
-            format_seconds(per_message),
-            format_seconds(interval)
-        ),
-        busy,
+        numbers,
+        PredictedValue::Exactly(utilisation),
     )];
-    if busy > 1.0 {
-        let numbers = format!("1 − 1 / {}", format_number(busy));
-        let what = "dropped at a full queue";
-        claims.push(claim(
-            what,
-            ValueUnit::Share,
+
+    if utilisation > 1.0 {
+        claims.push(claim("dropped at a full queue").with_value(
             "1 − 1 / utilisation",
-            numbers,
-            1.0 - 1.0 / busy,
+            format!("1 − 1 / {}", format_number(utilisation)),
+            PredictedValue::Exactly(1.0 - 1.0 / utilisation),
         ));
     }
     claims

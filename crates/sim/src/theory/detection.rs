@@ -15,50 +15,46 @@ use crate::scenario::Scenario;
 /// The minimum, the mean and the maximum detection time, or one claim that says why they are
 /// unknown.
 pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
-    let claims = match scenario.topology_model().detection {
-        DetectionModel::Observers { observers, quorum, independent_phases } => {
-            Observer::of(scenario).and_then(|observer| {
-                let decision = Decision::by_observers(
-                    scenario,
-                    &observer,
-                    (observers, quorum),
-                    independent_phases,
-                )?;
-                Ok(decision.claims(&observer))
-            })
+    let [earliest, mean, mut latest] = match claims_of_topology(scenario) {
+        Ok(claims) => claims,
+        Err(why) => {
+            let claim =
+                TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds);
+            return vec![claim.unknown(why)];
         }
-        DetectionModel::Reports { interval, waits_for_next } => {
-            Observer::of(scenario).map(|observer| {
-                let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
-                Decision::by_report(&observer, max_wait).claims(&observer)
-            })
-        }
-        DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
-            swim::detection_claims(
-                scenario,
-                ProbedMembers { count: others, round_robin },
-                suspicion_timeout,
-            )
-        }
-        DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
-            leader::detection_claims(scenario, MinMax { min, max }, (followers, also_probe))
-        }
-        DetectionModel::Unknown(why) => Err(why.to_owned()),
     };
-    let unknown = |why: String| {
-        vec![
-            TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds)
-                .unknown(why),
-        ]
-    };
-    let mut claims = claims.map_or_else(unknown, Vec::from);
+
     if scenario.network.default.latency.quantile(1.0).is_infinite()
         && !maximum_ignores_latency(scenario)
-        && let Some(latest) = claims.get_mut(2)
     {
-        latest.value = PredictedValue::Unknown("the latency has no maximum".to_owned());
+        latest = latest.unknown("the latency has no maximum");
     }
-    claims
+    vec![earliest, mean, latest]
+}
+
+/// Chooses the formulas by the way in which the topology detects a crash.
+fn claims_of_topology(scenario: &Scenario) -> Result<[TheoryClaim; 3], String> {
+    match scenario.topology_model().detection {
+        DetectionModel::Observers { observers, quorum, independent_phases } => {
+            let observer = Observer::of(scenario)?;
+            let decision =
+                Decision::by_observers(scenario, &observer, observers, quorum, independent_phases)?;
+            Ok(decision.claims(&observer))
+        }
+        DetectionModel::Reports { interval, waits_for_next } => {
+            let observer = Observer::of(scenario)?;
+            let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
+            Ok(Decision::by_report(&observer, max_wait).claims(&observer))
+        }
+        DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
+            let probed = ProbedMembers { count: others, round_robin };
+            swim::detection_claims(scenario, probed, suspicion_timeout)
+        }
+        DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
+            Ok(leader::detection_claims(scenario, MinMax { min, max }, followers, also_probe)?)
+        }
+        DetectionModel::Unknown(why) => Err(why.to_owned()),
+    }
 }
 
 /// Whether the timeout starts when a heartbeat is sent, and no further message is needed after it.
@@ -88,21 +84,24 @@ pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3]
 
 /// How the cluster decides after its observers have detected a crash.
 struct Decision {
-    /// What it waits for.
+    /// What the cluster waits for, as formulas name it.
     wait: &'static str,
     /// The minimum, mean and maximum wait; the maximum may be infinite.
     wait_s: MinMeanMax,
-    /// Whether the mean detection time of one observer is exact for the cluster, or a limit.
-    /// Otherwise, why it says nothing.
-    mean: Result<fn(f64) -> PredictedValue, &'static str>,
+    mean: MeanAccuracy,
 }
+
+/// Whether the mean detection time of one observer is exact for the cluster, or a limit: a variant
+/// of [`PredictedValue`]. The error says why it is neither.
+type MeanAccuracy = Result<fn(f64) -> PredictedValue, &'static str>;
 
 impl Decision {
     /// The observers decide, alone or by votes.
     fn by_observers(
         scenario: &Scenario,
         observer: &Observer<'_>,
-        (observers, quorum): (u32, u32),
+        observers: u32,
+        quorum: u32,
         independent_phases: bool,
     ) -> Result<Decision, String> {
         let cluster = scenario.cluster();
@@ -110,24 +109,26 @@ impl Decision {
         if quorum > 1 && (observers_crash || scenario.network.can_lose_messages()) {
             return Err("some votes may never arrive".to_owned());
         }
+
         let has_random_checks =
             matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
-        let MinMeanMax { min: min_latency, max: max_latency, .. } = observer.latency;
-        let detect_together =
-            !independent_phases && !has_random_checks && min_latency == max_latency;
-        let mean: Result<fn(f64) -> PredictedValue, _> =
-            match (observer.trusts_living_nodes(), quorum) {
-                // Long gaps between heartbeats have longer timeouts if they are announced.
-                (true, _) if scenario.heartbeat_timing().announced.is_some() => {
-                    Ok(PredictedValue::AtLeast)
-                }
-                (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
-                (true, 1) => Ok(PredictedValue::AtMost),
-                // The formula includes the silences that were over before the crash. The results
-                // leave those crashes out, because the node is already marked down.
-                (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
-                _ => Err("each observer detects the crash at another time"),
-            };
+        let detect_together = !independent_phases
+            && !has_random_checks
+            && observer.latency.min == observer.latency.max;
+        let mean: MeanAccuracy = match (observer.trusts_living_nodes(), quorum) {
+            // Long gaps between heartbeats have longer timeouts if they are announced.
+            (true, _) if scenario.heartbeat_timing().announced.is_some() => {
+                Ok(PredictedValue::AtLeast)
+            }
+            (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
+            // The first of several observers decides.
+            (true, 1) => Ok(PredictedValue::AtMost),
+            // The formula includes the silences that were over before the crash. The results
+            // leave those crashes out, because the node is already marked down.
+            (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
+            _ => Err("each observer detects the crash at another time"),
+        };
+
         let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
         Ok(Decision { wait: "latency of a vote", wait_s, mean })
     }
@@ -142,37 +143,39 @@ impl Decision {
                 mean: Err("a report may be lost"),
             };
         }
+
         let wait_s = MinMeanMax { min, mean: max_wait / 2.0 + mean, max: max_wait + max };
-        let mean: Result<fn(f64) -> PredictedValue, _> = match observer.trusts_living_nodes() {
-            true => Ok(PredictedValue::Exactly),
-            false => Err("a node may already be marked down when it crashes"),
+        let mean: MeanAccuracy = if observer.trusts_living_nodes() {
+            Ok(PredictedValue::Exactly)
+        } else {
+            Err("a node may already be marked down when it crashes")
         };
         Decision { wait: "report", wait_s, mean }
     }
 
     fn claims(self, observer: &Observer<'_>) -> [TheoryClaim; 3] {
         let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
-        let MinMeanMax { min: min_wait, mean: mean_wait, max: max_wait } = self.wait_s;
-        [
-            if observer.trusts_living_nodes() {
-                earliest.with_sum(
-                    observer.earliest().plus(self.wait, min_wait),
-                    PredictedValue::AtLeast,
-                )
-            } else {
-                let why = "0, because a node may already be marked down when it crashes";
-                earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
-            },
-            match (observer.mean(), self.mean) {
-                (Ok(sum), Ok(kind)) => mean.with_sum(sum.plus(self.wait, mean_wait), kind),
-                (_, Err(why)) => mean.unknown(why),
-                (Err(why), _) => mean.unknown(why),
-            },
-            match max_wait.is_finite() {
-                true => latest
-                    .with_sum(observer.latest().plus(self.wait, max_wait), PredictedValue::AtMost),
-                false => latest.unknown("a report may be lost"),
-            },
-        ]
+
+        let earliest = if observer.trusts_living_nodes() {
+            let sum = observer.earliest().plus(self.wait, self.wait_s.min);
+            earliest.with_sum(sum, PredictedValue::AtLeast)
+        } else {
+            let why = "0, because a node may already be marked down when it crashes";
+            earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
+        };
+
+        let mean = match (observer.mean(), self.mean) {
+            (Ok(sum), Ok(kind)) => mean.with_sum(sum.plus(self.wait, self.wait_s.mean), kind),
+            (_, Err(why)) => mean.unknown(why),
+            (Err(why), _) => mean.unknown(why),
+        };
+
+        let latest = if self.wait_s.max.is_finite() {
+            let sum = observer.latest().plus(self.wait, self.wait_s.max);
+            latest.with_sum(sum, PredictedValue::AtMost)
+        } else {
+            latest.unknown("a report may be lost")
+        };
+        [earliest, mean, latest]
     }
 }

@@ -1,6 +1,5 @@
 //! The time between two heartbeats of a node.
 
-use hbsim_base::units::MinMax;
 use hbsim_engine::topologies::{IntervalMode, WaitsFor};
 
 use super::{MinMeanMax, latency_range};
@@ -21,48 +20,49 @@ pub(super) struct HeartbeatGap {
 
 impl HeartbeatGap {
     /// The gaps while all nodes are up, or why they are not known.
-    pub(super) fn of(scenario: &Scenario) -> Result<HeartbeatGap, String> {
+    pub(super) fn of(scenario: &Scenario) -> Result<HeartbeatGap, &'static str> {
         let topology = scenario.topology_model();
         let schedule = topology.heartbeat_schedule;
         let interval = schedule.interval.seconds();
-        let MinMax { min: low, max: high } = schedule.jitter.unwrap_or_default();
-        let range = high - low;
+        // Jitter is a share of the interval.
+        let jitter = schedule.jitter.unwrap_or_default();
+        let range = jitter.max - jitter.min;
         if topology.has_irregular_probes {
-            return Err("the time between two probes depends on how they fail".to_owned());
+            return Err("the time between two probes depends on how they fail");
         }
+
         if schedule.schedule == IntervalMode::FixedRate {
             if range > 1.0 {
-                return Err(
-                    "jitter may be so large that two heartbeats are sent at once".to_owned()
-                );
+                return Err("jitter may be so large that two heartbeats are sent at once");
             }
-            // Jitter changes both ends of a gap.
+            // Jitter moves both ends of a gap, which doubles the variance of a uniform number.
             let limits =
                 MinMeanMax { min: 1.0 - range, mean: 1.0, max: 1.0 + range }.times(interval);
-            return Ok(HeartbeatGap::new(
-                interval,
-                limits,
-                interval * interval * range * range / 6.0,
-            ));
+            let variance = interval * interval * range * range / 6.0;
+            return Ok(HeartbeatGap::new(interval, limits, variance));
         }
+
+        // With a fixed delay, the interval begins when the previous heartbeat is complete. A reply
+        // takes two latencies, and a handshake two more.
         let reply = match topology.next_heartbeat_waits_for {
             WaitsFor::Nothing => MinMeanMax::constant(0.0),
             WaitsFor::Reply(_) if scenario.network.can_lose_messages() => {
-                return Err("after a lost message, the next heartbeat is later".to_owned());
+                return Err("after a lost message, the next heartbeat is later");
             }
             WaitsFor::Reply(_) if scenario.has_handshakes() => latency_range(scenario).times(4.0),
             WaitsFor::Reply(_) => latency_range(scenario).times(2.0),
             WaitsFor::ReplyTimeout(timeout) => MinMeanMax::constant(timeout.seconds()),
             WaitsFor::Unknown => {
-                return Err("heartbeats are not sent at a fixed interval".to_owned());
+                return Err("heartbeats are not sent at a fixed interval");
             }
         };
         let limits = MinMeanMax {
-            min: interval * (1.0 + low) + reply.min,
-            mean: interval * (1.0 + f64::midpoint(low, high)) + reply.mean,
-            max: interval * (1.0 + high) + reply.max,
+            min: interval * (1.0 + jitter.min) + reply.min,
+            mean: interval * (1.0 + f64::midpoint(jitter.min, jitter.max)) + reply.mean,
+            max: interval * (1.0 + jitter.max) + reply.max,
         };
-        Ok(HeartbeatGap::new(interval, limits, interval * interval * range * range / 12.0))
+        let variance = interval * interval * range * range / 12.0;
+        Ok(HeartbeatGap::new(interval, limits, variance))
     }
 
     fn new(

@@ -5,71 +5,71 @@ use hbsim_engine::metrics::DetectedBy;
 
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
+use super::latency_range;
 use super::sum::Sum;
-use super::{MinMeanMax, latency_range};
 use crate::scenario::Scenario;
 
 /// Claims for elections after a random timeout. The follower with the shortest timeout detects the
 /// crash first.
 pub(super) fn detection_claims(
     scenario: &Scenario,
-    MinMax { min: min_timeout, max: max_timeout }: MinMax<Span>,
-    (followers, also_probe): (u32, bool),
-) -> Result<[TheoryClaim; 3], String> {
-    let why = |text: &str| Err(text.to_owned());
+    timeout: MinMax<Span>,
+    followers: u32,
+    followers_probe: bool,
+) -> Result<[TheoryClaim; 3], &'static str> {
     if scenario.faults.is_empty()
         || !scenario.faults.iter().all(|fault| fault.crash_profile().leader_only)
     {
-        return why(
+        return Err(
             "the leader detects crashes of followers by their replies, but may crash itself",
         );
     }
     if scenario.members.capacity.is_some() {
-        return Err("heartbeats wait in a queue".to_owned());
+        return Err("heartbeats wait in a queue");
     }
     if scenario.network.can_lose_messages() || scenario.network.has_special_links() {
-        return why("with packet loss, a leader may be replaced before it crashes");
+        return Err("with packet loss, a leader may be replaced before it crashes");
     }
     if scenario.network.reacts_to_close()
         && scenario.faults.iter().any(|fault| fault.crash_profile().refuses_connections)
     {
-        return why("a closed connection reveals the crash before the timeout");
+        return Err("a closed connection reveals the crash before the timeout");
     }
     let schedule = scenario.topology_model().heartbeat_schedule;
     if !schedule.is_fixed_rate_in_random_phase() {
-        return why("the leader does not send heartbeats at a fixed interval");
+        return Err("the leader does not send heartbeats at a fixed interval");
     }
-    let MinMeanMax { min: min_latency, mean: latency, max: max_latency } = latency_range(scenario);
-    let [min_timeout, max_timeout, interval] =
-        [min_timeout, max_timeout, schedule.interval].map(Span::seconds);
+
+    let latency = latency_range(scenario);
+    let interval = schedule.interval.seconds();
+    let timeout_range = timeout.max.seconds() - timeout.min.seconds();
+    let min_timeout = Sum::of("minimum timeout", timeout.min.seconds());
+    let shortest = min_timeout.clone().plus("latency", latency.min).minus("interval", interval);
+    let longest = Sum::of("maximum timeout", timeout.max.seconds()).plus("latency", latency.max);
+
     let [earliest, mean, latest] = claims_without_values(DetectedBy::First);
-    let first_timeout = (max_timeout - min_timeout) / (f64::from(followers) + 1.0);
-    let mean_sum = Sum::of("minimum timeout", min_timeout)
-        .plus("range of timeouts / (followers + 1)", first_timeout)
-        .plus("latency", latency)
-        .minus("interval / 2", interval / 2.0);
+    let mean = if latency.varies() {
+        mean.unknown("each follower receives the last heartbeat at another time")
+    } else if followers_probe {
+        let first_expiry = mean_first_expiry(timeout_range, interval, followers);
+        let sum = min_timeout
+            .plus("latency", latency.mean)
+            .minus("interval", interval)
+            .plus("wait for the first follower", first_expiry);
+        mean.with_sum(sum, PredictedValue::Exactly)
+    } else {
+        // On average, the smallest of n uniform numbers lies at 1 / (n + 1) of their range.
+        let first_expiry = timeout_range / (f64::from(followers) + 1.0);
+        let sum = min_timeout
+            .plus("range of timeouts / (followers + 1)", first_expiry)
+            .plus("latency", latency.mean)
+            .minus("interval / 2", interval / 2.0);
+        mean.with_sum(sum, PredictedValue::Exactly)
+    };
     Ok([
-        earliest.with_sum(
-            Sum::of("minimum timeout", min_timeout)
-                .plus("latency", min_latency)
-                .minus("interval", interval),
-            PredictedValue::AtLeast,
-        ),
-        if min_latency < max_latency {
-            mean.unknown("each follower receives the last heartbeat at another time")
-        } else if also_probe {
-            let first = mean_first_expiry(max_timeout - min_timeout, interval, followers);
-            let sum = Sum::of("minimum timeout", min_timeout)
-                .plus("latency", latency)
-                .minus("interval", interval);
-            mean.with_sum(sum.plus("wait for the first follower", first), PredictedValue::Exactly)
-        } else {
-            mean.with_sum(mean_sum, PredictedValue::Exactly)
-        },
-        latest.with_sum(
-            Sum::of("maximum timeout", max_timeout).plus("latency", max_latency),
-            PredictedValue::AtMost,
-        ),
+        earliest.with_sum(shortest, PredictedValue::AtLeast),
+        mean,
+        latest.with_sum(longest, PredictedValue::AtMost),
     ])
 }
 
@@ -77,14 +77,18 @@ pub(super) fn detection_claims(
 /// `interval`.
 fn mean_first_expiry(range: f64, interval: f64, followers: u32) -> f64 {
     const STEPS: u32 = 400;
-    let middles = |length: f64| {
+    let midpoints = |length: f64| {
         (0..STEPS).map(move |step| length * (f64::from(step) + 0.5) / f64::from(STEPS))
     };
+
+    // The probability that the timeout of one follower has not expired at this time.
     let one_waits = |time: f64| {
-        middles(range).map(|part| (1.0 - (time - part) / interval).clamp(0.0, 1.0)).sum::<f64>()
+        midpoints(range).map(|part| (1.0 - (time - part) / interval).clamp(0.0, 1.0)).sum::<f64>()
             / f64::from(STEPS)
     };
+
+    // The mean is the integral of the probability that all still wait (by the midpoint rule).
     let all_wait =
-        middles(range + interval).map(|time| libm::pow(one_waits(time), f64::from(followers)));
+        midpoints(range + interval).map(|time| libm::pow(one_waits(time), f64::from(followers)));
     (range + interval) * all_wait.sum::<f64>() / f64::from(STEPS)
 }

@@ -23,7 +23,8 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         Ok(gap) => gap,
         Err(why) => return claim.unknown(why),
     };
-    let (value, remark): (fn(f64) -> PredictedValue, _) = match traffic.on_events {
+
+    let (exact_or_limit, remark): (fn(f64) -> PredictedValue, _) = match traffic.on_events {
         EventTraffic::More(why) => (PredictedValue::AtLeast, format!("; more, because {why}")),
         EventTraffic::Fewer(why) => (PredictedValue::AtMost, format!("; fewer, because {why}")),
         // Members can only answer each other while both are up.
@@ -32,6 +33,7 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         }
         _ => (PredictedValue::Exactly, String::new()),
     };
+
     let members = f64::from(scenario.cluster().members);
     let per_member = messages_per_member(scenario, &traffic, up_share);
     let numbers = format!(
@@ -40,6 +42,7 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         format_number(per_member),
         format_seconds(gap.mean)
     );
+
     let counted_s = (scenario.duration - scenario.warmup).seconds();
     TheoryClaim {
         not_comparable: obstacle(scenario, &traffic),
@@ -48,22 +51,19 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         ..claim.with_value(
             format!("members × messages per member / {}", gap.name()),
             numbers,
-            value(members * per_member / gap.mean),
+            exact_or_limit(members * per_member / gap.mean),
         )
     }
 }
 
 /// The messages that are sent per member and interval.
 fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: f64) -> f64 {
-    let TrafficPattern {
-        initiator,
-        replies,
-        observer_initiated,
-        on_events,
-        received_per_observer: _,
-    } = *traffic;
+    let TrafficPattern { initiator, replies, observer_initiated, on_events, .. } = *traffic;
     let channels = (scenario.network.channels.len() as f64).max(1.0);
     let initiated = scenario.topology_model().cost.messages - replies - observer_initiated;
+
+    // A request needs a sender that is up. A reply needs both nodes, and a request that
+    // arrives.
     let initiator_up = if initiator == Initiator::Observer { 1.0 } else { up_share };
     let both_up = match (initiator, on_events) {
         // The usual number is a lower limit. Two members may never be down at the same time.
@@ -83,6 +83,7 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
         || scenario.topology_properties().process.capacity.is_some();
     let is_fixed_rate =
         scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
+
     if let EventTraffic::Other(why) = traffic.on_events {
         return Some(why.to_owned());
     }
@@ -95,21 +96,21 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     {
         return Some("a busy or starting application delays its messages".to_owned());
     }
+
     if sends_replies && depends_on_link {
         return Some("the number of replies depends on the link and the queue".to_owned());
     }
-    if sends_replies
-        && scenario.has_handshakes()
-        && latency_range(scenario).max > latency_range(scenario).min
-    {
+    if sends_replies && scenario.has_handshakes() && latency_range(scenario).varies() {
         return Some("a slow handshake can outlast its request".to_owned());
     }
-    if sends_replies && scenario.message_size().1 > 1 && network.can_lose_messages() {
+    let (_, packets) = scenario.message_size();
+    if sends_replies && packets > 1 && network.can_lose_messages() {
         return Some("how often a message is lost depends on its size".to_owned());
     }
     if sends_replies && network.has_tcp() && network.can_lose_messages() {
         return Some("a request that is sent again can come too late for a reply".to_owned());
     }
+
     let is_pair =
         matches!(scenario.topology_model().detection, DetectionModel::Probes { others: 1, .. });
     if is_pair && !scenario.faults.is_empty() {
@@ -122,14 +123,18 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     {
         return Some("a fault may or may not hit the node without a partner".to_owned());
     }
+
     let observers_send = sends_replies || traffic.observer_initiated > 0.0;
-    scenario.faults.iter().find_map(|fault| match fault.is_crash() {
-        false => {
-            Some(format!("a fault of kind {} may change the number of messages", fault.kind()))
+    for fault in &scenario.faults {
+        if !fault.is_crash() {
+            return Some(format!(
+                "a fault of kind {} may change the number of messages",
+                fault.kind()
+            ));
         }
-        true if observers_send && fault.implementation().affects_observers(&cluster) => {
-            Some("observers that send messages crash, too".to_owned())
+        if observers_send && fault.implementation().affects_observers(&cluster) {
+            return Some("observers that send messages crash, too".to_owned());
         }
-        true => None,
-    })
+    }
+    None
 }

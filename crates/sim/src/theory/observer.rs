@@ -10,8 +10,8 @@ use hbsim_engine::topologies::Phase;
 
 use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
-use super::timeout::TimeoutModel;
-use super::{MinMeanMax, latency_range, may_restart_within};
+use super::timeout::{TimeoutModel, TimeoutStart};
+use super::{MinMeanMax, expected_crashes, latency_range, may_restart_within};
 use crate::scenario::Scenario;
 
 /// The parts of the detection time of one observer, in seconds:
@@ -30,7 +30,7 @@ pub(super) struct Observer<'a> {
     pub(super) check_interval: f64,
     /// How long a suspicion must last before the node is declared dead.
     pub(super) confirmation: f64,
-    /// The longest random time that is added to that.
+    /// The longest random time that is added to `confirmation`.
     pub(super) confirmation_jitter: f64,
     /// The probability that a heartbeat is lost, or a probe or its reply.
     pub(super) loss: f64,
@@ -55,29 +55,35 @@ impl Observer<'_> {
             confirmation_jitter: policy.confirm_jitter.seconds(),
             loss: scenario.steady_heartbeats().loss,
         };
-        let obstacle = observer.network_obstacle().or_else(|| observer.detector_obstacle());
-        let obstacle = obstacle.map(str::to_owned).or_else(|| observer.fault_obstacle());
-        obstacle.map_or(Ok(observer), Err)
+
+        if let Some(why) = observer.network_obstacle().or_else(|| observer.detector_obstacle()) {
+            return Err(why.to_owned());
+        }
+        if let Some(why) = observer.fault_obstacle() {
+            return Err(why);
+        }
+        Ok(observer)
     }
 
     /// Why the network prevents a formula, if it does.
     fn network_obstacle(&self) -> Option<&'static str> {
-        let (network, detector) = (&self.scenario.network, &self.scenario.detector);
-        let MinMeanMax { min: min_latency, mean: mean_latency, max: max_latency } = self.latency;
+        let network = &self.scenario.network;
+        let detector = &self.scenario.detector;
         let is_tcp = network.default.transport() != Transport::Udp;
+
         if network.has_special_links() {
             Some("links differ")
         } else if !network.channels.is_empty() {
             Some("heartbeats are sent on several channels")
         } else if self.loss >= 1.0 {
             Some("no heartbeat ever arrives")
-        } else if !mean_latency.is_finite() {
+        } else if !self.latency.mean.is_finite() {
             Some("the latency has no mean")
         } else if is_tcp && network.can_lose_messages() {
             Some("lost messages are sent again and arrive late")
-        } else if is_tcp && max_latency - min_latency > self.gap.min {
+        } else if is_tcp && self.latency.max - self.latency.min > self.gap.min {
             Some("a heartbeat may arrive after the next one, or delay it")
-        } else if detector.cutoff.is_some_and(|cutoff| max_latency > cutoff.seconds()) {
+        } else if detector.cutoff.is_some_and(|cutoff| self.latency.max > cutoff.seconds()) {
             Some("heartbeats with a latency above the cutoff are ignored")
         } else {
             None
@@ -88,38 +94,37 @@ impl Observer<'_> {
     fn detector_obstacle(&self) -> Option<&'static str> {
         let scenario = self.scenario;
         let detector = scenario.detector.kind.implementation();
-        let MinMeanMax { min: min_latency, max: max_latency, .. } = self.latency;
-        let varies = self.loss > 0.0 || min_latency < max_latency;
+        let topology = scenario.topology_model();
+        let arrivals_vary = self.loss > 0.0 || self.latency.varies();
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
-        let trips = if scenario.has_handshakes() { 4.0 } else { 2.0 };
+        // A handshake adds a round trip to that of the probe.
+        let latencies_per_probe = if scenario.has_handshakes() { 4.0 } else { 2.0 };
         let is_planned =
             |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
+
         if scenario.topology_properties().process.capacity.is_some() {
             Some("heartbeats wait in a queue")
-        } else if self.confirmation_jitter > 0.0 && !scenario.topology_model().has_single_observer {
+        } else if self.confirmation_jitter > 0.0 && !topology.has_single_observer {
             Some("each observer confirms its suspicion after another random time")
         } else if detector.learns()
-            && (varies
+            && (arrivals_vary
                 || !self.gap.is_interval
                 || scenario.detector.timestamp == HeartbeatTimestamp::NextScan)
         {
             Some("the detector learns its timeout from the heartbeats")
         } else if detector.starts_with_other_interval(scenario.heartbeat_timing().interval) {
             Some("the detector still has to unlearn its first estimate")
-        } else if scenario.has_handshakes() && (varies || !detector.counts_probes()) {
+        } else if scenario.has_handshakes() && (arrivals_vary || !detector.counts_probes()) {
             Some("a handshake delays each message")
-        } else if probe_timeout.is_some_and(|timeout| trips * max_latency > timeout.seconds()) {
+        } else if probe_timeout
+            .is_some_and(|timeout| latencies_per_probe * self.latency.max > timeout.seconds())
+        {
             Some("a reply may arrive after the probe timeout")
-        } else if scenario
-            .topology_model()
-            .longest_delay
-            .is_some_and(|delay| max_latency > delay.seconds())
-        {
+        } else if topology.longest_delay.is_some_and(|delay| self.latency.max > delay.seconds()) {
             Some("a late heartbeat may end the connection")
-        } else if probe_timeout.is_some() && !detector.counts_probes() && min_latency < max_latency
-        {
+        } else if probe_timeout.is_some() && !detector.counts_probes() && self.latency.varies() {
             Some("the latency of a probe also delays its reply")
-        } else if scenario.topology_model().heartbeat_schedule.phase == Phase::Aligned {
+        } else if topology.heartbeat_schedule.phase == Phase::Aligned {
             Some("all nodes send heartbeats at the same time")
         } else if !self.gap.is_interval && scenario.faults.iter().any(is_planned) {
             Some("crashes come at planned times, so the age of the last heartbeat is not random")
@@ -130,7 +135,8 @@ impl Observer<'_> {
 
     /// Why the faults prevent a formula, if they do.
     fn fault_obstacle(&self) -> Option<String> {
-        let (scenario, cluster) = (self.scenario, self.scenario.cluster());
+        let scenario = self.scenario;
+        let cluster = self.scenario.cluster();
         for fault in scenario.faults.iter().filter(|fault| !scenario.has_no_effect(fault)) {
             if !fault.is_crash() {
                 return Some(format!(
@@ -148,25 +154,25 @@ impl Observer<'_> {
                 return Some("observers crash, too".to_owned());
             }
         }
+
         if scenario.load().is_some() && !scenario.faults.is_empty() {
             return Some("a backlog of requests may delay replies".to_owned());
         }
         if may_restart_within(scenario, self.latest().value) {
             return Some("nodes may restart before their crash is detected".to_owned());
         }
+
         let limit = scenario.verdict.policy?.limit?;
         let watched =
             if scenario.topology_model().has_single_observer { cluster.members } else { 1 };
-        // Each crash has two events: its start and its end.
-        let events = |fault: &FaultConfig| {
-            fault.implementation().expected_events(&cluster, scenario.duration)
-        };
-        let crashes = scenario.faults.iter().map(events).sum::<f64>() / 2.0;
-        let is_reached =
-            crashes > f64::from(limit.max_burst(watched)) || !self.trusts_living_nodes();
-        is_reached.then(|| {
-            "the number of nodes that can be declared dead at a time is limited".to_owned()
-        })
+        if expected_crashes(scenario) > f64::from(limit.max_burst(watched))
+            || !self.trusts_living_nodes()
+        {
+            return Some(
+                "the number of nodes that can be declared dead at a time is limited".to_owned(),
+            );
+        }
+        None
     }
 
     /// Whether heartbeats are neither lost nor so late that a living node is suspected.
@@ -176,18 +182,20 @@ impl Observer<'_> {
         self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
-    /// The minimum, mean and maximum of the latency term.
+    /// The time from the sending of the last heartbeat to the start of the timeout.
     fn latency_term(&self) -> MinMeanMax {
         let MinMeanMax { min, mean, max } = self.latency;
-        match self.timeout.latency_sign {
-            // The last answered probe arrived a round trip later, but the next one does not start
-            // later.
-            sign if self.scenario.has_handshakes() && self.gap.is_interval => {
-                MinMeanMax::constant((sign - 2.0) * mean)
-            }
-            0.0 => MinMeanMax::constant(0.0),
-            1.0 => MinMeanMax { min, mean, max },
-            _ => MinMeanMax { min: -max, mean: -mean, max: -min },
+        if self.scenario.has_handshakes() && self.gap.is_interval {
+            // The handshake delays the last answered probe by a round trip, but the next probe does
+            // not start any later.
+            let latencies = self.timeout.start.latencies_after_heartbeat() - 2.0;
+            return MinMeanMax::constant(latencies * mean);
+        }
+
+        match self.timeout.start {
+            TimeoutStart::ProbeSent => MinMeanMax { min: -max, mean: -mean, max: -min },
+            TimeoutStart::HeartbeatSent => MinMeanMax::constant(0.0),
+            TimeoutStart::HeartbeatArrived => self.latency,
         }
     }
 
@@ -196,20 +204,23 @@ impl Observer<'_> {
     fn jitter_term(&self) -> MinMeanMax {
         let has_jitter = self.scenario.topology_model().heartbeat_schedule.jitter.is_some();
         let misses = self.scenario.detector.kind.implementation().probes_to_miss();
-        let Some(misses) = misses.filter(|_| has_jitter) else { return MinMeanMax::constant(0.0) };
+        if !has_jitter || misses.is_none() {
+            return MinMeanMax::constant(0.0);
+        }
+
         // A crash tends to fall into a long gap. So the probe before it tends to be early, and the
         // next one late.
         let bias = self.gap.mean_age - self.gap.mean / 2.0;
         let max = self.gap.max - self.gap.mean;
         match misses {
-            1 => MinMeanMax { min: max, mean: 2.0 * bias, max },
+            Some(1) => MinMeanMax { min: max, mean: 2.0 * bias, max },
             _ => MinMeanMax { min: 0.0, mean: bias, max },
         }
     }
 
     /// The minimum detection time of a node that was trusted when it crashed.
     pub(super) fn earliest(&self) -> Sum {
-        Sum::of(&self.timeout.formula, self.timeout.min)
+        Sum::of(self.timeout.formula, self.timeout.min)
             .plus("latency", self.latency_term().min)
             .minus(self.gap.name(), self.gap.max)
             .plus("jitter", self.jitter_term().min)
@@ -218,7 +229,7 @@ impl Observer<'_> {
 
     /// The maximum detection time.
     pub(super) fn latest(&self) -> Sum {
-        Sum::of(&self.timeout.formula, self.timeout.max)
+        Sum::of(self.timeout.formula, self.timeout.max)
             .plus("latency", self.latency_term().max)
             .plus("jitter", self.jitter_term().max)
             .plus("check interval", self.check_interval)
@@ -245,8 +256,10 @@ impl Observer<'_> {
             CheckSchedule::Grid(width) => (width.nanos(), 0),
             CheckSchedule::Timer => return None,
         };
+
         let step =
             greatest_common_divisor(period, self.scenario.heartbeat_timing().interval.nanos());
+        // The waits are `shortest`, `shortest + step` and so on, up to one period.
         let shortest = step - (deadline % step + step - phase % step) % step;
         Some(Span::from_nanos(shortest + (period - step) / 2).seconds())
     }
@@ -254,8 +267,6 @@ impl Observer<'_> {
     /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be
     /// marked down when they crash, because their detection time is zero and not negative.
     pub(super) fn mean(&self) -> Result<Sum, String> {
-        let age =
-            if self.gap.is_interval { "interval / 2" } else { "mean age of the last heartbeat" };
         let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
             && self.scenario.network.default.bursts.is_none()
             && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
@@ -264,15 +275,19 @@ impl Observer<'_> {
                 "heartbeats that were lost long before the crash may still count".to_owned()
             );
         }
+
         let loss = self.loss + (1.0 - self.loss) * self.expired_share();
         if loss >= 1.0 {
             return Err("every heartbeat arrives after its timeout".to_owned());
         }
+
+        let age =
+            if self.gap.is_interval { "interval / 2" } else { "mean age of the last heartbeat" };
         let (check, wait) = match self.wait_after_tick() {
             Some(wait) => ("time from a tick to the next check", wait),
             None => ("check interval / 2", self.check_interval / 2.0),
         };
-        Ok(Sum::of(&self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
+        Ok(Sum::of(self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
             .plus("latency", self.latency_term().mean)
             .minus(age, self.gap.mean_age)
             .plus("jitter", self.jitter_term().mean)

@@ -30,6 +30,7 @@ impl Prediction {
     /// The predictions for a scenario.
     pub fn of(scenario: &Scenario) -> Prediction {
         let claims = detection_claims(scenario);
+        // Without a formula there is only one claim, whose reason holds for all three times.
         let value = |number: usize| claims.get(number).unwrap_or(&claims[0]).value.clone();
         Prediction {
             detected_by: match claims[0].observable {
@@ -47,17 +48,17 @@ impl Prediction {
 /// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it
 /// includes the time until the last one has failed.
 pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
-    match (scenario.topology_model().detection, Observer::of(scenario)) {
-        (DetectionModel::Observers { .. }, Ok(Observer { timeout, .. })) => Some(MinMax {
+    if let DetectionModel::Observers { .. } = scenario.topology_model().detection
+        && let Ok(Observer { timeout, .. }) = Observer::of(scenario)
+    {
+        return Some(MinMax {
             min: Span::from_seconds(timeout.min),
             max: Span::from_seconds(timeout.max),
-        }),
-        _ => match scenario.timeout() {
-            Timeout::Between(range) => Some(range),
-            Timeout::Fixed(_) | Timeout::Learned => {
-                let silence = scenario.detector_silence()?;
-                Some(MinMax { min: silence.min, max: silence.max })
-            }
-        },
+        });
     }
+    if let Timeout::Between(range) = scenario.timeout() {
+        return Some(range);
+    }
+    let silence = scenario.detector_silence()?;
+    Some(MinMax { min: silence.min, max: silence.max })
 }

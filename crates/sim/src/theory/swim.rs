@@ -9,7 +9,7 @@ use hbsim_engine::protocol::Authority;
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
 use super::sum::Sum;
-use super::{MinMeanMax, latency_range, may_restart_within};
+use super::{expected_crashes, latency_range, may_restart_within};
 use crate::scenario::Scenario;
 
 /// The members that each member probes.
@@ -24,36 +24,31 @@ pub(super) struct ProbedMembers {
 pub(super) fn detection_claims(
     scenario: &Scenario,
     probed: ProbedMembers,
-    MinMax { min: min_suspicion, max: max_suspicion }: MinMax<Span>,
+    suspicion: MinMax<Span>,
 ) -> Result<[TheoryClaim; 3], String> {
     if probed.count == 0 {
         return Err("there is no other member to probe it".to_owned());
     }
-    if let Some(why) = obstacle(scenario, max_suspicion.seconds()) {
+    if let Some(why) = obstacle(scenario, suspicion.max.seconds()) {
         return Err(why);
     }
+
     let interval = scenario.topology_model().heartbeat_schedule.interval.seconds();
-    let MinMeanMax { mean: latency, max: max_latency, .. } = latency_range(scenario);
-    let events = |fault: &FaultConfig| {
-        fault.implementation().expected_events(&scenario.cluster(), scenario.duration)
-    };
-    let crashes = scenario.faults.iter().map(events).sum::<f64>() / 2.0;
+    let latency = latency_range(scenario);
     // After several crashes fewer members probe, and a suspicion lasts longer if few members
     // confirm it.
-    let is_exact = min_suspicion == max_suspicion && crashes <= 1.0;
-    // The time until most members know is random.
+    let is_exact = suspicion.min == suspicion.max && expected_crashes(scenario) <= 1.0;
+    // The time until a majority knows has no formula, so only the first observer is predicted.
     let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
-    let [earliest, mean, latest] = claims_without_values(if is_by_majority {
-        DetectedBy::First
-    } else {
-        DetectedBy::Authority
-    });
-    let sum = Sum::of("interval", interval).plus("suspicion", min_suspicion.seconds());
+    let detected_by = if is_by_majority { DetectedBy::First } else { DetectedBy::Authority };
+    let [earliest, mean, latest] = claims_without_values(detected_by);
+
+    let sum = Sum::of("interval", interval).plus("suspicion", suspicion.min.seconds());
     Ok([
-        earliest.with_sum(sum.clone().minus("latency", max_latency), PredictedValue::AtLeast),
+        earliest.with_sum(sum.clone().minus("latency", latency.max), PredictedValue::AtLeast),
         mean.with_sum(
             sum.plus("first probe", interval * probed.mean_intervals_until_first_probe())
-                .minus("latency", latency),
+                .minus("latency", latency.mean),
             if is_exact { PredictedValue::Exactly } else { PredictedValue::AtLeast },
         ),
         latest.unknown("the time of the first probe and the number of confirmations are random"),
@@ -96,7 +91,11 @@ impl ProbedMembers {
     fn mean_intervals_until_first_probe(self) -> f64 {
         const NEGLIGIBLE: f64 = 1e-15;
         let probers = f64::from(self.count);
-        let (mut mean, mut before, mut probes) = (0.0, 1.0, 0);
+
+        let mut mean = 0.0;
+        let mut probes = 0;
+        // `before` and `after` are that probability at the two ends of an interval.
+        let mut before = 1.0;
         while libm::pow(before, probers) > NEGLIGIBLE {
             probes += 1;
             let after = self.not_probed_probability(probes);
@@ -112,18 +111,22 @@ impl ProbedMembers {
     /// With round robin, `done` of the members were already probed in the present round at the time
     /// of the crash, which can be any number. Then the others follow, and then the next round.
     fn not_probed_probability(self, probes: u32) -> f64 {
-        let (all, probes) = (f64::from(self.count), f64::from(probes));
+        let all = f64::from(self.count);
+        let probes = f64::from(probes);
         if !self.round_robin {
             return libm::pow(1.0 - 1.0 / all, probes);
         }
-        let after = |done: u32| {
-            let (done, left) = (f64::from(done), all - f64::from(done));
-            match probes <= left {
-                true => 1.0 - probes / all,
-                false => done / all * (1.0 - (probes - left).min(all) / all),
+
+        let not_probed_after = |done: u32| {
+            let done = f64::from(done);
+            let left = all - done;
+            if probes <= left {
+                1.0 - probes / all
+            } else {
+                done / all * (1.0 - (probes - left).min(all) / all)
             }
         };
-        (0..self.count).map(after).sum::<f64>() / all
+        (0..self.count).map(not_probed_after).sum::<f64>() / all
     }
 }
 

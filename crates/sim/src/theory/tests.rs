@@ -19,6 +19,7 @@ fn text(topology: &str, detector: &str, latency: &str, more: &str) -> String {
     )
 }
 
+/// `known` has the earliest, the mean and the latest detection time in seconds.
 #[track_caller]
 fn assert_detection_times(text: &str, known: [f64; 3]) {
     let Prediction { earliest, mean, latest, .. } = Prediction::of(&scenario(text));
@@ -247,20 +248,20 @@ fn settings_that_delay_the_suspicion_make_wrong_opinions_rarer() {
     }
 }
 
-/// good_to_bad, bad_to_good, loss_good, loss_bad, consecutive losses until the suspicion; wrong
-/// opinions per second.
+/// `losses` heartbeats in a row must be lost for a suspicion.
 #[test]
 fn rates_of_wrong_opinions_with_bursts() {
-    for (good_to_bad, bad_to_good, loss_good, loss_bad, losses, known) in [
-        (0.01, 0.3, 0.0, 1.0, 3, 0.004741935),
-        (0.01, 0.3, 0.001, 0.5, 3, 0.001286491),
-        (0.05, 0.5, 0.01, 0.8, 2, 0.01795318),
+    for (bursts, losses, known) in [
+        ("good_to_bad = 0.01, bad_to_good = 0.3, loss_good = 0.0, loss_bad = 1.0", 3, 0.004741935),
+        (
+            "good_to_bad = 0.01, bad_to_good = 0.3, loss_good = 0.001, loss_bad = 0.5",
+            3,
+            0.001286491,
+        ),
+        ("good_to_bad = 0.05, bad_to_good = 0.5, loss_good = 0.01, loss_bad = 0.8", 2, 0.01795318),
     ] {
         let detector = format!("kind = 'timeout', timeout = '{losses}500ms'");
-        let bursts = format!(
-            "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, \
-             loss_good = {loss_good:?}, loss_bad = {loss_bad:?} }}"
-        );
+        let bursts = format!("network.bursts = {{ {bursts} }}");
         assert_rate(
             &text("kind = 'centralized', interval = '1s'", &detector, "10ms", &bursts),
             known,

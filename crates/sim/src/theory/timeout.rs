@@ -5,90 +5,155 @@ use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use hbsim_engine::topologies::{IntervalMode, WaitsFor};
 
-use super::{MinMeanMax, latency_range};
+use super::latency_range;
 use crate::scenario::Scenario;
 
-/// The timeout of a detector, in seconds.
+/// The timeout of a detector, in seconds. All values from `min` to `max` are equally likely.
 #[derive(Clone, Debug)]
 pub(super) struct TimeoutModel {
-    pub(super) formula: String,
+    /// How `hbsim explain` writes the timeout in a formula.
+    pub(super) formula: &'static str,
     pub(super) min: f64,
-    /// The maximum. All timeouts between the two are equally likely.
     pub(super) max: f64,
-    /// How the latency of the last heartbeat counts. It is added (1) if the timeout starts when the
-    /// heartbeat arrives, and ignored (0) if it starts when the heartbeat is sent. It is subtracted
-    /// (−1) if the timeout starts with a probe, because the node was still alive when the probe
-    /// arrived.
-    pub(super) latency_sign: f64,
+    pub(super) start: TimeoutStart,
+}
+
+/// The event from which a timeout counts. The three follow each other, one latency apart:
+///
+/// ```text
+/// observer   ProbeSent                           HeartbeatArrived
+///                     ╲                         ╱
+/// node                 ╲──►  HeartbeatSent  ───╱
+/// ```
+#[derive(Clone, Copy, Debug)]
+pub(super) enum TimeoutStart {
+    /// The observer sends the last probe that gets a reply.
+    ProbeSent,
+    /// The node sends its last heartbeat or reply.
+    HeartbeatSent,
+    /// That heartbeat or reply reaches the observer.
+    HeartbeatArrived,
+}
+
+impl TimeoutStart {
+    /// How many latencies after the sending of the last heartbeat the timeout starts.
+    pub(super) fn latencies_after_heartbeat(self) -> f64 {
+        match self {
+            Self::ProbeSent => -1.0,
+            Self::HeartbeatSent => 0.0,
+            Self::HeartbeatArrived => 1.0,
+        }
+    }
 }
 
 impl TimeoutModel {
-    /// The timeout in a scenario, or why it is not known.
-    pub(super) fn of(scenario: &Scenario) -> Result<TimeoutModel, String> {
-        let SilenceBeforeSuspicion { since, min, max } = scenario
-            .detector_silence()
-            .ok_or("the detector learns its timeout from the heartbeats")?;
-        let timeout = |latency_sign| TimeoutModel {
-            formula: "timeout".to_owned(),
-            min: min.seconds(),
-            max: max.seconds(),
-            latency_sign,
+    /// The timeout in a scenario, or why there is no formula for it.
+    pub(super) fn of(scenario: &Scenario) -> Result<TimeoutModel, &'static str> {
+        let Some(silence) = scenario.detector_silence() else {
+            return Err("the detector learns its timeout from the heartbeats");
         };
-        match (since, scenario.detector.timestamp, scenario.detector.check) {
-            (SilenceStart::LastAnsweredRequest, ..) => {
-                TimeoutModel::of_missed_probes(scenario, timeout(-1.0))
+        if silence.since == SilenceStart::LastAnsweredRequest {
+            return Self::of_missed_probes(scenario, silence);
+        }
+
+        match scenario.detector.timestamp {
+            HeartbeatTimestamp::Sent => {
+                Ok(Self::as_configured(silence, TimeoutStart::HeartbeatSent))
             }
-            (SilenceStart::LastHeartbeat, HeartbeatTimestamp::Sent, _) => Ok(timeout(0.0)),
-            (SilenceStart::LastHeartbeat, HeartbeatTimestamp::Arrival, _) => Ok(timeout(1.0)),
-            (_, HeartbeatTimestamp::NextScan, CheckSchedule::Scan { interval, .. })
-                if min == max =>
-            {
-                // The first scan after the deadline.
-                let scans = interval.times(min.nanos() / interval.nanos() + 1).seconds();
-                let formula = "timeout in whole scans".to_owned();
-                Ok(TimeoutModel { formula, min: scans, max: scans, latency_sign: 1.0 })
+            HeartbeatTimestamp::Arrival => {
+                Ok(Self::as_configured(silence, TimeoutStart::HeartbeatArrived))
             }
-            (_, HeartbeatTimestamp::NextScan, _) => {
-                Err("the timeout starts with a periodic check and ends with a tick of the watchdog"
-                    .to_owned())
-            }
+            HeartbeatTimestamp::NextScan => Self::in_whole_scans(scenario, silence),
         }
     }
 
-    /// The time until several consecutive probes have failed. `usual` is this time if probes are
-    /// sent at a fixed rate and end with a timeout.
-    fn of_missed_probes(scenario: &Scenario, usual: TimeoutModel) -> Result<TimeoutModel, String> {
-        let schedule = scenario.topology_model().heartbeat_schedule;
-        let refuses = |fault: &FaultConfig| fault.crash_profile().refuses_connections;
-        let detector = scenario.detector.kind.implementation();
-        // A detector that waits for late replies also waits after a refusal.
-        let is_refused =
-            scenario.faults.iter().any(refuses) && !scenario.detector.counts_late_replies();
-        let is_fixed_rate = schedule.schedule == IntervalMode::FixedRate;
-        let Some(misses) = detector.probes_to_miss() else { return Ok(usual) };
-        if is_fixed_rate && !is_refused {
-            return Ok(usual);
+    /// The timeout of an observer that only looks at heartbeats in periodic scans. It lasts from
+    /// one scan to the first scan after the deadline: 40 s with a scan every 5 s become 45 s.
+    fn in_whole_scans(
+        scenario: &Scenario,
+        silence: SilenceBeforeSuspicion,
+    ) -> Result<TimeoutModel, &'static str> {
+        if let CheckSchedule::Scan { interval, .. } = scenario.detector.check
+            && silence.min == silence.max
+        {
+            let scans = silence.min.nanos() / interval.nanos() + 1;
+            return Ok(Self::after_arrival(
+                "timeout in whole scans",
+                interval.times(scans).seconds(),
+            ));
         }
-        if schedule.jitter.is_some() {
-            return Err("probes have jitter".to_owned());
-        }
-        if let WaitsFor::ReplyTimeout(_) = scenario.topology_model().next_heartbeat_waits_for {
-            return Err("the next probe always waits for the probe timeout".to_owned());
-        }
-        let MinMeanMax { min: min_latency, mean: latency, max: max_latency } =
-            latency_range(scenario);
-        if is_refused && (!scenario.faults.iter().all(refuses) || min_latency < max_latency) {
-            return Err("a refused connection is noticed sooner than a missing reply".to_owned());
-        }
-        let (misses, interval) = (f64::from(misses), schedule.interval.seconds());
-        let probe_timeout = scenario.heartbeat_timing().probe_timeout.unwrap_or_default().seconds();
-        let margin = usual.min - misses * interval - probe_timeout;
-        let (each, formula) = match (is_fixed_rate, is_refused) {
-            (true, _) => (interval, "misses × interval"),
-            (false, true) => (interval + 2.0 * latency, "misses × (interval + round trip)"),
-            (false, false) => (interval + probe_timeout, "misses × (interval + probe timeout)"),
+        Err("the timeout starts with a periodic check and ends with a tick of the watchdog")
+    }
+
+    /// The time until several probes in a row have failed.
+    ///
+    /// The detector states this time as `misses × interval + probe timeout + margin`. That is right
+    /// if probes are sent at a fixed rate, and each fails by its timeout. Two things change it:
+    ///
+    /// - With `schedule = "fixed-delay"`, an interval only begins when the previous probe is over.
+    /// - If the crashed node refuses connections, a probe already fails after a round trip.
+    fn of_missed_probes(
+        scenario: &Scenario,
+        silence: SilenceBeforeSuspicion,
+    ) -> Result<TimeoutModel, &'static str> {
+        let configured = Self::as_configured(silence, TimeoutStart::ProbeSent);
+        let Some(misses) = scenario.detector.kind.implementation().probes_to_miss() else {
+            return Ok(configured);
         };
-        let all = misses * each + margin;
-        Ok(TimeoutModel { formula: formula.to_owned(), min: all, max: all, latency_sign: 1.0 })
+
+        let topology = scenario.topology_model();
+        let schedule = topology.heartbeat_schedule;
+        let is_fixed_rate = schedule.schedule == IntervalMode::FixedRate;
+        let refuses_connections = |fault: &FaultConfig| fault.crash_profile().refuses_connections;
+        // A detector that waits for late replies also waits after a refusal.
+        let fails_by_refusal = scenario.faults.iter().any(refuses_connections)
+            && !scenario.detector.counts_late_replies();
+        if is_fixed_rate && !fails_by_refusal {
+            return Ok(configured);
+        }
+
+        // The cases that the formulas below do not cover.
+        if schedule.jitter.is_some() {
+            return Err("probes have jitter");
+        }
+        if let WaitsFor::ReplyTimeout(_) = topology.next_heartbeat_waits_for {
+            return Err("the next probe always waits for the probe timeout");
+        }
+        let latency = latency_range(scenario);
+        let all_faults_refuse = scenario.faults.iter().all(refuses_connections);
+        if fails_by_refusal && (!all_faults_refuse || latency.varies()) {
+            return Err("a refused connection is noticed sooner than a missing reply");
+        }
+
+        let misses = f64::from(misses);
+        let interval = schedule.interval.seconds();
+        let probe_timeout = topology.probe_timeout.unwrap_or_default().seconds();
+        let round_trip = 2.0 * latency.mean;
+        let margin = configured.min - misses * interval - probe_timeout;
+
+        // The time from the last reply to the first failure, and from each failure to the next.
+        let (time_per_miss, formula) = if is_fixed_rate {
+            (interval, "misses × interval")
+        } else if fails_by_refusal {
+            (interval + round_trip, "misses × (interval + round trip)")
+        } else {
+            (interval + probe_timeout, "misses × (interval + probe timeout)")
+        };
+        Ok(Self::after_arrival(formula, misses * time_per_miss + margin))
+    }
+
+    /// The timeout that the detector states.
+    fn as_configured(silence: SilenceBeforeSuspicion, start: TimeoutStart) -> TimeoutModel {
+        TimeoutModel {
+            formula: "timeout",
+            min: silence.min.seconds(),
+            max: silence.max.seconds(),
+            start,
+        }
+    }
+
+    /// A fixed time after the arrival of the last heartbeat or reply.
+    fn after_arrival(formula: &'static str, seconds: f64) -> TimeoutModel {
+        TimeoutModel { formula, min: seconds, max: seconds, start: TimeoutStart::HeartbeatArrived }
     }
 }

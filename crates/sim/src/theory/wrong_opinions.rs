@@ -44,23 +44,28 @@ pub(super) fn false_positive_claims(
         TheoryClaim::of(ClaimTopic::FalsePositives, what, unit)
             .measured_by(Observable::Metric(metric))
     };
-    let all = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
+    let total = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
     let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
         Ok(known) => known,
-        Err(why) => return vec![all.unknown(why)],
+        Err(why) => return vec![total.unknown(why)],
     };
     if recurrence_s.is_infinite() {
-        return vec![all.with_value(formula, numbers, PredictedValue::Exactly(0.0))];
+        return vec![total.with_value(formula, numbers, PredictedValue::Exactly(0.0))];
     }
+
     let cluster = scenario.cluster();
     let observers = scenario.topology_model().cost.watches;
     let counted_s = (scenario.duration - scenario.warmup).seconds();
-    // Only pairs whose nodes are both up count.
-    let (runs, pairs) = match records.len() as f64 {
-        0.0 => (f64::from(scenario.replications), f64::from(cluster.members) * observers),
-        runs => (runs, records.iter().map(RunRecord::pair_s).sum::<f64>() / (runs * counted_s)),
+    let (runs, pairs) = if records.is_empty() {
+        (f64::from(scenario.replications), f64::from(cluster.members) * observers)
+    } else {
+        let runs = records.len() as f64;
+        // Only pairs whose nodes are both up count.
+        let pair_s: f64 = records.iter().map(RunRecord::pair_s).sum();
+        (runs, pair_s / (runs * counted_s))
     };
     let expected = pairs * counted_s * runs / recurrence_s;
+
     let per_node_day =
         claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
     // Wrong opinions of several observers at once are one false positive, or none without a quorum.
@@ -73,7 +78,7 @@ pub(super) fn false_positive_claims(
             Metric::WrongOpinionRecurrenceMean,
         )
         .with_value(formula, numbers, PredictedValue::Exactly(recurrence_s)),
-        all.with_value(
+        total.with_value(
             "pairs × measured time × runs / time between wrong opinions",
             format!(
                 "{} × {} × {runs} / {}",
@@ -104,6 +109,7 @@ impl WrongOpinions {
         if !matches!(topology.detection, DetectionModel::Observers { .. }) {
             return Err(topology.no_false_positive_formula.to_owned());
         }
+
         let observer = Observer::of(scenario)?;
         if scenario.faults.iter().any(|fault| fault.crash_profile().min_duration.is_some()) {
             return Err("a node that restarts may be suspected until its first heartbeat arrives"
@@ -117,12 +123,14 @@ impl WrongOpinions {
                 numbers: String::new(),
             });
         }
+
         if observer.confirmation_jitter > 0.0 {
             return Err("the confirmation takes a random time".to_owned());
         }
         if let Some(why) = obstacle(scenario, &observer) {
             return Err(why.to_owned());
         }
+
         match (scenario.heartbeat_timing().probe_timeout, &scenario.detector.kind) {
             (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, &observer)),
             (Some(_), DetectorKind::Misses(misses)) => {
@@ -158,7 +166,8 @@ impl WrongOpinions {
         observer: &Observer<'_>,
         detector: &Misses,
     ) -> Result<WrongOpinions, String> {
-        let (interval, misses) = (observer.gap.mean, detector.misses);
+        let interval = observer.gap.mean;
+        let misses = detector.misses;
         let last_probe_s =
             observer.timeout.max + observer.confirmation - f64::from(misses) * interval;
         let resets = scenario.detector.kind.implementation().resets_on_reply();
@@ -167,9 +176,10 @@ impl WrongOpinions {
                 "a reply may arrive between the last missed probe and the suspicion".to_owned()
             );
         }
+
         let successes = scenario.verdict.policy.map_or(1, |policy| policy.successes);
-        let until_dead = mean_trials_until_run(observer.loss, misses);
-        let until_alive = mean_trials_until_run(1.0 - observer.loss, successes);
+        let until_dead = mean_trials_until_streak(observer.loss, misses);
+        let until_alive = mean_trials_until_streak(1.0 - observer.loss, successes);
         Ok(WrongOpinions {
             recurrence_s: interval * (until_dead + until_alive),
             formula: format!(
@@ -196,6 +206,7 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
     let exchanges_votes =
         matches!(topology.detection, DetectionModel::Observers { quorum, .. } if quorum > 1);
     let counts_from_sending = scenario.detector.timestamp == HeartbeatTimestamp::Sent;
+
     if !topology.heartbeat_schedule.is_strict_fixed_rate() {
         Some("heartbeats are not sent at a fixed rate")
     } else if topology.has_single_observer && scenario.cluster().monitors > 1 {
@@ -225,11 +236,13 @@ fn suspicion_times(scenario: &Scenario, observer: &Observer<'_>) -> Vec<f64> {
     /// are the powers of 1 / x with x⁴ = x + 1.
     const STEPS: [f64; 3] =
         [0.819_172_513_396_164_5, 0.671_043_606_703_789_3, 0.549_700_477_901_971_2];
+
     let time = |number: u32| {
         let [level, timeout, check] = STEPS.map(|step| (0.5 + f64::from(number) * step).fract());
         observer.timeout.min
             + timeout * (observer.timeout.max - observer.timeout.min)
-            + observer.timeout.latency_sign * scenario.network.default.latency.quantile(level)
+            + observer.timeout.start.latencies_after_heartbeat()
+                * scenario.network.default.latency.quantile(level)
             + check * observer.check_interval
             + observer.confirmation
     };
@@ -242,31 +255,34 @@ fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
     const NEGLIGIBLE: f64 = 1e-30;
     /// Latencies are whole nanoseconds. This makes comparisons independent of rounding errors.
     const HALF_NANOSECOND: f64 = 0.5e-9;
+
     let delivery = scenario.message_delivery();
     let no_bursts = BurstLoss { good_to_bad: 0.0, bad_to_good: 1.0, loss_good: 0.0, loss_bad: 0.0 };
     let bursts = delivery.bursts.unwrap_or(no_bursts);
     let BurstLoss { good_to_bad, bad_to_good, .. } = bursts;
-    let arrives =
-        [bursts.loss_good, bursts.loss_bad].map(|loss| (1.0 - loss) * (1.0 - delivery.loss));
-    // The probability of silence while the link is good, and while it is bad.
-    let share_bad = bursts.share_bad();
-    let mut silent = [(1.0 - share_bad) * arrives[0], share_bad * arrives[1]];
-    let mut age = time - interval + HALF_NANOSECOND;
-    while age >= 0.0 && silent[0] + silent[1] > NEGLIGIBLE {
-        let [good, bad] = silent;
-        let late = delivery.latency.tail(age);
-        let missing = arrives.map(|arrives| 1.0 - arrives + arrives * late);
-        silent = [
-            (good * (1.0 - good_to_bad) + bad * bad_to_good) * missing[0],
-            (good * good_to_bad + bad * (1.0 - bad_to_good)) * missing[1],
-        ];
-        age -= interval;
+    let arrives_if_good = (1.0 - bursts.loss_good) * (1.0 - delivery.loss);
+    let arrives_if_bad = (1.0 - bursts.loss_bad) * (1.0 - delivery.loss);
+
+    // A link is in a good or a bad state (the Gilbert-Elliott model). These are the probabilities
+    // that the first heartbeat has arrived, no other since, and that the link is in that state.
+    let mut silent_and_good = (1.0 - bursts.share_bad()) * arrives_if_good;
+    let mut silent_and_bad = bursts.share_bad() * arrives_if_bad;
+
+    // The silence goes on if the next heartbeat is lost, or needs more than the time that is left.
+    let mut time_left = time - interval + HALF_NANOSECOND;
+    while time_left >= 0.0 && silent_and_good + silent_and_bad > NEGLIGIBLE {
+        let good = silent_and_good * (1.0 - good_to_bad) + silent_and_bad * bad_to_good;
+        let bad = silent_and_good * good_to_bad + silent_and_bad * (1.0 - bad_to_good);
+        let late = delivery.latency.tail(time_left);
+        silent_and_good = good * (1.0 - arrives_if_good + arrives_if_good * late);
+        silent_and_bad = bad * (1.0 - arrives_if_bad + arrives_if_bad * late);
+        time_left -= interval;
     }
-    silent[0] + silent[1]
+    silent_and_good + silent_and_bad
 }
 
 /// The mean number of trials until `count` consecutive successes, which each have this probability.
-fn mean_trials_until_run(probability: f64, count: u32) -> f64 {
+fn mean_trials_until_streak(probability: f64, count: u32) -> f64 {
     let all = libm::pow(probability, f64::from(count));
     if probability >= 1.0 { f64::from(count) } else { (1.0 - all) / ((1.0 - probability) * all) }
 }

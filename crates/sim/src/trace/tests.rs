@@ -27,9 +27,11 @@ fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &EngineOutput)
             let Ok(scenario) = Scenario::read(&document, FileLoader::from(&*folder)) else {
                 continue;
             };
+
             let end = Time::ZERO + scenario.duration;
-            let window = [20, 80].map(|seconds| Time::from_nanos(seconds * 1_000_000_000).min(end));
-            let (from, until) = (window[0], window[1]);
+            let [from, until] =
+                [20, 80].map(|seconds| Time::from_nanos(seconds * 1_000_000_000).min(end));
+
             let event_filter =
                 Some(EventFilter { from, until, max_events, selects: Arc::new(|_| true) });
             let outcome = run_in_detail(&scenario, 0, event_filter, &RunControl::default())
@@ -62,6 +64,7 @@ fn json_trace_is_complete_and_sorted() {
             1 + event_log.active_before.len() + event_log.events.len(),
             "{name}"
         );
+
         let (before, after) = lines[1..].split_at(event_log.active_before.len());
         let times = |lines: &[Value]| -> Vec<f64> {
             lines

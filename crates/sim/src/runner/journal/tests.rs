@@ -262,7 +262,8 @@ fn impossible_results_are_rejected_in_spite_of_a_valid_checksum() {
         |record| record.outcome.crashes[0].at = record.outcome.end,
     ];
     for (number, forge) in forgeries.iter().enumerate() {
-        let (file, (id, mut record)) = (TestFile::new(), runs()[0].clone());
+        let file = TestFile::new();
+        let (id, mut record) = runs()[0].clone();
         forge(&mut record);
         file.open().expect("a journal").add(id, &record).expect("it is added");
         let error =

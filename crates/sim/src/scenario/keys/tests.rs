@@ -70,7 +70,8 @@ fn values_in(help: &str, key: &str) -> Vec<String> {
 #[test]
 fn each_error_about_a_value_shows_one_that_the_key_accepts() {
     let wrong_values = ["'no such thing'", "-1", "0", "1e12", "true", "[]", "[true]", "'0s'"];
-    let (mut tried, mut failures) = (BTreeSet::new(), Vec::new());
+    let mut tried = BTreeSet::new();
+    let mut failures = Vec::new();
     for document in documents() {
         for path in paths_in(document.root(), "") {
             let (table, name) = path.rsplit_once('.').unwrap_or(("", &path));

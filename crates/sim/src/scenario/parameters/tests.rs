@@ -23,7 +23,8 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
         let base = if system.name() == "haproxy" { "option=httpchk " } else { "" };
         let unchanged = read(system.path, base.trim()).expect(system.path);
         for parameter in unchanged.parameters.iter().filter(|one| one.words.is_empty()) {
-            let (name, default) = (&parameter.name, parameter.default);
+            let name = &parameter.name;
+            let default = parameter.default;
             let with = |value: f64| {
                 read(system.path, &format!("{base}{}={value}", parameter.name_in_formulas()))
                     .expect(name)

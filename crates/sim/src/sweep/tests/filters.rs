@@ -23,7 +23,9 @@ fn evaluate(text: &str) -> Result<Option<bool>, FormulaError> {
 
 #[test]
 fn conditions_are_true_or_false_or_undecided() {
-    let (is_true, is_false, undecided) = (Ok(Some(true)), Ok(Some(false)), Ok(None));
+    let is_true = Ok(Some(true));
+    let is_false = Ok(Some(false));
+    let undecided = Ok(None);
     for (text, truth) in [
         ("timeout >= 2 * interval", &is_true),
         ("timeout > 2 * interval", &is_false),
@@ -274,7 +276,8 @@ fn random_texts_do_not_cause_panics() {
         "x",
     ];
     let mut random = RandomText(5);
-    let (mut decided, mut rejected) = (0, 0);
+    let mut decided = 0;
+    let mut rejected = 0;
     for _ in 0..50_000 {
         let text = random.text(&pieces, 12);
         match evaluate(&text) {

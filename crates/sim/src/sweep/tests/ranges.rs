@@ -96,7 +96,7 @@ fn invalid_ranges_are_rejected_with_help() {
         ("1..5..9", "`5..9`", ""),
         ("\u{1b}..9", "`\u{fffd}` is neither", ""),
     ] {
-        let (reason, message) = values(range).expect_err(range);
+        let RangeError { reason, help: message } = values(range).expect_err(range);
         assert!(reason.contains(words) && message.contains(help), "{range}: {reason} = {message}");
     }
 }
@@ -105,22 +105,22 @@ fn invalid_ranges_are_rejected_with_help() {
 fn random_ranges_ascend_from_start_to_end() {
     let mut random = RandomText(7);
     for _ in 0..60 {
-        let (low, more) = (1 + random.below(100_000), 1 + random.below(100_000_000));
+        let low = 1 + random.below(100_000);
+        let more = 1 + random.below(100_000_000);
         let count = 2 + random.below(300);
         for unit in ["", "ms", ".0"] {
             let range = format!("{low}{unit}..{}{unit} log {count}", low + more);
             let kinds = values(&range).expect(&range);
             assert!((2..=count).contains(&kinds.len()), "{range}");
             assert!(unit.is_empty() || kinds.len() == count, "{range}: all {count} values");
-            assert_eq!(listed(&format!("{low}{unit}..{}{unit} log 2", low + more)), {
-                let all = listed(&range);
-                let kinds = values(&range).expect(&range);
-                let end = kinds[kinds.len() - 1].to_string().replace('"', "");
-                let first = kinds[0].to_string().replace('"', "");
-                assert!(all.starts_with(&first));
-                format!("{first} {end}")
-            });
+
+            let first = kinds[0].to_string().replace('"', "");
+            let last = kinds[kinds.len() - 1].to_string().replace('"', "");
+            assert!(listed(&range).starts_with(&first));
+            let only_ends = format!("{low}{unit}..{}{unit} log 2", low + more);
+            assert_eq!(listed(&only_ends), format!("{first} {last}"));
         }
+
         let range = format!("{low}..{} step {}", low + more, 1 + more / count);
         let kinds = values(&range).expect(&range);
         let numbers = kinds.iter().map(|kind| match kind {
@@ -178,7 +178,9 @@ fn random_texts_do_not_cause_panics() {
             0 => random.text(&pieces, 10),
             _ => {
                 let mut part = || random.text(&pieces[..10], 4);
-                let (first, last, step) = (part(), part(), part());
+                let first = part();
+                let last = part();
+                let step = part();
                 format!("{first}..{last}{}{step}", ["", " step ", " log "][case / 2 % 3])
             }
         };
@@ -191,7 +193,9 @@ fn random_texts_do_not_cause_panics() {
                     "{text}"
                 );
             }
-            Err((reason, help)) => assert!(!reason.is_empty() && !help.is_empty(), "{text}"),
+            Err(RangeError { reason, help }) => {
+                assert!(!reason.is_empty() && !help.is_empty(), "{text}")
+            }
         }
     }
     assert!(read > 50, "only {read} valid ranges");

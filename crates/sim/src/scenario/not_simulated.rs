@@ -1,0 +1,116 @@
+//! What a real system has, but its preset lacks. Such a setting gets a note instead of an error, so
+//! that a whole configuration can be entered. An answer names an omission where its question
+//! touches it.
+
+use hbsim_base::config::{Document, Keyword, Table, TableReader, optional, parse_path, required};
+use hbsim_engine::faults::FaultConfig;
+
+use super::{Description, Scenario};
+
+hbsim_base::table! {
+    /// Settings of a real system that are accepted but have no effect, or anything else that the
+    /// scenario leaves out.
+    pub struct NotSimulated {
+        /// The names of the settings in the documentation of the system.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub(super) names: Vec<Description> = optional::<Vec<Description>>().such_as("[\"downinter\"]")
+            => names.unwrap_or_default(),
+        /// Which results would be different with it.
+        pub(super) affects: Option<Affected> = optional(),
+        /// What the real system does, or what to set instead.
+        pub(super) note: Description = required("it only delays the first probe"),
+        /// Those of them that the user has set.
+        #[serde(skip)]
+        pub(super) given: Vec<String> => Vec::new(),
+    }
+}
+
+/// The results that an omission makes doubtful.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Affected {
+    /// All of them, if one of the settings is given.
+    Verdicts,
+    /// Those for a process that is gone, and whose host closes its connections.
+    Kill,
+    /// Those for a node that is cut off for a while.
+    Outage,
+    /// Those for a fault of a monitor.
+    Monitor,
+    /// Those for a node that is restarted again and again.
+    Restarts,
+    /// Those for clients, because more must happen after a verdict until requests succeed.
+    Recovery,
+    /// The limits of `tune`, because a shorter fault has harmed the real system.
+    Survival,
+}
+
+impl Keyword for Affected {}
+
+/// Something that a scenario leaves out, and on which its results depend.
+#[derive(Clone, Debug)]
+pub struct Omission {
+    /// Which results these are.
+    pub affects: Affected,
+    /// What is left out, and what the real system does.
+    pub text: String,
+}
+
+impl NotSimulated {
+    /// Reads `[[not_simulated]]`.
+    pub(crate) fn read_all(table: &mut TableReader<'_>) -> Vec<NotSimulated> {
+        table.tables("not_simulated", |table| NotSimulated::read(table, &()))
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.names.iter().map(|name| name.0.as_str())
+    }
+
+    /// What to know about the settings that were given.
+    pub(super) fn note_on_given(&self) -> String {
+        let verb = if self.given.len() == 1 { "is" } else { "are" };
+        format!("{} {verb} not simulated: {}", self.given.join(" and "), self.note.0)
+    }
+
+    /// Remembers which of its names a document sets.
+    pub(crate) fn remember_given(&mut self, document: &Document) {
+        let is_given =
+            |name: &&str| parse_path(name).is_ok_and(|steps| document.root().get(&steps).is_some());
+        self.given = self.names().filter(is_given).map(str::to_owned).collect();
+    }
+}
+
+/// The omissions that its settings, its own faults and its clients touch.
+pub(super) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omission> {
+    let mut omissions = Vec::new();
+    for entry in &scenario.not_simulated {
+        let Some(affects) = entry.affects else { continue };
+        let mut faults = scenario.own_faults().iter();
+        let (is_touched, subject) = match affects {
+            Affected::Verdicts => (true, "The detection"),
+            Affected::Kill => {
+                (faults.any(|fault| fault.crash_profile().refuses_connections), "A kill")
+            }
+            Affected::Outage => {
+                (faults.any(|fault| matches!(fault, FaultConfig::Partition(_))), "An outage")
+            }
+            Affected::Monitor => (
+                faults.any(|fault| fault.implementation().affects_observers(&scenario.cluster())),
+                "A fault of the monitor",
+            ),
+            Affected::Restarts => (has_restart_loop, "The loop"),
+            Affected::Recovery => (scenario.clients.is_some(), "The recovery"),
+            Affected::Survival => continue,
+        };
+
+        if is_touched && entry.names.is_empty() {
+            omissions.push(Omission {
+                affects,
+                text: format!("{subject} is not simulated in full: {}", entry.note.0),
+            });
+        } else if is_touched && !entry.given.is_empty() {
+            omissions.push(Omission { affects, text: entry.note_on_given() });
+        }
+    }
+    omissions
+}
