@@ -23,7 +23,7 @@ mod uptimes;
 use serde::{Deserialize, Serialize};
 
 use crate::config::{FileError, Keyword};
-use crate::units::numbers::{counted, sort_by_number};
+use crate::units::numbers::{counted, short_duration, sort_by_number};
 use crate::units::range::TimeRange;
 pub use base::BaseConditions;
 pub use measurements::Measurements;
@@ -32,6 +32,11 @@ pub use pauses::PauseLog;
 pub use round_trips::PingLog;
 pub(crate) use round_trips::{Begins, Ping};
 use timestamp::Timestamp;
+
+/// Logs whose periods overlap by this much are taken to come from different machines.
+const MAX_OVERLAP_SECONDS: f64 = 60.0;
+/// A median time between pings up to this only shows that their time stamps are too coarse.
+const MIN_INTERVAL_SECONDS: f64 = 0.005;
 
 /// The entries of a log.
 #[derive(Clone, Debug)]
@@ -138,7 +143,7 @@ impl<T> Log<T> {
         }
     }
 
-    /// What sentences call it.
+    /// The name of the log in sentences: `gc.log (and 2 more files)`.
     pub(crate) fn name(&self) -> String {
         match self.files.len() - 1 {
             0 => self.files[0].clone(),
@@ -162,7 +167,7 @@ impl<T> Log<T> {
             // A histogram has no times.
             None if start.line.is_none() => "at some time".to_owned(),
             None => {
-                format!("at {} into the log", crate::units::numbers::short_duration(start.at))
+                format!("at {} into the log", short_duration(start.at))
             }
         };
         let line = start.line.map_or(String::new(), |line| format!(" line {line}"));
@@ -187,24 +192,30 @@ impl<T: LogEntry> Log<T> {
         sort_by_number(&mut parts, |part| {
             part.period.map_or(f64::INFINITY, |period| period.from.unix)
         });
-        // The logs of several machines overlap.
-        let periods = parts.iter().map(|part| part.period).collect::<Option<Vec<_>>>();
-        let periods = periods
-            .filter(|all| all.windows(2).all(|pair| pair[0].until.unix < pair[1].from.unix + 60.0));
-        let period =
-            periods.map(|all| TimeRange { from: all[0].from, until: all[all.len() - 1].until });
+
+        // The joined log only has a period if all parts have one, and come from one machine.
+        let mut period = None;
+        if let Some(all) = parts.iter().map(|part| part.period).collect::<Option<Vec<_>>>()
+            && all.is_sorted_by(|one, next| one.until.unix < next.from.unix + MAX_OVERLAP_SECONDS)
+        {
+            period = Some(TimeRange { from: all[0].from, until: all[all.len() - 1].until });
+        }
+
+        // A note that all parts have is given once. The others get the name of their file.
         let mut common_notes = parts[0].notes.clone();
         common_notes.retain(|note| parts.iter().all(|part| part.notes.contains(note)));
+
         let mut log = Log {
             files: Vec::new(),
             entries: Vec::new(),
             duration: 0.0,
             period,
-            notes: Vec::new(),
+            notes: common_notes.clone(),
         };
         for mut part in parts {
             for position in part.entries.iter_mut().map(T::position) {
-                (position.at, position.file) = (position.at + log.duration, log.files.len());
+                position.at += log.duration;
+                position.file = log.files.len();
             }
             let own_notes = part.notes.iter().filter(|note| !common_notes.contains(note));
             log.notes.extend(own_notes.map(|note| format!("{}: {note}", part.name())));
@@ -212,7 +223,6 @@ impl<T: LogEntry> Log<T> {
             log.files.append(&mut part.files);
             log.duration += part.duration;
         }
-        log.notes.splice(..0, common_notes);
         Some(log)
     }
 }

@@ -43,16 +43,18 @@ impl BaseConditions {
 
     /// Its latency and its packet loss, as TOML.
     pub(super) fn network(&self) -> String {
-        let optional = |key, value: &Option<Value>| {
-            value.as_ref().map_or(String::new(), |value| line(key, value))
+        let mut text = String::new();
+        if let Some(latency) = &self.latency {
+            text += &line("latency", latency);
+        }
+        let Some(loss) = &self.loss else {
+            return text + "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n";
         };
-        let loss = match &self.loss {
-            Some(loss) => line("loss", loss) + &optional("single_losses", &self.single_losses),
-            None => {
-                "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n".to_owned()
-            }
-        };
-        optional("latency", &self.latency) + &loss
+        text += &line("loss", loss);
+        if let Some(count) = &self.single_losses {
+            text += &line("single_losses", count);
+        }
+        text
     }
 
     /// Its faults, as TOML.
@@ -60,9 +62,12 @@ impl BaseConditions {
         let mut text = String::new();
         for fault in &self.faults {
             text += "\n[[faults]]\n";
-            let (name, others): (Vec<_>, Vec<_>) =
-                fault.iter().partition(|(key, _)| *key == "name");
-            text.extend(name.into_iter().chain(others).map(|(key, value)| line(key, value)));
+            let mut entries = Vec::from_iter(fault);
+            // The name comes first.
+            entries.sort_by_key(|(key, _)| *key != "name");
+            for (key, value) in entries {
+                text += &line(key, value);
+            }
         }
         text
     }

@@ -10,48 +10,50 @@ use crate::units::range::TimeRange;
 
 /// The number of the first such line in a text.
 pub(super) fn first_line(text: &str) -> Option<usize> {
-    (1..).zip(text.lines()).find(|(_, line)| collection(line).is_some()).map(|(number, _)| number)
+    text.lines().position(|line| collection(line).is_some()).map(|index| index + 1)
 }
 
 /// Reads all pauses.
 pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
-    let (mut log, mut damaged) = (PauseLog::new(file), Vec::new());
-    let (mut at, mut uptimes) = (0.0, Uptimes::default());
+    let mut log = PauseLog::new(file);
+    let mut damaged = Vec::new();
+    let mut uptimes = Uptimes::default();
+    let mut at = 0.0;
     for (number, line) in (1..).zip(text.lines()) {
         let Some((uptime, phases)) = collection(line) else {
-            damaged.extend((line.contains("gc ") && line.contains(" @")).then_some(number));
+            if line.contains("gc ") && line.contains(" @") {
+                damaged.push(number);
+            }
             continue;
         };
+
         // After a restart, the uptime begins again.
-        let has_restarted = uptimes.last().is_some_and(|last| uptime < last);
-        at += uptimes.last().map_or(0.0, |last| if has_restarted { uptime } else { uptime - last });
+        let last_uptime = uptimes.last().unwrap_or(uptime);
+        let has_restarted = uptime < last_uptime;
+        at += if has_restarted { uptime } else { uptime - last_uptime };
         uptimes.add(uptime, has_restarted, number);
-        let (total, first, last) =
-            (phases.iter().sum::<f64>(), phases[0], phases[phases.len() - 1]);
+
+        let total: f64 = phases.iter().sum();
+        let last_phase = phases[phases.len() - 1];
         // A container or syslog may have added the time at which the collection ended.
         let time = Timestamp::leading(line).map(|(end, _)| end.plus(-total));
         let start = Position { at, time, line: Some(number), file: 0 };
         log.entries.extend([
-            LoggedPause { start, length: first, cause: "sweep termination".to_owned() },
+            LoggedPause { start, length: phases[0], cause: "sweep termination".to_owned() },
             LoggedPause {
-                start: start.plus(total - last),
-                length: last,
+                start: start.plus(total - last_phase),
+                length: last_phase,
                 cause: "mark termination".to_owned(),
             },
         ]);
         log.duration = log.duration.max(at + total);
     }
     uptimes.check(file)?;
-    let times = log
-        .entries
-        .iter()
-        .map(|pause| pause.start.time)
-        .collect::<Option<Vec<_>>>()
-        .unwrap_or_default();
-    log.period = times
-        .first()
-        .zip(times.last())
-        .map(|(from, until)| TimeRange { from: *from, until: *until });
+
+    let times: Option<Vec<_>> = log.entries.iter().map(|pause| pause.start.time).collect();
+    if let Some(&[from, .., until]) = times.as_deref() {
+        log.period = Some(TimeRange { from, until });
+    }
     log.note_damaged(&damaged);
     log.notes.push(
         "It does not show for how long goroutines waited or helped the collector.".to_owned(),

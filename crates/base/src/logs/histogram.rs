@@ -20,6 +20,8 @@ const KNOWN: [&str; 4] = [
 ];
 /// No pause in the last bucket is assumed to be longer than this.
 const LONGEST_SECONDS: f64 = 3600.0;
+/// A bucket with a higher limit counts as one without a limit.
+const MAX_LIMIT_SECONDS: f64 = 1e6;
 
 /// The counters of some histograms, added up over all machines.
 #[derive(Default)]
@@ -42,41 +44,31 @@ pub(super) fn is_scrape(text: &str) -> bool {
     text.lines().any(|line| line.contains("_bucket{") && line.contains("le=\""))
 }
 
-/// Reads such a text. It counts since the start of the process.
+/// Reads what `/metrics` returns. Its counters cover the time since the start of the process.
 pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut histograms = Histograms::default();
     for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#')) {
+        // A line is `name{label="a",le="0.5"} 12`, or `name 12`.
         let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
         let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
         let limit =
             labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
         let value = values.split_whitespace().next().and_then(|value| value.parse::<f64>().ok());
-        match value.filter(|value| (0.0..1e18).contains(value)) {
-            Some(value) => {
-                histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value)
-            }
-            None if name.ends_with("_bucket") => {
-                return Err(file_error(
-                    file,
-                    &format!("has no count in line {number}"),
-                    "save /metrics again",
-                ));
-            }
-            None => {}
+
+        if let Some(value @ 0.0..1e18) = value {
+            histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value);
+        } else if name.ends_with("_bucket") {
+            let reason = format!("has no count in line {number}");
+            return Err(file_error(file, &reason, "save /metrics again"));
         }
     }
-    // A Go program collects garbage at least every two minutes.
-    let of_go = histograms
-        .total("go_memstats_last_gc_time_seconds")
-        .zip(histograms.total("process_start_time_seconds"));
-    let uptime =
-        histograms.total("process_uptime_seconds").or(of_go.map(|(now, start)| now - start));
-    histograms.seconds =
-        uptime.filter(|seconds| (1e-3..1e9).contains(seconds)).ok_or_else(|| {
-            let help = "save all of /metrics, or add a line with the uptime in seconds, such as: \
+
+    let Some(uptime @ 1e-3..1e9) = histograms.uptime() else {
+        let help = "save all of /metrics, or add a line with the uptime in seconds, such as: \
             process_uptime_seconds 86400";
-            file_error(file, "does not say how much time its histogram covers", help)
-        })?;
+        return Err(file_error(file, "does not say how much time its histogram covers", help));
+    };
+    histograms.seconds = uptime;
     histograms.to_pauses(file)
 }
 
@@ -90,6 +82,15 @@ impl Histograms {
         self.totals.get(&(name.to_owned(), String::new())).copied()
     }
 
+    fn uptime(&self) -> Option<f64> {
+        if let Some(uptime) = self.total("process_uptime_seconds") {
+            return Some(uptime);
+        }
+        // A Go program collects garbage at least every two minutes.
+        let about_now = self.total("go_memstats_last_gc_time_seconds")?;
+        Some(about_now - self.total("process_start_time_seconds")?)
+    }
+
     /// The longest pauses of a known histogram, or of the only one.
     pub(super) fn to_pauses(&self, file: &str) -> Result<PauseLog, FileError> {
         let name =
@@ -99,43 +100,43 @@ impl Histograms {
             let reason = format!("has buckets of {} that do not add up", printable(name));
             return Err(file_error(file, &reason, "save all of its buckets at the same time"));
         }
+
         let mut log = PauseLog { duration: self.seconds, ..PauseLog::new(file) };
         let total: f64 = buckets.iter().map(|bucket| bucket.count).sum();
         log.notes.push(format!(
             "These are the longest of {} in a histogram. Each has the upper limit of its bucket.",
             counted(total, "observation")
         ));
-        for (position, bucket) in
-            buckets.iter().enumerate().rev().filter(|(_, bucket)| bucket.count > 0.0)
-        {
-            let length = if bucket.up_to.is_finite() {
-                bucket.up_to
-            } else {
-                self.beyond_last(name, &buckets)
-            };
-            if bucket.up_to.is_infinite() {
-                let [above, length] = [bucket.above, length].map(short_duration);
+
+        for (position, bucket) in buckets.iter().enumerate().rev() {
+            if bucket.count == 0.0 {
+                continue;
+            }
+            let mut length = bucket.up_to;
+            if length.is_infinite() {
+                length = self.longest_possible(name, &buckets);
                 log.notes.push(format!(
-                    "It has no limit for those above {above}: they count as {length}."
+                    "It has no limit for those above {}: they count as {}.",
+                    short_duration(bucket.above),
+                    short_duration(length)
                 ));
             }
-            // One more than is replayed shows that some are left out.
+
+            // One more pause is kept than is replayed, to show that some are left out.
             let count = (bucket.count.ceil() as usize).min(MAX_EVENTS + 1 - log.entries.len());
+            // Each bucket has its own phase, so that their first pauses do not coincide.
             let phase = position as f64 / buckets.len() as f64;
-            log.entries.extend((0..count).map(|number| LoggedPause {
-                start: Position {
-                    at: self.seconds * (number as f64 + phase) / count as f64,
-                    ..Position::default()
-                },
-                length,
-                cause: printable(name),
-            }));
+            for number in 0..count {
+                let at = self.seconds * (number as f64 + phase) / count as f64;
+                let start = Position { at, ..Position::default() };
+                log.entries.push(LoggedPause { start, length, cause: printable(name) });
+            }
         }
         sort_by_number(&mut log.entries, |pause| pause.start.at);
         Ok(log)
     }
 
-    /// The error is what to do instead.
+    /// The name of a known histogram, or of the only one. The error says what to do instead.
     fn choose(&self) -> Result<&str, String> {
         let mut names: Vec<&str> =
             self.totals.keys().filter_map(|(name, _)| name.strip_suffix("_bucket")).collect();
@@ -147,34 +148,39 @@ impl Histograms {
         }
     }
 
-    /// In ascending order.
+    /// The buckets of a histogram, in ascending order.
     fn buckets(&self, name: &str) -> Vec<Bucket> {
-        let series = self
-            .totals
-            .iter()
-            .filter(|((other, _), _)| other.strip_suffix("_bucket") == Some(name));
-        let mut limits: Vec<(f64, f64)> =
-            series.filter_map(|((_, limit), count)| Some((limit.parse().ok()?, *count))).collect();
-        limits.retain(|(limit, _)| *limit > 0.0);
-        limits
-            .iter_mut()
-            .filter(|(limit, _)| *limit > 1e6)
-            .for_each(|(limit, _)| *limit = f64::INFINITY);
-        // Without the last bucket, the count still shows what is in it.
-        limits.extend(self.total(&format!("{name}_count")).map(|count| (f64::INFINITY, count)));
-        limits.push((0.0, 0.0));
-        sort_by_number(&mut limits, |(limit, _)| *limit);
-        limits.dedup_by_key(|(limit, _)| *limit);
-        let bucket = |pair: &[(f64, f64)]| Bucket {
-            above: pair[0].0,
-            up_to: pair[1].0,
-            count: pair[1].1 - pair[0].1,
-        };
-        limits.windows(2).map(bucket).collect()
+        // Prometheus counts cumulatively: each limit has the number of all observations up to it.
+        let mut cumulative = Vec::new();
+        for ((series, limit), &count) in &self.totals {
+            if series.strip_suffix("_bucket") == Some(name)
+                && let Ok(limit) = limit.parse::<f64>()
+                && limit > 0.0
+            {
+                let limit = if limit > MAX_LIMIT_SECONDS { f64::INFINITY } else { limit };
+                cumulative.push((limit, count));
+            }
+        }
+        // If the last bucket is missing, the total count still shows what is in it.
+        if let Some(count) = self.total(&format!("{name}_count")) {
+            cumulative.push((f64::INFINITY, count));
+        }
+        sort_by_number(&mut cumulative, |(limit, _)| *limit);
+        cumulative.dedup_by_key(|(limit, _)| *limit);
+
+        let mut buckets = Vec::new();
+        let mut above = 0.0;
+        let mut count_below = 0.0;
+        for (up_to, count) in cumulative {
+            buckets.push(Bucket { above, up_to, count: count - count_below });
+            above = up_to;
+            count_below = count;
+        }
+        buckets
     }
 
     /// The longest observation that the sum of all observations allows.
-    fn beyond_last(&self, name: &str, buckets: &[Bucket]) -> f64 {
+    fn longest_possible(&self, name: &str, buckets: &[Bucket]) -> f64 {
         let least: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
         let excess =
             self.total(&format!("{name}_sum")).map_or(f64::INFINITY, |sum| (sum - least).max(0.0));

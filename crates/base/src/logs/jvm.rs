@@ -21,6 +21,11 @@ const TOLERANCE_SECONDS: f64 = 0.001;
 /// Long pauses with less time between them count as one.
 const MIN_GAP_SECONDS: f64 = 0.002;
 const LONG_PAUSE_SECONDS: f64 = 0.1;
+/// The process has restarted if its uptime falls by half, or by this much.
+const RESTART_JUMP_SECONDS: f64 = 600.0;
+const ASSUMED_RESTART_SECONDS: f64 = 1.0;
+/// A collection of Java 8 that starts this soon after an open one is a part of it.
+const NESTED_WITHIN_SECONDS: f64 = 0.1;
 /// The cause of a safepoint that has no name.
 const SAFEPOINT: &str = "safepoint";
 
@@ -61,56 +66,64 @@ impl Reader {
     /// Reads `[2024-05-17T10:00:00.126+0000][12.345s][info][gc] ` or
     /// `2024-05-17T10:00:00.126+0000: 12.345: `, and returns the rest of the line.
     fn read_times<'a>(&mut self, line: &'a str) -> &'a str {
-        let (mut rest, mut time, mut uptime) = (line.trim(), None, None);
+        let mut rest = line.trim();
+        let mut time = None;
+        let mut uptime = None;
         while let Some((stamp, message)) = Timestamp::leading(rest) {
-            (time, rest) = (Some(stamp), message.trim_start_matches([':', ' ']));
+            time = Some(stamp);
+            rest = message.trim_start_matches([':', ' ']);
         }
         while let Some((seconds, message)) = java_8_uptime(rest) {
-            (uptime, rest) = (Some(seconds), message);
+            uptime = Some(seconds);
+            rest = message;
         }
+
         // A container or syslog may have written something before the decorations.
         for (decoration, _) in rest.split('[').skip(1).filter_map(|part| part.split_once(']')) {
             let decoration = decoration.trim();
-            let seconds = leading_duration(decoration).filter(|_| !decoration.contains(' '));
-            let date = Timestamp::leading(decoration).filter(|_| decoration.contains('T'));
-            let date = date.map(|(date, _)| date).or_else(|| Timestamp::from_unix(seconds?));
-            time = time.or(date);
-            uptime = uptime.or(seconds.filter(|_| date.is_none()));
+            if decoration.contains('T')
+                && let Some((date, _)) = Timestamp::leading(decoration)
+            {
+                time = time.or(Some(date));
+            } else if !decoration.contains(' ')
+                && let Some(seconds) = leading_duration(decoration)
+            {
+                // Only its size tells a time since 1970 from an uptime.
+                match Timestamp::from_unix(seconds) {
+                    Some(date) => time = time.or(Some(date)),
+                    None => uptime = uptime.or(Some(seconds)),
+                }
+            }
         }
+
         self.advance(time, uptime);
         rest
     }
 
+    /// Moves `now` to the times of a new line.
     fn advance(&mut self, time: Option<Timestamp>, uptime: Option<f64>) {
         if let Some(uptime) = uptime {
             let last = self.uptimes.last().unwrap_or(uptime);
-            let has_restarted = uptime < last - (last / 2.0).min(600.0);
-            let elapsed = if has_restarted { 1.0 } else { uptime - last };
+            let has_restarted = uptime < last - (last / 2.0).min(RESTART_JUMP_SECONDS);
+            let elapsed = if has_restarted { ASSUMED_RESTART_SECONDS } else { uptime - last };
             self.now = self.now.plus(elapsed);
             self.uptimes.add(uptime, has_restarted, self.now.line.unwrap_or_default());
         }
         if let Some(time) = time {
             self.now.time = Some(time);
-            let TimeRange { from: first, until: last } =
-                self.period.get_or_insert(TimeRange { from: time, until: time });
-            (first.unix, last.unix) = (first.unix.min(time.unix), last.unix.max(time.unix));
+            let period = self.period.get_or_insert(TimeRange { from: time, until: time });
+            period.from.unix = period.from.unix.min(time.unix);
+            period.until.unix = period.until.unix.max(time.unix);
         }
-    }
-
-    fn has_times(&self) -> bool {
-        self.uptimes.last().is_some() || self.period.is_some()
     }
 
     /// The pause that ends in the current line. Without a length, the line is damaged.
     fn ended_pause(&mut self, length: Option<f64>, cause: &str) -> Option<LoggedPause> {
-        if length.is_none() {
+        let Some(length) = length else {
             self.damaged.extend(self.now.line);
-        }
-        length.map(|length| LoggedPause {
-            start: self.now.plus(-length),
-            length,
-            cause: printable(cause),
-        })
+            return None;
+        };
+        Some(LoggedPause { start: self.now.plus(-length), length, cause: printable(cause) })
     }
 
     /// Reads `Safepoint "ThreadDump", … Total: 129562 ns` or
@@ -147,8 +160,8 @@ impl Reader {
         Some(())
     }
 
-    /// Reads `Allocation Stall (worker-1) 120.123ms`. ZGC stops only this thread, but the next may
-    /// be that of the heartbeats.
+    /// Reads `Allocation Stall (worker-1) 120.123ms`. ZGC stops only one thread, but next time that
+    /// may be the thread that sends the heartbeats.
     fn read_stall(&mut self, message: &str) -> Option<()> {
         let stall = |cause| Some((cause, after(message, cause)?.strip_prefix(" (")?));
         let (cause, rest) = stall("Allocation Stall").or_else(|| stall("Relocation Stall"))?;
@@ -162,36 +175,39 @@ impl Reader {
         // A collection can begin with another one. If that starts much later, the first one is
         // incomplete.
         let is_nested = self.open_collection.as_ref().is_some_and(|(open, _)| {
-            self.uptimes.last().is_some() && self.now.at - open.start.at < 0.1
+            self.uptimes.last().is_some() && self.now.at - open.start.at < NESTED_WITHIN_SECONDS
         });
+
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
-            if bracket == "["
-                && (at == 0 && !is_nested || self.open_collection.is_none())
-                && starts_collection(inside)
-            {
+            let may_start = self.open_collection.is_none() || (at == 0 && !is_nested);
+            if bracket == "[" && may_start && starts_collection(inside) {
                 self.discard_open_collection();
                 let pause =
                     LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
                 self.open_collection = Some((pause, 0));
             }
+
             let Some((pause, depth)) = &mut self.open_collection else { continue };
             match bracket {
-                // Ranges of addresses end in a parenthesis.
-                "[" => *depth += usize::from(!inside.starts_with("0x")),
+                // A range of addresses ends in a parenthesis, so its bracket is never closed.
+                "[" if inside.starts_with("0x") => {}
+                "[" => *depth += 1,
                 _ => *depth -= 1,
             }
             if *depth == 0 {
-                let length = message[..at].rsplit(", ").next().and_then(leading_duration);
-                self.collections
-                    .extend(length.map(|length| LoggedPause { length, ..pause.clone() }));
+                if let Some(length) = message[..at].rsplit(", ").next().and_then(leading_duration) {
+                    self.collections.push(LoggedPause { length, ..pause.clone() });
+                }
                 self.open_collection = None;
             }
         }
     }
 
     fn discard_open_collection(&mut self) {
-        self.damaged.extend(self.open_collection.take().and_then(|(pause, _)| pause.start.line));
+        if let Some((pause, _)) = self.open_collection.take() {
+            self.damaged.extend(pause.start.line);
+        }
     }
 
     fn into_log(self, file: &str) -> PauseLog {
@@ -203,7 +219,9 @@ impl Reader {
                     .to_owned(),
             );
         }
-        if !self.has_times() {
+
+        let has_times = self.uptimes.last().is_some() || self.period.is_some();
+        if !has_times {
             log.notes.push(format!(
                 "It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."
             ));
@@ -216,26 +234,35 @@ impl Reader {
             }
             return log;
         }
-        let (mut pauses, mut end) =
-            ([self.collections, self.safepoints, self.stalls].concat(), self.now.at);
+
+        let mut pauses = [self.collections, self.safepoints, self.stalls].concat();
+        let mut last_line_at = self.now.at;
         // The wall clock is preferred, because rotated logs may have been joined in any order.
-        log.period = self.period.filter(|_| pauses.iter().all(|pause| pause.start.time.is_some()));
-        if let Some(TimeRange { from: first, until: last }) = log.period {
-            end = last.unix - first.unix;
+        if pauses.iter().all(|pause| pause.start.time.is_some()) {
+            log.period = self.period;
+        }
+        if let Some(TimeRange { from, until }) = log.period {
+            last_line_at = until.unix - from.unix;
             for pause in &mut pauses {
-                pause.start.at = pause.start.time.unwrap_or(first).unix - first.unix;
+                pause.start.at = pause.start.time.unwrap_or(from).unix - from.unix;
             }
         }
+
+        // A pause can start before the first line, or end after the last. The log must cover it.
         let limits =
             pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
-        let limits = sorted(limits.chain([0.0, end]));
-        let (start, end) = (limits[0], limits[limits.len() - 1]);
-        pauses.iter_mut().for_each(|pause| pause.start.at -= start);
-        log.period = log.period.map(|TimeRange { from: first, .. }| TimeRange {
-            from: first.plus(start),
-            until: first.plus(end),
-        });
-        (log.entries, log.duration) = (without_duplicates(pauses), end - start);
+        let limits = sorted(limits.chain([0.0, last_line_at]));
+        let start = limits[0];
+        let end = limits[limits.len() - 1];
+        for pause in &mut pauses {
+            pause.start.at -= start;
+        }
+        if let Some(period) = &mut log.period {
+            *period = TimeRange { from: period.from.plus(start), until: period.from.plus(end) };
+        }
+
+        log.entries = without_duplicates(pauses);
+        log.duration = end - start;
         log
     }
 }
@@ -243,9 +270,10 @@ impl Reader {
 /// The uptime in `12.345: …`, and the rest.
 fn java_8_uptime(text: &str) -> Option<(f64, &str)> {
     let (number, rest) = text.split_once(": ")?;
+    let (seconds, unit) = leading_number(number)?;
     // The rows of class histograms start with whole numbers.
-    let (seconds, unit) = leading_number(number).filter(|_| number.contains(['.', ',']))?;
-    unit.is_empty().then_some((seconds, rest))
+    let is_uptime = unit.is_empty() && number.contains(['.', ',']);
+    is_uptime.then_some((seconds, rest))
 }
 
 /// Whether this text after a bracket starts a collection of Java 8 that stops the program.
@@ -276,6 +304,7 @@ fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
         }
         true
     });
+
     // A thread may not get to send a heartbeat between two long pauses that follow each other at
     // once.
     pauses.dedup_by(|next, kept| {

@@ -1,7 +1,7 @@
 //! Turns logs into a conditions file.
 
 use super::round_trips::one_way_loss;
-use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, Timestamp};
+use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog};
 use crate::units::Span;
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 
@@ -26,33 +26,17 @@ pub struct Measurements {
 
 impl Measurements {
     /// The names of the logs.
-    pub(crate) fn files(&self) -> String {
-        self.of_each(Log::name, Log::name).join(" and ")
-    }
-
-    /// For each log, what was read and what was skipped.
-    pub(crate) fn summaries(&self) -> Vec<String> {
-        fn text<T>(log: &Log<T>, summary: &str) -> String {
-            format!("{}: {summary} {}", log.name(), log.notes.join(" ")).trim_end().to_owned()
-        }
-        self.of_each(|log| text(log, &log.summary()), |log| text(log, &log.summary()))
+    fn files(&self) -> String {
+        let pings = self.pings.iter().map(Log::name);
+        let pauses = self.pauses.iter().map(Log::name);
+        Vec::from_iter(pings.chain(pauses)).join(" and ")
     }
 
     /// The time that the shorter log covers.
     fn duration(&self) -> f64 {
-        self.of_each(|log| log.duration, |log| log.duration)
-            .into_iter()
-            .fold(f64::INFINITY, f64::min)
-    }
-
-    /// One value for each log that is there.
-    fn of_each<'a, R>(
-        &'a self,
-        of_pings: fn(&'a PingLog) -> R,
-        of_pauses: fn(&'a PauseLog) -> R,
-    ) -> Vec<R> {
-        let values = [self.pings.as_ref().map(of_pings), self.pauses.as_ref().map(of_pauses)];
-        values.into_iter().flatten().collect()
+        let pings = self.pings.iter().map(|log| log.duration);
+        let pauses = self.pauses.iter().map(|log| log.duration);
+        pings.chain(pauses).fold(f64::INFINITY, f64::min)
     }
 
     /// The words with which results name the conditions.
@@ -66,6 +50,20 @@ impl Measurements {
 
     /// What was read, what was skipped, and what the logs cannot show.
     pub fn notes(&self, base: &BaseConditions) -> Vec<String> {
+        let mut notes = Vec::new();
+        if let Some(log) = &self.pings {
+            notes.push(describe(log, &log.summary()));
+        }
+        if let Some(log) = &self.pauses {
+            notes.push(describe(log, &log.summary()));
+            if let Some(omitted) = log.longest(MAX_EVENTS + 1).get(MAX_EVENTS)
+                && omitted.length > SHORT_PAUSE_SECONDS
+            {
+                let length = short_duration(omitted.length);
+                notes.push(format!("Only pauses above {length} are replayed."));
+            }
+        }
+
         // With a probability of 95 %, a log contains an event that is expected three times in it.
         let rarest = short_duration(self.duration() / 3.0);
         let mut missing = vec![format!("events that occur less than once in {rarest}")];
@@ -79,14 +77,7 @@ impl Measurements {
         missing.push(
             if self.pauses.is_some() { "a frozen machine" } else { "pauses (add --gc)" }.to_owned(),
         );
-        let mut notes = self.summaries();
-        let longest_omitted = self
-            .pauses
-            .as_ref()
-            .and_then(|log| log.longest(MAX_EVENTS + 1).into_iter().nth(MAX_EVENTS));
-        if let Some(pause) = longest_omitted.filter(|pause| pause.length > SHORT_PAUSE_SECONDS) {
-            notes.push(format!("Only pauses above {} are replayed.", short_duration(pause.length)));
-        }
+
         let mut limits =
             format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
         if base.has_faults() {
@@ -106,91 +97,110 @@ impl Measurements {
         let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
         let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n");
         let mut replays = Vec::new();
+
         if let Some(log) = &self.pings {
-            let (outages, other_losses) = log.outages(MAX_OUTAGES);
+            let (outages, mut single_losses) = log.outages(MAX_OUTAGES);
             let (slow, latencies) = log.slow_replies(MAX_EVENTS);
-            let (lossy, losses_in_periods): (Vec<_>, Vec<_>) =
-                log.lossy_periods().into_iter().take(MAX_EVENTS).unzip();
             let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
-            let single_losses = other_losses - losses_in_periods.iter().sum::<usize>();
+            let mut lossy = Vec::new();
+            for period in log.lossy_periods().into_iter().take(MAX_EVENTS) {
+                single_losses -= period.single_losses;
+                lossy.push(period.event);
+            }
+            let events = [outages, slow, lossy, gaps].map(with_few_sources).concat();
+            replays.push(Replay { name: log.name(), period: log.duration, events });
+
             // One more loss is counted, so that no result relies on every single heartbeat.
             let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
             text += &format!("latency = {}\n", distribution(&latencies));
             text += &format!("loss = {loss}\nsingle_losses = {single_losses}\n");
-            replays.push((
-                log.name(),
-                log.duration,
-                [outages, slow, lossy, gaps].map(with_few_sources).concat(),
-            ));
         } else {
             text += &base.network();
         }
         text += &base.faults();
+
         if let Some(log) = &self.pauses {
             let long =
                 log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
-            let pauses = log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS));
-            replays.push((log.name(), log.duration, with_few_sources(pauses)));
+            let events = with_few_sources(log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS)));
+            replays.push(Replay { name: log.name(), period: log.duration, events });
         }
-        if let Some((start, duration)) = self.common_period() {
-            let events = replays.into_iter().flat_map(|(_, _, events)| events);
-            replays = vec![(
-                self.files(),
-                duration,
-                events.filter_map(|event| event.since(start)).collect(),
-            )];
+
+        // Logs of the same period become one fault, in which their events coincide as they did.
+        if let Some((start, period)) = self.common_period() {
+            let mut events = Vec::new();
+            for mut event in replays.into_iter().flat_map(|replay| replay.events) {
+                let Some(time) = event.start.time else { continue };
+                event.start.at = time.unix - start;
+                events.push(event);
+            }
+            replays = vec![Replay { name: self.files(), period, events }];
         }
-        text.extend(
-            replays.into_iter().map(|(name, period, events)| replay(&name, "each", period, events)),
-        );
+        text.extend(replays.into_iter().map(Replay::into_toml));
         text
     }
 
-    /// The start and the length of the period, if both logs cover about the same one.
-    fn common_period(&self) -> Option<(Timestamp, f64)> {
-        let (pings, pauses) = (self.pings.as_ref()?, self.pauses.as_ref()?);
-        let (one, other) = (pings.period?, pauses.period?);
-        let start = Timestamp { unix: one.from.unix.min(other.from.unix), ..one.from };
-        let duration = one.until.unix.max(other.until.unix) - start.unix + pings.interval();
-        (pings.duration.min(pauses.duration) >= MIN_OVERLAP * duration).then_some((start, duration))
+    /// The start in Unix time and the length of the period, if both logs cover about the same one.
+    fn common_period(&self) -> Option<(f64, f64)> {
+        let pings = self.pings.as_ref()?;
+        let of_pings = pings.period?;
+        let of_pauses = self.pauses.as_ref()?.period?;
+
+        let start = of_pings.from.unix.min(of_pauses.from.unix);
+        let length = of_pings.until.unix.max(of_pauses.until.unix) - start + pings.interval();
+        (self.duration() >= MIN_OVERLAP * length).then_some((start, length))
     }
 }
 
-impl LogEvent {
-    /// The event in a log that begins at `start`; `None` if it has no time by the wall clock.
-    pub(super) fn since(mut self, start: Timestamp) -> Option<LogEvent> {
-        self.start.at = self.start.time?.unix - start.unix;
-        Some(self)
-    }
+/// The name of a log, what was read from it, and what was skipped.
+fn describe<T>(log: &Log<T>, summary: &str) -> String {
+    format!("{}: {summary} {}", log.name(), log.notes.join(" ")).trim_end().to_owned()
 }
 
 /// Keeps the sources only of the worst events.
 fn with_few_sources(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
     sort_by_number(&mut events, |event| -event.severity());
-    events.iter_mut().skip(DESCRIBED_EVENTS).for_each(|event| event.source.clear());
+    for event in events.iter_mut().skip(DESCRIBED_EVENTS) {
+        event.source.clear();
+    }
     events
 }
 
-/// A fault that replays events, as TOML.
-pub(super) fn replay(name: &str, nodes: &str, period: f64, mut events: Vec<LogEvent>) -> String {
-    sort_by_number(&mut events, |event| event.start.at);
-    let row = |event: &LogEvent| {
-        let (at, length) = (duration(event.start.at.min(period)), duration(event.length));
-        let mut keys = vec![format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word())];
-        keys.extend(event.latency.map(|latency| format!("latency = {}", duration(latency))));
-        keys.extend(event.loss.map(|loss| format!("loss = {loss:.6}")));
-        keys.extend(
-            (!event.source.is_empty()).then(|| format!("source = {}", quoted(&event.source))),
-        );
-        format!("{{ {} }}", keys.join(", "))
-    };
-    format!(
-        "\n[[faults]]\nname = {}\nkind = \"replay\"\nnodes = \"{nodes}\"\nperiod = {}\n\
-         events = {}\n",
-        quoted(name),
-        duration(period.max(1.0)),
-        list(events.iter().map(row))
-    )
+/// A fault that replays the events of a log.
+struct Replay {
+    name: String,
+    period: f64,
+    events: Vec<LogEvent>,
+}
+
+impl Replay {
+    fn into_toml(mut self) -> String {
+        sort_by_number(&mut self.events, |event| event.start.at);
+        let mut rows = Vec::new();
+        for event in self.events {
+            let at = duration(event.start.at.min(self.period));
+            let length = duration(event.length);
+            let mut keys = format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word());
+            if let Some(latency) = event.latency {
+                keys += &format!(", latency = {}", duration(latency));
+            }
+            if let Some(loss) = event.loss {
+                keys += &format!(", loss = {loss:.6}");
+            }
+            if !event.source.is_empty() {
+                keys += &format!(", source = {}", quoted(&event.source));
+            }
+            rows.push(format!("{{ {keys} }}"));
+        }
+
+        format!(
+            "\n[[faults]]\nname = {}\nkind = \"replay\"\nnodes = \"each\"\nperiod = {}\n\
+             events = {}\n",
+            quoted(&self.name),
+            duration(self.period.max(1.0)),
+            list(rows.into_iter())
+        )
+    }
 }
 
 /// A distribution that has the quantiles of these sorted latencies, and is uniform between them.
@@ -199,24 +209,24 @@ fn distribution(latencies: &[f64]) -> String {
     let quantile =
         |level: f64| duration(latencies[libm::ceil(level * (latencies.len() - 1) as f64) as usize]);
     let part = |levels: &[f64]| {
-        let (weight, min, max) =
-            (precise_number(levels[1] - levels[0]), quantile(levels[0]), quantile(levels[1]));
-        match min == max {
-            true => format!("{{ weight = {weight}, kind = \"constant\", value = {min} }}"),
-            false => {
-                format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}")
-            }
+        let weight = precise_number(levels[1] - levels[0]);
+        let min = quantile(levels[0]);
+        let max = quantile(levels[1]);
+        if min == max {
+            format!("{{ weight = {weight}, kind = \"constant\", value = {min} }}")
+        } else {
+            format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}")
         }
     };
     format!("{{ kind = \"mixture\", parts = {} }}", list(LEVELS.windows(2).map(part)))
 }
 
 /// A positive duration in whole microseconds, as TOML.
-pub(super) fn duration(seconds: f64) -> String {
+fn duration(seconds: f64) -> String {
     format!("\"{}\"", Span::from_nanos(1000).times(libm::round(seconds * 1e6).max(1.0) as u64))
 }
 
-pub(super) fn quoted(text: &str) -> String {
+fn quoted(text: &str) -> String {
     toml::Value::from(text).to_string()
 }
 

@@ -45,6 +45,7 @@ impl PauseLog {
         } else {
             jvm::read(file, text)?
         };
+
         if log.entries.is_empty() {
             let help = "start HotSpot with -Xlog:gc*,safepoint:file=gc.log:time (Java 8: \
                 -Xloggc:gc.log), or a Go program with GODEBUG=gctrace=1; or save a histogram from \
@@ -66,7 +67,8 @@ impl PauseLog {
 
     /// What the log contains, in a few sentences.
     pub(super) fn summary(&self) -> String {
-        let (count, longest) = (self.entries.len(), &self.longest(1)[0]);
+        let count = self.entries.len();
+        let longest = &self.longest(1)[0];
         format!(
             "{count} pause{} in {}. Longest pause: {} {}.",
             if count == 1 { "" } else { "s" },

@@ -24,12 +24,14 @@ pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
 
 #[derive(Default)]
 struct Reader {
+    /// Whether the log has sequence numbers. Otherwise it comes from Windows.
     is_numbered: bool,
     /// The output of the current `ping` command, and the address from which its replies come.
     command: PingSeries,
     address: Option<IpAddr>,
     finished: Vec<PingSeries>,
     finished_pings: usize,
+    /// The numbers of the lines that are incomplete.
     damaged: Vec<usize>,
 }
 
@@ -46,18 +48,23 @@ impl Reader {
             self.address = None;
         }
 
-        let (sequence, round_trip) = (sequence_number(line), round_trip(line));
+        let sequence = sequence_number(line);
+        let round_trip = round_trip(line);
         let entry = Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
-        if line.contains("PING ") && line.contains("bytes") || line.contains("PING6(") {
+        let is_heading =
+            (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(");
+
+        if is_heading {
             self.finish_command();
             // Only Linux counts from 1. It has no colon after the address.
-            self.command.first_sequence =
-                Some(i64::from(!line.contains("): ") && !line.contains("PING6(")));
+            let is_linux = !line.contains("): ") && !line.contains("PING6(");
+            self.command.first_sequence = Some(if is_linux { 1 } else { 0 });
             self.command.host =
                 after(line, "PING ").and_then(first_word).unwrap_or_default().to_owned();
         } else if line.contains(" packets transmitted") {
             self.read_statistics(line, number);
         } else if line.contains("ping: send") {
+            // A ping that could not be sent counts as lost.
             self.command.entries.push(entry);
         } else if line.contains("ping: ")
             && sequence.is_none()
@@ -77,7 +84,9 @@ impl Reader {
         } else if round_trip.is_none() && is_reply(line) {
             self.damaged.push(number);
             // Without the next field, the sequence number may be incomplete.
-            if let Some(sequence) = sequence.filter(|_| line.contains(" ttl")) {
+            if let Some(sequence) = sequence
+                && line.contains(" ttl")
+            {
                 self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
             }
         } else if let Some(sequence) = sequence {
@@ -90,13 +99,16 @@ impl Reader {
             self.check_address(line, &entry)?;
             self.command.entries.push(entry);
         }
+
         Refusal::check_size(self.finished_pings + self.command.entries.len(), number)
     }
 
-    /// The replies of one host would hide the outages of another one.
+    /// Refuses a reply of a second host, because its replies would hide the outages of the first.
     fn check_address(&mut self, line: &str, entry: &Entry) -> Result<(), Refusal> {
-        let mut words = line.split_whitespace().rev().filter(|_| entry.round_trip.is_some());
-        let address = words.find_map(|word| {
+        if entry.round_trip.is_none() {
+            return Ok(());
+        }
+        let address = line.split_whitespace().rev().find_map(|word| {
             word.trim_end_matches([':', ',']).trim_matches(['(', ')']).parse().ok()
         });
         match address {
@@ -111,11 +123,13 @@ impl Reader {
     fn read_statistics(&mut self, line: &str, number: usize) -> Option<()> {
         let (before, rest) = line.split_once(" packets transmitted, ")?;
         let sent: usize = before.rsplit(' ').next()?.parse().ok()?;
-        let total = after(rest, "time ")
-            .and_then(leading_duration)
-            .filter(|total| *total > 0.0 && sent > 1);
-        self.command.interval = total.map(|total| total / (sent - 1) as f64);
-        self.command.add_statistics(sent, leading_number(rest)?.0 as usize, number);
+        self.command.interval = match after(rest, "time ").and_then(leading_duration) {
+            Some(total) if total > 0.0 && sent > 1 => Some(total / (sent - 1) as f64),
+            _ => None,
+        };
+
+        let (received, _) = leading_number(rest)?;
+        self.command.add_statistics(sent, received as usize, number);
         self.finish_command();
         Some(())
     }
@@ -124,7 +138,9 @@ impl Reader {
         let command = std::mem::take(&mut self.command);
         self.address = None;
         self.finished_pings += command.entries.len();
-        self.finished.extend(Some(command).filter(|command| !command.entries.is_empty()));
+        if !command.entries.is_empty() {
+            self.finished.push(command);
+        }
     }
 }
 

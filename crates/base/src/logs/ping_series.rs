@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::timestamp::DAY;
-use super::{Begins, Ping, PingLog, Position, Timestamp, file_error, median};
+use super::{Begins, MIN_INTERVAL_SECONDS, Ping, PingLog, Position, Timestamp, file_error, median};
 use crate::config::FileError;
 use crate::units::range::TimeRange;
 
@@ -19,6 +19,10 @@ const MAX_PINGS: usize = 10_000_000;
 const SECONDS_PER_WINDOWS_LOSS: f64 = 5.0;
 /// `ping -c` waits this long at its end, if it has no reply.
 const SECONDS_UNTIL_EXIT: f64 = 10.0;
+/// A lost ping accounts for up to this many usual intervals.
+const INTERVALS_PER_LOSS: f64 = 1.1;
+/// If a time stamp goes back by more than this, the clock was set back.
+const CLOCK_STEP_SECONDS: f64 = 1.0;
 
 /// Pings that one command has sent to one host.
 #[derive(Default)]
@@ -52,6 +56,19 @@ pub(super) enum Stamp {
     Date(Timestamp),
     /// Seconds since midnight.
     TimeOfDay(f64),
+}
+
+/// A ping whose reply has a time stamp.
+struct TimedPing {
+    /// Its index among the entries of its series.
+    index: usize,
+    sent: f64,
+}
+
+impl TimedPing {
+    fn mean_interval_until(&self, later: &TimedPing) -> f64 {
+        (later.sent - self.sent) / (later.index - self.index) as f64
+    }
 }
 
 /// Why a log is not read. Skipping the line could hide a silence.
@@ -124,14 +141,16 @@ impl Stamp {
         if let Some((time, _)) = Timestamp::leading(line) {
             return Some(Stamp::Date(time));
         }
+
         // A clock with 12 hours would jump.
-        let mut words = line
-            .split_whitespace()
-            .take(4)
-            .filter(|_| !line.contains(" AM") && !line.contains(" PM"));
+        if line.contains(" AM") || line.contains(" PM") {
+            return None;
+        }
+        // On the first day of 1970, the Unix time is the time since midnight.
+        let mut words = line.split_whitespace().take(4).filter(|word| word.contains(':'));
         words.find_map(|word| {
-            let text = word.contains(':').then(|| format!("1970-01-01 {word}"))?;
-            Some(Stamp::TimeOfDay(Timestamp::leading(&text)?.0.unix))
+            let (time, _) = Timestamp::leading(&format!("1970-01-01 {word}"))?;
+            Some(Stamp::TimeOfDay(time.unix))
         })
     }
 }
@@ -141,18 +160,21 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     let mut log = PingLog::new(file);
     let hosts = series.iter().map(|one| &one.host).filter(|host| !host.is_empty());
     let hosts = hosts.collect::<BTreeSet<_>>().len();
+
     let mut last_host = String::new();
     for one in with_loops_joined(series) {
         let is_same_host = one.host == last_host || one.host.is_empty();
         last_host.clone_from(&one.host);
         one.append_to(&mut log, if is_same_host { Begins::Command } else { Begins::Host });
     }
+
     if hosts > 1 {
         log.notes.push(format!("The pings to {hosts} hosts are joined."));
     } else {
-        let times = || log.entries.iter().filter_map(|ping| ping.sent.time);
-        log.period =
-            times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
+        let mut times = log.entries.iter().filter_map(|ping| ping.sent.time);
+        if let Some(from) = times.next() {
+            log.period = Some(TimeRange { from, until: times.next_back().unwrap_or(from) });
+        }
     }
     log
 }
@@ -178,43 +200,49 @@ impl PingSeries {
         !self.entries.iter().any(Entry::has_reply)
     }
 
-    /// The index of the entry with this sequence number. `None` if the number has jumped back.
+    /// The index of the entry with this sequence number, which is negative for a ping before the
+    /// first entry. `None` if the number has jumped back.
     fn index_of(&self, sequence: i64) -> Option<i64> {
         let count = self.entries.len() as i64;
         let expected = (self.first_sequence.unwrap_or(sequence) + count) % SEQUENCE_NUMBERS;
         let ahead = (sequence - expected).rem_euclid(SEQUENCE_NUMBERS);
         if ahead >= SEQUENCE_NUMBERS - MAX_LATE {
+            // The number is a little behind, so this is a late reply.
             Some(count + ahead - SEQUENCE_NUMBERS)
+        } else if sequence >= expected || ahead < MAX_LATE {
+            // The number has gone up, or has just wrapped around.
+            Some(count + ahead)
         } else {
-            (sequence >= expected || ahead < MAX_LATE).then_some(count + ahead)
+            None
         }
     }
 
-    fn is_answered(&self, index: i64) -> bool {
-        usize::try_from(index)
-            .ok()
-            .and_then(|index| self.entries.get(index))
-            .is_some_and(Entry::has_reply)
+    /// Whether `entry` is a reply to a ping that already has one.
+    fn is_second_reply(&self, index: i64, entry: &Entry) -> bool {
+        let Ok(index) = usize::try_from(index) else { return false };
+        entry.has_reply() && self.entries.get(index).is_some_and(Entry::has_reply)
     }
 
     /// Whether a line shows that the command was started again.
     pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
         sequence <= 1
-            && self
-                .index_of(sequence)
-                .is_none_or(|index| entry.has_reply() && self.is_answered(index))
+            && self.index_of(sequence).is_none_or(|index| self.is_second_reply(index, entry))
     }
 
     /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
     pub(super) fn add(&mut self, sequence: i64, entry: Entry) -> Result<(), Refusal> {
-        let first =
-            self.first_sequence.filter(|first| *first <= sequence || !self.entries.is_empty());
-        self.first_sequence = first.or(Some(sequence));
-        let index = self
-            .index_of(sequence)
-            .filter(|index| !(entry.has_reply() && self.is_answered(*index)));
-        // An excerpt can begin with late replies.
-        let Ok(index) = usize::try_from(index.ok_or(Refusal::OutOfOrder)?) else { return Ok(()) };
+        let first = self.first_sequence.get_or_insert(sequence);
+        if self.entries.is_empty() && sequence < *first {
+            *first = sequence;
+        }
+
+        let index = self.index_of(sequence).ok_or(Refusal::OutOfOrder)?;
+        if self.is_second_reply(index, &entry) {
+            return Err(Refusal::OutOfOrder);
+        }
+        // An excerpt can begin with late replies, whose index is negative.
+        let Ok(index) = usize::try_from(index) else { return Ok(()) };
+
         self.add_losses_until(index + 1, entry.line);
         Refusal::check_size(index + 1, entry.line)?;
         if entry.has_reply() {
@@ -232,6 +260,7 @@ impl PingSeries {
         if replies == received {
             return self.add_losses_until(sent, line);
         }
+
         let Some(first) = self.first_sequence else { return };
         // This takes the first ping for number 1, as on Linux. Where it has number 0, one loss too
         // many is left.
@@ -252,53 +281,64 @@ impl PingSeries {
 
     /// How long a lost ping holds up the next one, if the command waits for each reply.
     fn seconds_per_loss(&self) -> Option<f64> {
-        match self.first_sequence {
-            _ if self.is_loop => Some(SECONDS_UNTIL_EXIT + 1.0),
-            None => Some(SECONDS_PER_WINDOWS_LOSS),
-            Some(_) => None,
+        if self.is_loop {
+            Some(SECONDS_UNTIL_EXIT + 1.0)
+        } else if self.first_sequence.is_none() {
+            Some(SECONDS_PER_WINDOWS_LOSS)
+        } else {
+            None
         }
     }
 
-    /// The indices of the replies that have a time stamp, each with the time at which its ping was
-    /// sent.
-    fn known_times(&self) -> Vec<(usize, f64)> {
-        let mut known: Vec<(usize, f64)> = Vec::new();
+    fn timed_pings(&self) -> Vec<TimedPing> {
+        let mut timed: Vec<TimedPing> = Vec::new();
         for (index, entry) in self.entries.iter().enumerate() {
             let (Some(stamp), Some(round_trip)) = (entry.stamp, entry.round_trip) else { continue };
-            let received = match (stamp, known.last()) {
+            let received = match (stamp, timed.last()) {
                 (Stamp::Date(time), _) => time.unix,
-                (Stamp::TimeOfDay(time), Some((_, last))) => {
-                    time + libm::round((last - time) / DAY) * DAY
+                // Without a date, the day is the one that is closest to the last ping.
+                (Stamp::TimeOfDay(time), Some(last)) => {
+                    time + libm::round((last.sent - time) / DAY) * DAY
                 }
                 (Stamp::TimeOfDay(time), None) => time,
             };
-            known.push((index, received - round_trip));
+            timed.push(TimedPing { index, sent: received - round_trip });
         }
-        known
+        timed
     }
 
     /// For each ping, the time until the next one. `None` if the log does not show it.
-    fn intervals(&self, known: &[(usize, f64)]) -> Option<Vec<f64>> {
-        let between =
-            |from: &(usize, f64), to: &(usize, f64)| (to.1 - from.1) / (to.0 - from.0) as f64;
-        let mean = known.first().zip(known.last()).map(|(first, last)| between(first, last));
-        let mean = mean.filter(|mean| *mean > 0.0).or(self.interval)?;
-        // The median is zero if the time stamps are coarser than the interval.
-        let usual = median(known.windows(2).map(|pair| between(&pair[0], &pair[1])));
-        let usual = usual.filter(|usual| *usual > 0.005).unwrap_or(mean);
+    fn intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
+        let neighbours = timed.iter().zip(timed.iter().skip(1));
+        let mean = match timed {
+            [first, .., last] if first.sent < last.sent => first.mean_interval_until(last),
+            _ => self.interval?,
+        };
+        let usual =
+            match median(neighbours.clone().map(|(one, next)| one.mean_interval_until(next))) {
+                Some(median) if median > MIN_INTERVAL_SECONDS => median,
+                _ => mean,
+            };
+
         let wait = self.seconds_per_loss().unwrap_or_default();
         let assumed = |entry: &Entry| if entry.has_reply() { usual } else { usual.max(wait) };
         let mut intervals: Vec<f64> = self.entries.iter().map(assumed).collect();
-        // The usual interval remains where the clock was set back.
-        for pair in known.windows(2).filter(|pair| pair[0].1 <= pair[1].1 + 1.0) {
-            let (reply, lost) = (pair[0].0, pair[0].0 + 1..pair[1].0);
-            let elapsed = (pair[1].1 - pair[0].1).max(0.0);
+
+        // Between two time stamps, the time that has really passed replaces the assumption.
+        for (reply, next) in neighbours {
+            if reply.sent > next.sent + CLOCK_STEP_SECONDS {
+                continue;
+            }
+            let elapsed = (next.sent - reply.sent).max(0.0);
+            let lost = reply.index + 1..next.index;
+            let lost_count = lost.len() as f64;
+
             // The time that lost pings do not explain is a gap after the reply.
-            let explained = lost.len() as f64 * (1.1 * usual + wait);
-            intervals[reply] =
-                (elapsed - explained).max(usual.min(elapsed / (lost.len() + 1) as f64));
-            let each = (elapsed - intervals[reply]) / lost.len() as f64;
-            intervals[lost].fill(each);
+            let explained = lost_count * (INTERVALS_PER_LOSS * usual + wait);
+            let equal_share = elapsed / (lost_count + 1.0);
+            let after_reply = (elapsed - explained).max(usual.min(equal_share));
+            intervals[reply.index] = after_reply;
+            intervals[lost].fill((elapsed - after_reply) / lost_count);
         }
         Some(intervals)
     }
@@ -318,22 +358,29 @@ impl PingSeries {
     }
 
     fn append_to(self, log: &mut PingLog, mut begins: Begins) {
-        let known = self.known_times();
-        let mut intervals = self.intervals(&known).unwrap_or_else(|| {
+        let timed = self.timed_pings();
+        let mut intervals = self.intervals(&timed).unwrap_or_else(|| {
             let (intervals, note) = self.assumed_intervals();
             if !self.is_silent() && !log.notes.contains(&note) {
                 log.notes.push(note);
             }
             intervals
         });
-        if let Some(last) =
-            intervals.last_mut().filter(|_| self.is_silent() && self.seconds_per_loss().is_none())
+        if self.is_silent()
+            && self.seconds_per_loss().is_none()
+            && let Some(last) = intervals.last_mut()
         {
             *last += SECONDS_UNTIL_EXIT;
         }
-        let mut next_time = known.first().and_then(|(first, _)| {
-            Some(self.entries[*first].sent_at()?.plus(-intervals[..*first].iter().sum::<f64>()))
-        });
+
+        // Pings without a date get one by counting from a ping that has one.
+        let mut next_time = None;
+        if let Some(first) = timed.first()
+            && let Some(sent) = self.entries[first.index].sent_at()
+        {
+            let since_start: f64 = intervals[..first.index].iter().sum();
+            next_time = Some(sent.plus(-since_start));
+        }
         for (entry, interval) in self.entries.iter().zip(intervals) {
             let time = entry.sent_at().or(next_time);
             let sent = Position { at: log.duration, time, line: Some(entry.line), file: 0 };

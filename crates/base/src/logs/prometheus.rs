@@ -39,6 +39,7 @@ impl Series {
         self.label("__name__")
     }
 
+    /// The labels that identify the machine.
     fn machine(&self) -> Vec<(&String, &String)> {
         self.metric.iter().filter(|(label, _)| !DETAIL_LABELS.contains(&label.as_str())).collect()
     }
@@ -47,11 +48,12 @@ impl Series {
     fn counts(&self) -> impl Iterator<Item = (f64, f64)> {
         self.values.iter().filter_map(|(time, value)| {
             let value = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
-            ((0.0..1e18).contains(&value) && (0.0..1e10).contains(time)).then_some((*time, value))
+            let is_plausible = (0.0..1e18).contains(&value) && (0.0..1e10).contains(time);
+            is_plausible.then_some((*time, value))
         })
     }
 
-    /// Those that can be seconds.
+    /// The times and values, without values that are too large to be seconds.
     fn samples(&self) -> impl Iterator<Item = (f64, f64)> {
         self.counts().filter(|(_, value)| *value < 1e9)
     }
@@ -89,19 +91,17 @@ fn select<'a, T>(
     names: &[&str],
     log: &mut Log<T>,
 ) -> Result<Vec<Vec<&'a Series>>, FileError> {
+    // Of the phases of a probe, only the round trip matters.
     let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
-    let Some(name) =
-        names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name))
-    else {
-        return Err(file_error(
-            &log.name(),
-            "holds no suitable series",
-            &format!("query {}", names.join(" or ")),
-        ));
+    let is_present = |name: &str| usable().any(|series| series.name() == name);
+    let Some(name) = names.iter().chain(&[""]).find(|name| is_present(name)) else {
+        let help = format!("query {}", names.join(" or "));
+        return Err(file_error(&log.name(), "holds no suitable series", &help));
     };
     if name.is_empty() {
         log.notes.push(format!("Its series have no name: they are read as {}.", names[0]));
     }
+
     let mut machines: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
     for series in usable().filter(|series| series.name() == *name) {
         machines.entry(series.machine()).or_default().push(series);
@@ -116,27 +116,35 @@ fn select<'a, T>(
 
 fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
     let times = sorted(machine.iter().flat_map(|series| series.counts()).map(|(time, _)| time));
-    let [from, until] =
-        [times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 });
+    let from = Timestamp { unix: *times.first()?, offset: 0.0 };
+    let until = Timestamp { unix: *times.last()?, offset: 0.0 };
     Some(TimeRange { from, until })
 }
 
 /// Reads each sample as a ping.
 pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
-    let (all, mut log, mut missing) = (read_series(file, text)?, PingLog::new(file), 0.0);
-    let mut has_guessed = false;
+    let all = read_series(file, text)?;
+    let mut log = PingLog::new(file);
+    let machines =
+        select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?;
+    // In reverse, so that the map keeps the first such series of each machine.
     let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
     let successes: BTreeMap<_, _> = successes.map(|series| (series.machine(), series)).collect();
-    for series in
-        select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat()
-    {
-        let success = successes.get(&series.machine()).copied();
-        let failures =
-            success.into_iter().flat_map(Series::samples).filter(|(_, value)| *value == 0.0);
-        let failures = sorted(failures.map(|(time, _)| time));
-        let timeout =
-            probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());
-        has_guessed |= timeout.is_some();
+
+    let mut has_guessed = false;
+    let mut missing = 0.0;
+    for series in machines.concat() {
+        // `probe_success` says when probes failed. Without it, their timeout must be guessed.
+        let mut failures = Vec::new();
+        let mut timeout = None;
+        if let Some(success) = successes.get(&series.machine()) {
+            let failed = success.samples().filter(|(_, value)| *value == 0.0);
+            failures = sorted(failed.map(|(time, _)| time));
+        } else if series.label("phase").is_empty() {
+            timeout = probe_timeout(series);
+            has_guessed |= timeout.is_some();
+        }
+
         let interval = series.step();
         let mut begins = Begins::Host;
         for (time, value) in series.samples() {
@@ -157,11 +165,13 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             begins = Begins::Nothing;
             log.duration += interval;
         }
-        if let Some(TimeRange { from: first, until: last }) = period_of(&[series]) {
-            missing += libm::round((last.unix - first.unix) / interval) + 1.0
-                - series.samples().count() as f64;
+
+        if let Some(period) = period_of(&[series]) {
+            let expected = libm::round((period.until.unix - period.from.unix) / interval) + 1.0;
+            missing += expected - series.samples().count() as f64;
         }
     }
+
     if has_guessed {
         log.notes.push(
             "The longest probes seem to have timed out and count as lost; add probe_success to be \
@@ -186,8 +196,8 @@ fn probe_timeout(series: &Series) -> Option<f64> {
 
 /// By how much the counters of histograms have grown.
 fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
-    let (mut histograms, mut machines) =
-        (Histograms::default(), BTreeMap::<_, Vec<&Series>>::new());
+    let mut histograms = Histograms::default();
+    let mut machines: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
     for series in all {
         if series.name().is_empty() {
             let help = "query the counters without rate() or sum(), such as \
@@ -202,6 +212,7 @@ fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
         histograms.add(series.name(), series.label("le"), increases.sum());
         machines.entry(series.machine()).or_default().push(series);
     }
+
     let periods = machines.values().filter_map(|machine| period_of(machine));
     histograms.seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
     Ok(histograms)
@@ -210,31 +221,37 @@ fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
 /// Reads each new maximum as a pause, or each increase of the sum.
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     const SUM: &str = "jvm_gc_pause_seconds_sum";
-    let (all, mut log) = (read_series(file, text)?, PauseLog::new(file));
+    let all = read_series(file, text)?;
     if all.iter().any(|series| !series.label("le").is_empty()) {
         return histograms(file, &all)?.to_pauses(file);
     }
+
+    let mut log = PauseLog::new(file);
     let machines =
         select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
-    let (is_sum, step) = (machines[0][0].name() == SUM, machines[0][0].step());
+    let is_sum = machines[0][0].name() == SUM;
+    let step = machines[0][0].step();
+
     for machine in machines {
         let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
         for series in machine {
-            let cause = Some(series.label("action")).filter(|action| !action.is_empty());
-            let cause =
-                printable(cause.map_or("GC", |action| action.trim_start_matches("end of ")));
+            let cause = match series.label("action") {
+                "" => "GC",
+                action => action.trim_start_matches("end of "),
+            };
             let mut previous = 0.0;
             for (time, value) in series.samples() {
                 // A sum starts at zero after a restart, and a series appears with its first pause.
                 let length = if is_sum && value >= previous { value - previous } else { value };
-                if value != previous && length > 0.0 && !(is_sum && time == first.unix) {
+                let is_before_log = is_sum && time == first.unix;
+                if value != previous && length > 0.0 && !is_before_log {
                     let at = log.duration + step + time - first.unix;
                     let end =
                         Position { at, time: Timestamp::from_unix(time), ..Position::default() };
                     log.entries.push(LoggedPause {
                         start: end.plus(-length),
                         length,
-                        cause: cause.clone(),
+                        cause: printable(cause),
                     });
                 }
                 previous = value;
@@ -243,12 +260,12 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
         log.duration += step + last.unix - first.unix;
     }
     sort_by_number(&mut log.entries, |entry| entry.start.at);
-    log.notes.push(match is_sum {
-        true => format!(
-            "All pauses within {} count as one; jvm_gc_pause_seconds_max is more exact.",
-            short_duration(step)
-        ),
-        false => format!("It shows at most one pause of each kind in {}.", short_duration(step)),
+
+    let step = short_duration(step);
+    log.notes.push(if is_sum {
+        format!("All pauses within {step} count as one; jvm_gc_pause_seconds_max is more exact.")
+    } else {
+        format!("It shows at most one pause of each kind in {step}.")
     });
     Ok(log)
 }

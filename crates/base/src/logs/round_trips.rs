@@ -1,8 +1,13 @@
 //! What pings say about a network: latency, single losses, outages and slow replies.
 
-use super::{Log, LogEntry, LogEvent, Position, file_error, median, ping, prometheus, sorted};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::{
+    Log, LogEntry, LogEvent, MIN_INTERVAL_SECONDS, Position, ReplayKind, file_error, median, ping,
+    prometheus, sorted,
+};
 use crate::config::FileError;
-use crate::logs::ReplayKind;
 use crate::statistics::TAIL;
 use crate::statistics::special::poisson_limits;
 use crate::units::numbers::{counted, short_duration, sort_by_number};
@@ -13,8 +18,12 @@ const SLOW_SECONDS: f64 = 0.05;
 /// Losses are a lossy period if chance would bring them so close together in fewer than this share
 /// of all logs.
 const MAX_CHANCE: f64 = 0.001;
-/// So are at least this many separate losses, at most this far apart.
+/// Such a period needs at least this many single losses.
+const MIN_SINGLE_LOSSES: usize = 3;
+/// This many separate losses are a lossy period, too, if they are dense: much closer to each other
+/// than on average, and at most a minute apart.
 const LOSSES_OF_A_PERIOD: usize = 6;
+const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
 const MAX_SECONDS_BETWEEN_LOSSES: f64 = 60.0;
 
 /// Fewer single losses do not show how often chance brings several in a row.
@@ -39,11 +48,11 @@ pub struct Ping {
     pub(crate) interval: f64,
     /// `None` if it was lost.
     pub(crate) round_trip: Option<f64>,
-    /// What begins with it.
+    /// Whether it is the first ping of a command or of a host.
     pub(crate) begins: Begins,
 }
 
-/// The parts of a log.
+/// The part of a log that begins with a ping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Begins {
     Nothing,
@@ -51,6 +60,13 @@ pub(crate) enum Begins {
     Command,
     /// The pings to another host.
     Host,
+}
+
+/// A period in which losses are much more frequent than on average.
+pub(super) struct LossyPeriod {
+    pub event: LogEvent,
+    /// How many of its losses hit only one ping.
+    pub single_losses: usize,
 }
 
 impl LogEntry for Ping {
@@ -81,32 +97,47 @@ impl PingLog {
     /// started `ping` again.
     pub fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
         const MAX_SECONDS: f64 = 600.0;
-        let (mut gaps, mut last_dated) = (Vec::new(), None::<Position>);
-        for (index, pair) in self.entries.windows(2).enumerate().filter(|_| self.period.is_some()) {
-            last_dated = Some(pair[0].sent).filter(|sent| sent.time.is_some()).or(last_dated);
-            let missing = |from: Position| {
-                Some(pair[1].sent.time?.unix - from.time?.unix - (pair[1].sent.at - from.at))
-            };
-            gaps.extend(
-                last_dated
-                    .filter(|_| is_boundary(&pair[0], &pair[1]))
-                    .and_then(missing)
-                    .map(|gap| (index, gap)),
-            );
+        if self.period.is_none() {
+            return;
         }
-        // A loop may wait between its commands.
-        let usual =
-            median(gaps.iter().map(|(_, gap)| *gap)).filter(|_| gaps.len() > 2).unwrap_or_default();
-        let (mut gaps, mut added, mut skipped) = (gaps.into_iter().peekable(), 0.0, 0.0);
-        for (index, ping) in self.entries.iter_mut().enumerate() {
-            ping.sent.at += added;
-            let usual = if ping.round_trip.is_some() { usual.max(0.0) } else { 0.0 };
-            match gaps.next_if(|(before, _)| *before == index).map(|(_, gap)| gap - usual) {
-                Some(gap) if gap > MAX_SECONDS && ping.round_trip.is_some() => skipped += gap,
-                Some(gap @ 1.0..) => (ping.interval, added) = (ping.interval + gap, added + gap),
-                _ => {}
+
+        // At each boundary, find out how much more time has passed than the pings account for.
+        let mut gaps = BTreeMap::new();
+        let mut last_dated = Position::default();
+        for (index, next) in self.entries.iter().skip(1).enumerate() {
+            let ping = &self.entries[index];
+            if ping.sent.time.is_some() {
+                last_dated = ping.sent;
+            }
+            if is_boundary(ping, next)
+                && let Some(from) = last_dated.time
+                && let Some(until) = next.sent.time
+            {
+                gaps.insert(index, until.unix - from.unix - (next.sent.at - last_dated.at));
             }
         }
+        // A loop may wait between its commands.
+        let usual_wait = match median(gaps.values().copied()) {
+            Some(median) if gaps.len() > 2 => median.max(0.0),
+            _ => 0.0,
+        };
+
+        let mut added = 0.0;
+        let mut skipped = 0.0;
+        for (index, ping) in self.entries.iter_mut().enumerate() {
+            ping.sent.at += added;
+            let Some(&gap) = gaps.get(&index) else { continue };
+            // After a lost ping, the whole gap counts, however long it is.
+            let has_reply = ping.round_trip.is_some();
+            let gap = if has_reply { gap - usual_wait } else { gap };
+            if has_reply && gap > MAX_SECONDS {
+                skipped += gap;
+            } else if gap >= 1.0 {
+                ping.interval += gap;
+                added += gap;
+            }
+        }
+
         self.duration += added;
         if skipped > 0.0 {
             self.notes.push(format!(
@@ -122,36 +153,24 @@ impl PingLog {
     }
 
     /// The median time of the replies.
-    pub(crate) fn usual_round_trip(&self) -> f64 {
+    fn usual_round_trip(&self) -> f64 {
         median(self.round_trips()).unwrap_or_default()
     }
 
     /// The usual time between two pings.
     pub(crate) fn interval(&self) -> f64 {
-        // The median is zero if the time stamps are coarser than the interval.
-        let median =
-            median(self.entries.iter().map(|ping| ping.interval)).filter(|median| *median > 0.005);
-        median.unwrap_or(self.duration / self.entries.len() as f64)
+        match median(self.entries.iter().map(|ping| ping.interval)) {
+            Some(median) if median > MIN_INTERVAL_SECONDS => median,
+            _ => self.duration / self.entries.len() as f64,
+        }
     }
 
     /// The groups of pings that were lost in a row.
-    pub(super) fn losses(&self) -> impl Iterator<Item = &[Ping]> {
+    fn losses(&self) -> impl Iterator<Item = &[Ping]> {
         let groups = self.entries.chunk_by(|a, b| {
             a.round_trip.is_none() == b.round_trip.is_none() && b.begins != Begins::Host
         });
         groups.filter(|group| group[0].round_trip.is_none())
-    }
-
-    /// Pings that were lost in a row, as an outage from the first of them until the next ping with
-    /// a reply.
-    pub(super) fn outage(&self, lost: &[Ping]) -> LogEvent {
-        let length = lost.iter().map(|ping| ping.interval).sum();
-        self.event(
-            ReplayKind::Outage,
-            lost[0].sent,
-            length,
-            &counted(lost.len() as f64, "lost ping"),
-        )
     }
 
     /// The groups of lost pings that are outages, the longest first. Packet loss also hits several
@@ -159,33 +178,33 @@ impl PingLog {
     fn unexplained_losses(&self) -> Vec<&[Ping]> {
         let mut groups = Vec::from_iter(self.losses());
         let periods = self.lossy_periods();
-        let loss_in_period = |lost: &[Ping]| {
-            let (period, _) = periods
-                .iter()
-                .find(|(one, _)| (0.0..one.length).contains(&(lost[0].sent.at - one.start.at)))?;
-            period.loss.map(|one_way| one_way * (2.0 - one_way))
-        };
-        let scattered = groups.iter().filter(|lost| loss_in_period(lost).is_none()).count();
-        let usual_loss = scattered as f64 / self.round_trips().count() as f64;
-        let losses = Vec::from_iter(
-            groups
-                .iter()
-                .filter(|lost| lost.len() == 1)
-                .map(|lost| loss_in_period(lost).unwrap_or(usual_loss)),
-        );
 
+        // The probability of a loss at the time of each single loss.
+        let scattered =
+            groups.iter().filter(|lost| loss_in_period(&periods, lost).is_none()).count();
+        let usual_loss = scattered as f64 / self.round_trips().count() as f64;
+        let mut probabilities = Vec::new();
+        for lost in groups.iter().filter(|lost| lost.len() == 1) {
+            probabilities.push(loss_in_period(&periods, lost).unwrap_or(usual_loss));
+        }
+
+        // Among groups of equal length, those in lossy periods are put down to chance first.
         groups.retain(|lost| lost.len() > 1);
         groups.sort_by_cached_key(|lost| {
-            (std::cmp::Reverse(lost.len()), loss_in_period(lost).is_none())
+            (Reverse(lost.len()), loss_in_period(&periods, lost).is_none())
         });
+        if probabilities.len() < LOSSES_FOR_RATE {
+            return groups;
+        }
+
+        // If significantly more groups have a length than chance explains, the rest are outages.
         let mut outages = Vec::new();
-        for alike in groups.chunk_by(|one, other| one.len() == other.len()) {
-            let further = (alike[0].len() - 1) as f64;
-            let expected: f64 = losses.iter().map(|loss| libm::pow(*loss, further)).sum();
-            if losses.len() < LOSSES_FOR_RATE {
-                outages.extend(alike);
-            } else if expected < poisson_limits(alike.len() as f64, TAIL).low {
-                outages.extend(&alike[expected as usize..]);
+        for equally_long in groups.chunk_by(|one, other| one.len() == other.len()) {
+            let further_losses = (equally_long[0].len() - 1) as f64;
+            let by_chance: f64 =
+                probabilities.iter().map(|loss| libm::pow(*loss, further_losses)).sum();
+            if by_chance < poisson_limits(equally_long.len() as f64, TAIL).low {
+                outages.extend(&equally_long[by_chance as usize..]);
             }
         }
         outages
@@ -196,75 +215,99 @@ impl PingLog {
         let mut outages = self.unexplained_losses();
         outages.truncate(limit);
         let interval = self.interval();
-        let event = |lost: &&[Ping]| {
-            // An outage may have begun right after the last reply. Several of about the same length
-            // show how long they are.
+
+        let mut events = Vec::new();
+        let mut other_losses = self.losses().flatten().count();
+        for lost in &outages {
+            // An outage lasts from its first lost ping until the next ping with a reply.
+            let length = lost.iter().map(|ping| ping.interval).sum();
+            let cause = counted(lost.len() as f64, "lost ping");
+            let mut event = self.event(ReplayKind::Outage, lost[0].sent, length, &cause);
+
+            // It may have begun right after the last reply. That is assumed, unless several
+            // outages of about the same length show how long they are.
             let similar = outages.iter().filter(|other| other.len().abs_diff(lost.len()) <= 1);
-            let margin = if similar.take(2).count() > 1 { 0.0 } else { interval };
-            let outage = self.outage(lost);
-            LogEvent { start: outage.start.plus(-margin), length: outage.length + margin, ..outage }
-        };
-        let lost = self.losses().flatten().count() - outages.iter().copied().flatten().count();
-        (outages.iter().map(event).collect(), lost)
+            if similar.take(2).count() == 1 {
+                event.start = event.start.plus(-interval);
+                event.length += interval;
+            }
+            events.push(event);
+            other_losses -= lost.len();
+        }
+        (events, other_losses)
     }
 
-    /// The periods in which losses are much more frequent than on average, each with the number of
-    /// its single losses. The average would hide that these often coincide.
-    pub(super) fn lossy_periods(&self) -> Vec<(LogEvent, usize)> {
-        let (losses, interval) = (self.losses().collect::<Vec<_>>(), self.interval());
+    /// All lossy periods. The average loss would hide that their losses often coincide.
+    pub(super) fn lossy_periods(&self) -> Vec<LossyPeriod> {
+        let losses = Vec::from_iter(self.losses());
+        let interval = self.interval();
         let mean_distance = self.duration / losses.len() as f64;
-        let max_distance = (mean_distance / 10.0).min(MAX_SECONDS_BETWEEN_LOSSES);
-        let event = |period: &[&[Ping]]| {
-            let start = period[0][0].sent;
-            let length = period[period.len() - 1][0].sent.at - start.at + interval;
-            // Each group of losses counts once, because the rest of it is an outage.
-            let replies =
-                ((length / interval) as usize).saturating_sub(period.len()).max(period.len());
-            let event =
-                self.event(ReplayKind::Loss, start, length, &format!("{} losses", period.len()));
-            let single_losses = period.iter().filter(|lost| lost.len() == 1).count();
-            (LogEvent { loss: Some(one_way_loss(period.len(), replies)), ..event }, single_losses)
-        };
-        let distance = |earlier: &[Ping], later: &[Ping]| later[0].sent.at - earlier[0].sent.at;
+        let dense_distance =
+            (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_SECONDS_BETWEEN_LOSSES);
+
         let mut periods = Vec::new();
-        for group in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
-            let dense = group.chunk_by(|a, b| distance(a, b) < max_distance);
-            let dense: Vec<_> = dense.filter(|period| period.len() >= LOSSES_OF_A_PERIOD).collect();
+        for candidate in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
+            let mut dense_parts =
+                Vec::from_iter(candidate.chunk_by(|a, b| distance(a, b) < dense_distance));
+            dense_parts.retain(|part| part.len() >= LOSSES_OF_A_PERIOD);
+            let is_mostly_dense = 2 * dense_parts.concat().len() >= candidate.len();
+
             // An upper bound of the Poisson probability that this many losses follow any loss so
             // soon.
-            let expected = distance(group[0], group[group.len() - 1]) / mean_distance;
-            let chance = (1..group.len())
-                .fold(losses.len() as f64, |chance, count| chance * expected / count as f64);
-            let are_most_dense =
-                2 * dense.iter().map(|period| period.len()).sum::<usize>() >= group.len();
-            let single_losses = group.iter().filter(|lost| lost.len() == 1).count();
-            if single_losses >= 3 && chance < MAX_CHANCE && !are_most_dense {
-                periods.push(event(group));
+            let expected = distance(candidate[0], candidate[candidate.len() - 1]) / mean_distance;
+            let mut chance = losses.len() as f64;
+            for count in 1..candidate.len() {
+                chance = chance * expected / count as f64;
+            }
+
+            let is_significant =
+                single_losses(candidate) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE;
+            if is_significant && !is_mostly_dense {
+                periods.push(candidate);
             } else {
-                periods.extend(dense.into_iter().map(event));
+                periods.extend(dense_parts);
             }
         }
-        periods
+        periods.iter().map(|losses| self.lossy_period(losses, interval)).collect()
+    }
+
+    /// The period from the first to the last of these groups of lost pings.
+    fn lossy_period(&self, losses: &[&[Ping]], interval: f64) -> LossyPeriod {
+        // Each group counts as one loss, because the rest of it is an outage.
+        let count = losses.len();
+        let length = distance(losses[0], losses[count - 1]) + interval;
+        let replies = ((length / interval) as usize).saturating_sub(count).max(count);
+
+        let start = losses[0][0].sent;
+        let mut event = self.event(ReplayKind::Loss, start, length, &format!("{count} losses"));
+        event.loss = Some(one_way_loss(count, replies));
+        LossyPeriod { event, single_losses: single_losses(losses) }
     }
 
     /// At most `limit` slow replies, and the latencies of all other replies in ascending order.
     pub(super) fn slow_replies(&self, limit: usize) -> (Vec<LogEvent>, Vec<f64>) {
-        let (usual, interval, mut times) =
-            (self.usual_round_trip(), self.interval(), sorted(self.round_trips()));
+        let usual = self.usual_round_trip();
+        let interval = self.interval();
+        let mut times = sorted(self.round_trips());
         let threshold = times[(times.len() - 1).saturating_sub(limit)].max(usual + SLOW_SECONDS);
-        let event = |ping: &Ping| {
-            let time = ping.round_trip.filter(|time| *time > threshold)?;
-            let cause = format!("reply after {}", short_duration(time));
-            Some(LogEvent {
-                latency: Some(time - usual),
-                ..self.event(ReplayKind::Latency, ping.sent, interval, &cause)
-            })
-        };
-        times.retain(|time| *time <= threshold);
+
+        let mut slow = Vec::new();
+        for ping in &self.entries {
+            if let Some(time) = ping.round_trip
+                && time > threshold
+            {
+                let cause = format!("reply after {}", short_duration(time));
+                let event = self.event(ReplayKind::Latency, ping.sent, interval, &cause);
+                slow.push(LogEvent { latency: Some(time - usual), ..event });
+            }
+        }
+
         // An unusual latency may all be in one direction.
-        let is_usual = |time: f64| time <= usual + usual.min(SLOW_SECONDS);
-        let latency = |time: f64| if is_usual(time) { time / 2.0 } else { time - usual / 2.0 };
-        (self.entries.iter().filter_map(event).collect(), times.into_iter().map(latency).collect())
+        times.retain(|time| *time <= threshold);
+        let longest_usual = usual + usual.min(SLOW_SECONDS);
+        let one_way =
+            |time: f64| if time <= longest_usual { time / 2.0 } else { time - usual / 2.0 };
+        (slow, times.into_iter().map(one_way).collect())
     }
 
     /// The times in which no ping was sent, as pauses: the machine may have been frozen. The
@@ -274,31 +317,36 @@ impl PingLog {
         const SCHEDULING_DELAY: f64 = 0.1;
         /// Time stamps in whole seconds make a gap of this length in every second.
         const COARSE_STAMPS: f64 = 1.0;
+
         let interval = self.interval();
         let is_gap = |ping: &Ping, tolerance: f64| {
             ping.round_trip
                 .is_some_and(|round_trip| ping.interval > 2.0 * interval + round_trip + tolerance)
         };
+
+        // If short gaps fill most of the log, they come from its time stamps.
         let short = self
             .entries
             .iter()
             .filter(|ping| is_gap(ping, SCHEDULING_DELAY) && !is_gap(ping, COARSE_STAMPS));
         let has_coarse_stamps = short.map(|ping| ping.interval).sum::<f64>() > self.duration / 2.0;
         let tolerance = if has_coarse_stamps { COARSE_STAMPS } else { SCHEDULING_DELAY };
-        let gap = |ping: &Ping| {
-            self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent")
-        };
-        let mut gaps: Vec<LogEvent> =
-            self.entries.iter().filter(|ping| is_gap(ping, tolerance)).map(gap).collect();
+
+        let mut gaps = Vec::new();
+        for ping in self.entries.iter().filter(|ping| is_gap(ping, tolerance)) {
+            gaps.push(self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent"));
+        }
         sort_by_number(&mut gaps, |gap| -gap.length);
         gaps
     }
 
     /// What the log contains, in a few sentences.
     pub(super) fn summary(&self) -> String {
-        let lost: usize = self.losses().map(<[Ping]>::len).sum();
+        let lost = self.losses().flatten().count();
         let outages = self.unexplained_losses();
-        let losses = match self.outages(2).0.first() {
+        // The length of the longest outage depends on whether the second one is similar.
+        let (longest_two, _) = self.outages(2);
+        let losses = match longest_two.first() {
             None if lost == 0 => "None was lost.".to_owned(),
             None if self.losses().count() < lost => {
                 format!("{lost} lost. Chance explains those in a row.")
@@ -312,6 +360,7 @@ impl PingLog {
                 longest.source
             ),
         };
+
         let periods = match self.lossy_periods().len() {
             0 => String::new(),
             count => format!(" Losses were frequent in {}.", counted(count as f64, "period")),
@@ -328,7 +377,8 @@ impl PingLog {
 
     /// What was assumed, and what the log may hide. Each sentence starts with a space.
     fn warnings(&self) -> String {
-        let (interval, mut text) = (self.interval(), String::new());
+        let interval = self.interval();
+        let mut text = String::new();
         if let Some(gap) = self.gaps().first() {
             text += &format!(
                 " A gap of {} {} counts as a pause.",
@@ -345,4 +395,23 @@ impl PingLog {
         }
         text
     }
+}
+
+/// The time between the starts of two groups of lost pings.
+fn distance(earlier: &[Ping], later: &[Ping]) -> f64 {
+    later[0].sent.at - earlier[0].sent.at
+}
+
+fn single_losses(groups: &[&[Ping]]) -> usize {
+    groups.iter().filter(|lost| lost.len() == 1).count()
+}
+
+/// The probability that a ping or its reply is lost, if this group starts in a lossy period.
+fn loss_in_period(periods: &[LossyPeriod], lost: &[Ping]) -> Option<f64> {
+    for LossyPeriod { event, .. } in periods {
+        if (0.0..event.length).contains(&(lost[0].sent.at - event.start.at)) {
+            return event.loss.map(|one_way| one_way * (2.0 - one_way));
+        }
+    }
+    None
 }

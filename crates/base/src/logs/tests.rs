@@ -103,6 +103,7 @@ fn a_log_of_several_processes_is_refused_but_one_with_restarts_is_not() {
     let restarting = (0..40)
         .flat_map(|life| (0..5 + life % 7).map(move |step| 1 + life % 3 + 30 * step))
         .collect();
+
     for (uptimes, is_refused) in [
         (in_turn(&[86_400, 500]), true),
         (in_turn(&[90_000, 40_000, 5_000]), true),
@@ -134,6 +135,7 @@ fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
             })
             .collect()
     };
+
     for (case, text, expected) in [
         ("an excerpt that ends in an outage", excerpt(540), 60.0..62.0),
         ("an excerpt that ends before later replies", excerpt(595), 0.0..0.1),
@@ -163,6 +165,7 @@ fn no_silence_is_overlooked() {
     };
     let statistics =
         |sent: usize, received: usize| format!("{sent} packets transmitted, {received} received\n");
+    // The output of `ping -c 1`.
     let single = |host, reply: Option<String>| {
         heading(host)
             + reply.as_deref().unwrap_or_default()
@@ -170,15 +173,19 @@ fn no_silence_is_overlooked() {
     };
     let lines = |line: &dyn Fn(usize) -> String| (1..=100).map(line).collect::<String>();
     let is_up = |number: usize| !(41..=46).contains(&number);
-    let burst = |number: usize| match is_up(number) {
-        true => {
+    // The output of `ping -c 2`, which a loop starts every ten seconds.
+    let burst = |number: usize| {
+        if is_up(number) {
             heading(0) + &stamped(10 * number, 1) + &stamped(10 * number + 1, 2) + &statistics(2, 2)
+        } else {
+            heading(0) + &statistics(2, 0)
         }
-        false => heading(0) + &statistics(2, 0),
     };
     let error = |call: &str| format!("ping: {call}: Network is unreachable\n");
+    // Moving the digits of the time stamps makes all times ten times as long.
     let slow_burst =
         |number: usize| burst(number).replace("[171593", "[17159").replace(".001]", "0.001]");
+
     for (case, text, seconds) in [
         ("ping -c 1 in a loop", lines(&|n| single(0, is_up(n).then(|| reply(1, 1)))), 67.0),
         ("the same with times", lines(&|n| single(0, is_up(n).then(|| stamped(2 * n, 1)))), 14.0),
@@ -352,7 +359,8 @@ fn response(series: &[(&str, &str, &str)]) -> String {
 
 #[test]
 fn range_queries_are_read() {
-    let (icmp, probe) = ("probe_icmp_duration_seconds", "probe_duration_seconds");
+    let icmp = "probe_icmp_duration_seconds";
+    let probe = "probe_duration_seconds";
     for (series, expected) in [
         (&[(icmp, "setup", "1 1"), (icmp, "rtt", "0.002 0")][..], "0:2 15:lost"),
         (&[(probe, "", "0.002 NaN 5.001 0.8")], "0:2 15:lost 30:800"),

@@ -39,19 +39,22 @@ impl Uptimes {
     pub(super) fn add(&mut self, uptime: f64, has_restarted: bool, line: usize) {
         let Some(last) = self.last.replace(uptime) else { return };
         let distance = (uptime - last).abs();
+
         // A process that collects garbage at fixed times passes the uptimes of its former life in
         // ordinary steps.
         let may_be_jump = has_restarted || distance > NEARER_BY * self.step;
         let is_continued =
             |earlier: &f64| (0.0..distance / NEARER_BY).contains(&(uptime - earlier));
-        let continued = self.interrupted.iter().position(is_continued).filter(|_| may_be_jump);
-        if let Some(position) = continued {
+        let mut has_jumped = has_restarted;
+        if may_be_jump && let Some(position) = self.interrupted.iter().position(is_continued) {
             self.interrupted.remove(position);
             self.continuations.push(line);
+            has_jumped = true;
         }
+
         self.restarts += usize::from(has_restarted);
         self.step = distance;
-        if has_restarted || continued.is_some() {
+        if has_jumped {
             self.step = 0.0;
             self.interrupted.truncate(MAX_PROCESSES);
             self.interrupted.push_front(last);
