@@ -9,7 +9,6 @@ mod added_kind;
 mod assignment;
 mod declaration;
 mod document;
-mod example;
 mod families;
 pub mod formula;
 mod inline;

@@ -1,4 +1,4 @@
-//! A kind of table that the user's program adds. Its keys are not known before.
+//! A kind of table that the user's program adds. Its keys are only known at run time.
 
 use std::any::Any;
 use std::fmt;
@@ -16,13 +16,13 @@ type Build = dyn Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync;
 pub struct AddedKind {
     /// The value of `kind` that chooses it.
     pub name: &'static str,
-    /// Stored results remember it.
+    /// The version of its code, which is stored with the results.
     pub version: &'static str,
     /// The names of its keys.
     pub keys: Vec<&'static str>,
     /// The value of `--protocol`, if another program provides it.
     pub command: Option<String>,
-    /// An error if the type is no table.
+    /// The default values of its keys, or why they cannot be written as a TOML table.
     defaults: Result<toml::Table, String>,
     build: Arc<Build>,
 }
@@ -38,36 +38,43 @@ impl AddedKind {
         // TOML would leave out the fields that are `None`.
         let json = serde_json::to_value(defaults).unwrap_or_default();
         let fields = json.as_object().into_iter().flat_map(|fields| fields.keys());
-        // Readers keep the names of keys for good, as they do with those that are declared.
+        // The names are leaked, because a `TableReader` needs them to be `'static`.
         let keys = fields.map(|key| &*key.clone().leak()).collect();
         let defaults = toml::Table::try_from(defaults).map_err(|error| error.to_string());
         AddedKind { name, version, keys, command: None, defaults, build: Arc::new(build) }
     }
 
-    /// What the values of all keys stand for, or what is wrong with them.
+    /// Builds the member of the family from the values of all keys, or says what is wrong with
+    /// them.
     pub fn build<T: 'static>(&self, values: toml::Table) -> Result<T, String> {
         Ok(*(self.build)(values)?.downcast().expect("it is of this family"))
     }
 
     /// Reads its keys. Returns all values with their defaults, and what was built from them.
     pub fn read<T: 'static>(&self, table: &mut TableReader<'_>) -> Option<(toml::Table, T)> {
-        let in_code = |reason: &str| {
-            let reason = format!("the settings of {} cannot be used: {reason}", self.name);
-            table.report("kind", reason, "correct this type in the code of your protocol");
+        let defaults = match &self.defaults {
+            Ok(defaults) => defaults,
+            Err(reason) => {
+                let reason = format!("the settings of {} cannot be used: {reason}", self.name);
+                table.report("kind", reason, "correct this type in the code of your protocol");
+                return None;
+            }
         };
-        let defaults = self.defaults.as_ref().map_err(|reason| in_code(reason)).ok()?;
 
-        let (mut values, mut errors) = (defaults.clone(), Vec::new());
-        for key in &self.keys {
+        let mut values = defaults.clone();
+        let mut errors = Vec::new();
+        for &key in &self.keys {
             let Some(entry) = table.entry(key) else { continue };
             // Serde stops at its first error, and does not say where that is. So each key is tried
             // alone, too.
             let text = entry.value.kind.to_string();
             let value = text.parse().unwrap_or(toml::Value::String(text));
             let mut alone = defaults.clone();
-            alone.insert((*key).to_owned(), value.clone());
-            errors.extend((self.build)(alone).err().map(|reason| (*key, reason)));
-            values.insert((*key).to_owned(), value);
+            alone.insert(key.to_owned(), value.clone());
+            if let Err(reason) = (self.build)(alone) {
+                errors.push((key, reason));
+            }
+            values.insert(key.to_owned(), value);
         }
 
         let reason = match self.build(values.clone()) {

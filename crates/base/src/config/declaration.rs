@@ -6,9 +6,11 @@ use std::ops::Bound;
 
 use serde::Serialize;
 
+use super::document::Value;
 use super::table_reader::TableReader;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
+use crate::error::SourceLocation;
 
 /// Declares a table of the scenario file as a struct.
 ///
@@ -49,6 +51,7 @@ use super::values::FromValue;
 /// most tables, and would spend much longer on optimising them.
 #[macro_export]
 macro_rules! table {
+    // A table with a context.
     (
         $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
         $vis:vis struct $name:ident($context:ident: $context_type:ty) { $($fields:tt)* }
@@ -59,6 +62,7 @@ macro_rules! table {
                 { $($fields)* } $($rules)*
         }
     };
+    // A table without a context can be read with any, so it gets the type parameter `C`.
     (
         $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
         $vis:vis struct $name:ident { $($fields:tt)* } $($rules:tt)*
@@ -68,6 +72,7 @@ macro_rules! table {
                 { $($fields)* } $($rules)*
         }
     };
+    // Both forms end here. `$any` is that type parameter, if there is one.
     (
         @declared $(#[doc = $about:literal])+ [$($derive:ident),*] $vis:vis $name:ident
         [$($any:ident)?] $context:ident $context_type:ty;
@@ -109,11 +114,13 @@ macro_rules! table {
                 table: &mut $crate::config::TableReader<'_>,
                 $context: &$context_type,
             ) -> Option<Self> {
+                // All keys are read before any `?`, so that all errors are reported at once.
                 $(
                     let $field = $crate::table!(@key $type; $($key)?; $($value)?)
                         .read(table, stringify!($field), concat!($($doc),*), $context);
                 )*
                 $(table.require_one_of(&[$(&[$(stringify!($set)),+]),+]);)*
+
                 $(let $field = $field?; $(let $field: $type = $value;)?)*
                 let mut read = $name { $($field),* };
                 $(if !table.has_errors() { $check(&mut read, table, $context); })?
@@ -167,7 +174,7 @@ pub trait Table<Context = ()>: Sized {
 pub(crate) type KeySets = &'static [&'static [&'static str]];
 
 /// What a table can contain.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct TableDeclaration {
     /// The name of its type, which is unique.
     pub name: &'static str,
@@ -192,12 +199,38 @@ pub struct KeyDeclaration {
     pub about: &'static str,
     /// What it can be.
     pub value_type: ValueType,
-    /// What stands for it.
+    /// What applies if the key is missing.
     pub default: DefaultValue,
     /// The key without which it has no effect.
     pub needs: Option<&'static str>,
-    /// A value that says more than one that follows from its default or its type.
-    pub(super) own_example: Option<&'static str>,
+    /// An example for messages. Without one, it is derived from the default or the type.
+    own_example: Option<&'static str>,
+}
+
+impl KeyDeclaration {
+    /// The key with a value that it accepts, as a line of TOML. Errors and `hbsim help` show it.
+    pub fn example(&self) -> String {
+        let value = self.own_example.map(as_toml).or_else(|| self.default_as_example());
+        format!("{} = {}", self.name, value.unwrap_or_else(|| self.value_type.example()))
+    }
+
+    /// The default, unless it only turns something off, or is a table with all of its keys.
+    fn default_as_example(&self) -> Option<String> {
+        let DefaultValue::Value(default) = &self.default else { return None };
+        let value = toml::Value::try_from(default).ok()?;
+        if value.is_table() {
+            return None;
+        }
+        let text = value.to_string();
+        let is_off = ["0", "0.0", "\"0s\"", "false", "\"\"", "[]"].contains(&text.as_str());
+        (!is_off).then_some(text)
+    }
+}
+
+/// Turns an example into TOML. In a declaration, as on the command line, a text needs no quotes.
+pub(super) fn as_toml(example: &str) -> String {
+    let value = Value::from_argument(example, &SourceLocation::Document);
+    value.map_or(example.to_owned(), |value| value.kind.to_string())
 }
 
 /// What stands for a missing key.
@@ -205,7 +238,7 @@ pub struct KeyDeclaration {
 pub enum DefaultValue {
     /// Nothing: the key must be given.
     Required,
-    /// Nothing.
+    /// Nothing: the key is optional.
     None,
     /// This value.
     Value(serde_json::Value),
@@ -243,9 +276,11 @@ impl TableDeclaration {
 
     /// The keys that depend on `kind`; empty without this key.
     pub fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
-        let kinds =
-            || self.parts.iter().map(TableDeclaration::all_kinds).find(|kinds| !kinds.is_empty());
-        if self.kinds.is_empty() { kinds().unwrap_or_default() } else { &self.kinds }
+        if !self.kinds.is_empty() {
+            return &self.kinds;
+        }
+        let mut of_parts = self.parts.iter().map(TableDeclaration::all_kinds);
+        of_parts.find(|kinds| !kinds.is_empty()).unwrap_or_default()
     }
 
     /// The keys that only the table of this kind has.
@@ -254,10 +289,33 @@ impl TableDeclaration {
         found.map_or(Vec::new(), |(_, table)| table.all_keys())
     }
 
+    /// The table with the keys that it needs, or else with its first key.
+    pub(super) fn example(&self) -> String {
+        let mut lines = self.required_lines();
+        if let Some((kind, of_kind)) = self.all_kinds().first() {
+            lines.push(format!("kind = \"{kind}\""));
+            lines.extend(of_kind.required_lines());
+        }
+        if lines.is_empty() {
+            lines.extend(self.all_keys().first().map(|key| key.example()));
+        }
+        format!("{{ {} }}", lines.join(", "))
+    }
+
+    /// An example for each required key, and for the first of each group of alternatives.
+    fn required_lines(&self) -> Vec<String> {
+        let alternatives = self.all_key_sets();
+        let mut keys = self.all_keys();
+        keys.retain(|key| {
+            key.default == DefaultValue::Required
+                || alternatives.iter().any(|sets| sets[0].contains(&key.name))
+        });
+        keys.into_iter().map(KeyDeclaration::example).collect()
+    }
+
     /// A table without keys.
     pub fn new(name: &'static str, about: &'static str) -> TableDeclaration {
-        let (keys, parts, kinds, key_sets) = Default::default();
-        TableDeclaration { name, about, keys, parts, kinds, key_sets }
+        TableDeclaration { name, about, ..Default::default() }
     }
 
     /// This table with the keys of another one.
@@ -315,7 +373,7 @@ pub fn optional<T>() -> Key<Option<T>> {
 }
 
 impl<T> Key<T> {
-    /// The key itself, of which the compiler now knows the type.
+    /// Returns the key unchanged. The macro calls this to tell the compiler the type of a key.
     pub fn typed(key: Key<T>) -> Key<T> {
         key
     }
@@ -418,25 +476,26 @@ impl<T> Key<T> {
     {
         let name = name.trim_start_matches("r#");
         table.add_key(name, &self);
-        match (table.value(name), self.needs) {
-            (Some(_), Some(other)) if !table.has(other) => {
-                report_without_effect(table, name, other);
-                None
-            }
-            (Some(value), _) => {
-                let earlier_errors = table.diagnostics().count();
-                let read = table.position(name).within(self.bounds).read(value, context);
-                if read.is_none() {
-                    show_example(&self.into_declaration(name, about), table, earlier_errors);
-                }
-                read
-            }
-            (None, _) if self.default.is_none() => {
+
+        let Some(value) = table.value(name) else {
+            if self.default.is_none() {
                 table.report_missing(name, self.example.unwrap_or_default(), about.trim());
-                None
             }
-            (None, _) => self.default,
+            return self.default;
+        };
+        if let Some(other) = self.needs
+            && !table.has(other)
+        {
+            report_without_effect(table, name, other);
+            return None;
         }
+
+        let earlier_errors = table.diagnostics().count();
+        let read = table.position(name).within(self.bounds).read(value, context);
+        if read.is_none() {
+            show_example(&self.into_declaration(name, about), table, earlier_errors);
+        }
+        read
     }
 }
 
@@ -461,7 +520,7 @@ pub fn keys_of<T>() -> KeysOf<T> {
 }
 
 impl<T> KeysOf<T> {
-    /// Adds them to a declaration.
+    /// Adds the keys to a declaration.
     pub fn declare<C>(self, table: &mut TableDeclaration, _: &'static str, _: &'static str)
     where
         T: Table<C>,
@@ -469,7 +528,7 @@ impl<T> KeysOf<T> {
         table.parts.push(T::declaration());
     }
 
-    /// Reads them.
+    /// Reads the keys.
     pub fn read<C>(
         self,
         table: &mut TableReader<'_>,
@@ -484,7 +543,8 @@ impl<T> KeysOf<T> {
     }
 }
 
-/// A field that is not a key.
+/// A field that is not a key. It has the methods of [`Key`], so that the macro can treat all fields
+/// alike.
 pub struct NotAKey;
 
 impl NotAKey {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
+use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{AddedKind, Assignment};
@@ -17,7 +18,7 @@ pub struct Document {
     root: Value,
     /// The root without any change.
     written: Arc<Value>,
-    /// What changes have replaced besides their own keys. Users are told of it.
+    /// Tells the user what a change has replaced besides its own key.
     pub notes: Vec<String>,
     /// The faults and keys that were removed, because they do not apply after a change.
     pub left_out: Vec<String>,
@@ -76,10 +77,12 @@ impl Document {
         if bytes.len() > Self::MAX_BYTES {
             return Err(too_large_error(name));
         }
+
         let not_utf_8 = std::str::from_utf8(bytes).err().map(|error| error.valid_up_to());
         let nul = bytes.iter().position(|byte| *byte == 0);
         let text = String::from_utf8_lossy(bytes).into_owned();
         let Some(start) = not_utf_8.into_iter().chain(nul).min() else { return Ok(text) };
+
         let diagnostic = Diagnostic {
             misfit: None,
             location: SourceLocation::File {
@@ -104,6 +107,7 @@ impl Document {
             start: span.start,
             end: span.end,
         };
+
         let (table, errors) = DeTable::parse_recoverable(text);
         let diagnostics = Diagnostics::default();
         let mut line_end = 0;
@@ -125,11 +129,17 @@ impl Document {
         if diagnostics.count() > 0 {
             return Err(Error::in_document(name, diagnostics.into_sorted()));
         }
-        let origin = SourceLocation::Document;
+
         let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
-        let root = Value { kind, origin };
-        let (notes, left_out, added_kinds) = Default::default();
-        Ok(Document { written: Arc::new(root.clone()), root, file, notes, left_out, added_kinds })
+        let root = Value { kind, origin: SourceLocation::Document };
+        Ok(Document {
+            written: Arc::new(root.clone()),
+            root,
+            file,
+            notes: Vec::new(),
+            left_out: Vec::new(),
+            added_kinds: Vec::new(),
+        })
     }
 
     /// The outermost table.
@@ -142,7 +152,7 @@ impl Document {
         self.root.get(&parse_path(path).ok()?)
     }
 
-    /// The same if it is a text.
+    /// The value at a path, if it is a text.
     pub fn text_at(&self, path: &str) -> Option<&str> {
         match &self.at(path)?.kind {
             ValueKind::Text(text) => Some(text),
@@ -157,9 +167,9 @@ impl Document {
 
     /// Whether the value at a path comes from an option or a sweep.
     pub fn is_given(&self, path: &str) -> bool {
-        let written = parse_path(path).ok().and_then(|steps| self.written.get(&steps));
-        self.at(path)
-            .is_some_and(|value| written.is_none_or(|written| written.origin != value.origin))
+        let Ok(steps) = parse_path(path) else { return false };
+        let Some(value) = self.root.get(&steps) else { return false };
+        self.written.get(&steps).is_none_or(|written| written.origin != value.origin)
     }
 
     /// Applies `path=value`. The value is TOML; a string needs no quotes: `topology.interval=5s`.
@@ -227,9 +237,10 @@ fn insert_at(
     };
     match &mut at.kind {
         ValueKind::Table(entries) => {
-            let kind = match rest == ["0"] {
-                true => ValueKind::List(Vec::new()),
-                false => ValueKind::Table(BTreeMap::new()),
+            let kind = if rest == ["0"] {
+                ValueKind::List(Vec::new())
+            } else {
+                ValueKind::Table(BTreeMap::new())
             };
             let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
                 key: origin.clone(),
@@ -240,20 +251,18 @@ fn insert_at(
         }
         ValueKind::List(items) => {
             let count = items.len();
-            if rest.is_empty() && step.parse() == Ok(count) {
+            match step.parse::<usize>() {
+                Ok(index) if index < count => insert_at(&mut items[index], rest, value, origin),
                 // The index after the last item appends one.
-                items.push(value);
-                return Ok(());
+                Ok(index) if index == count && rest.is_empty() => {
+                    items.push(value);
+                    Ok(())
+                }
+                _ => Err(format!(
+                    "there is no item `{}`: the list has {count} items, counted from 0",
+                    printable(step)
+                )),
             }
-            let item = step.parse().ok().and_then(|index: usize| items.get_mut(index)).ok_or_else(
-                || {
-                    format!(
-                        "there is no item `{}`: the list has {count} items, counted from 0",
-                        printable(step)
-                    )
-                },
-            )?;
-            insert_at(item, rest, value, origin)
         }
         other => Err(format!(
             "`{}` cannot be set inside {}, which is not a table",
@@ -318,20 +327,20 @@ fn too_large_error(name: &str) -> Error {
 type LocationOf<'a> = dyn Fn(&Range<usize>) -> SourceLocation + 'a;
 
 fn read_entries(table: &DeTable<'_>, locate: &LocationOf<'_>) -> BTreeMap<String, TableEntry> {
-    table
-        .iter()
-        .map(|(key, value)| {
-            let entry = TableEntry {
-                key: locate(&key.span()),
-                position: key.span().start,
-                value: Value {
-                    kind: read_kind(value.get_ref(), locate),
-                    origin: locate(&value.span()),
-                },
-            };
-            (key.get_ref().to_string(), entry)
-        })
-        .collect()
+    let mut entries = BTreeMap::new();
+    for (key, value) in table.iter() {
+        let entry = TableEntry {
+            key: locate(&key.span()),
+            position: key.span().start,
+            value: read_value(value, locate),
+        };
+        entries.insert(key.get_ref().to_string(), entry);
+    }
+    entries
+}
+
+fn read_value(value: &Spanned<DeValue<'_>>, locate: &LocationOf<'_>) -> Value {
+    Value { kind: read_kind(value.get_ref(), locate), origin: locate(&value.span()) }
 }
 
 fn read_kind(value: &DeValue<'_>, locate: &LocationOf<'_>) -> ValueKind {
@@ -343,15 +352,9 @@ fn read_kind(value: &DeValue<'_>, locate: &LocationOf<'_>) -> ValueKind {
         DeValue::Float(float) => ValueKind::Float(float.as_str().parse().unwrap_or(f64::NAN)),
         DeValue::Boolean(truth) => ValueKind::Bool(*truth),
         DeValue::Datetime(_) => ValueKind::Date,
-        DeValue::Array(items) => ValueKind::List(
-            items
-                .iter()
-                .map(|item| Value {
-                    kind: read_kind(item.get_ref(), locate),
-                    origin: locate(&item.span()),
-                })
-                .collect(),
-        ),
+        DeValue::Array(items) => {
+            ValueKind::List(items.iter().map(|item| read_value(item, locate)).collect())
+        }
         DeValue::Table(table) => ValueKind::Table(read_entries(table, locate)),
     }
 }
@@ -383,13 +386,18 @@ impl Value {
 
     /// The location of a part of this string, or of the whole string if it contains escapes.
     pub fn location_of(&self, part: &Range<usize>) -> SourceLocation {
-        if let (ValueKind::Text(text), SourceLocation::File { file, start, end }) =
-            (&self.kind, &self.origin)
+        // Without escapes, the file has exactly this text between two quotes.
+        if let ValueKind::Text(text) = &self.kind
+            && let SourceLocation::File { file, start, end } = &self.origin
             && *end == start + text.len() + 2
             && file.text.get(start + 1..end - 1) == Some(text)
         {
-            let (start, end) = (start + 1 + part.start, start + 1 + part.end);
-            return SourceLocation::File { file: Arc::clone(file), start, end };
+            let after_quote = start + 1;
+            return SourceLocation::File {
+                file: Arc::clone(file),
+                start: after_quote + part.start,
+                end: after_quote + part.end,
+            };
         }
         self.origin.clone()
     }
@@ -398,7 +406,7 @@ impl Value {
     pub fn get(&self, steps: &[String]) -> Option<&Value> {
         steps.iter().try_fold(self, |value, step| match &value.kind {
             ValueKind::Table(entries) => entries.get(step).map(|entry| &entry.value),
-            ValueKind::List(items) => step.parse().ok().and_then(|index: usize| items.get(index)),
+            ValueKind::List(items) => items.get(step.parse::<usize>().ok()?),
             _ => None,
         })
     }
@@ -436,7 +444,7 @@ impl ValueKind {
         format!("{}e-2", self.number_with_unit(&["%"])?).parse().ok()
     }
 
-    /// The number of a percentage: 5 for `5`.
+    /// A number from 2 to 100, which is probably meant as a percentage where a share is expected.
     pub(super) fn percent(&self) -> Option<f64> {
         let percent = match self {
             ValueKind::Integer(Some(number @ 2..)) => *number as f64,

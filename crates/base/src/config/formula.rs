@@ -1,9 +1,9 @@
 //! Formulas of the keys of a scenario: the conditions of `where` in a sweep, and the formulas of
 //! parameters.
 //!
-//! Not every cell has every path: `detector.timeout` is missing if the detector is `phi`. A
-//! comparison with a missing path is neither true nor false, and so is an expression that depends
-//! on it. Only a condition that is false excludes a cell.
+//! Not every cell of a sweep has every path: `detector.timeout` is missing if the detector is
+//! `phi`. A comparison with a missing path is neither true nor false, and so is an expression that
+//! depends on it. Only a condition that is false excludes a cell.
 
 mod parser;
 mod tokens;
@@ -15,20 +15,21 @@ use std::ops::Range;
 use super::{FromValue, Value, ValueKind, ValuePosition, ValueType};
 pub use value::FormulaValue;
 
-/// Each has two arguments of the same type. Rounding is to a multiple of the second one.
+/// The functions of formulas. Each has two arguments of the same type, and rounding is to a
+/// multiple of the second one.
 const FUNCTIONS: [&str; 4] = ["min", "max", "round_down", "round_up"];
 
 /// A condition or a calculation.
 #[derive(Clone)]
 pub struct Formula {
-    /// The text of the condition and its location.
+    /// The text of the formula and its location.
     pub source: Value,
-    /// The paths in the condition.
+    /// The paths in the formula.
     pub paths: Vec<FormulaPath>,
     expression: Expression,
 }
 
-/// A path in a condition.
+/// A path in a formula.
 #[derive(Clone, Debug)]
 pub struct FormulaPath {
     /// The parts between its dots.
@@ -37,7 +38,7 @@ pub struct FormulaPath {
     pub span: Range<usize>,
 }
 
-/// An error in a part of a condition.
+/// An error in a part of a formula.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FormulaError {
     /// The bytes of the formula that are wrong.
@@ -48,7 +49,7 @@ pub struct FormulaError {
     pub help: Option<String>,
 }
 
-/// A part of a condition, and its position in the text.
+/// A part of a formula, and its position in the text.
 #[derive(Clone, Debug)]
 struct Expression {
     span: Range<usize>,
@@ -83,9 +84,7 @@ impl PathLookup for toml::Value {
     fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
         let found = steps.iter().try_fold(self, |value, step| match value {
             toml::Value::Table(table) => table.get(step),
-            toml::Value::Array(items) => {
-                step.parse().ok().and_then(|index: usize| items.get(index))
-            }
+            toml::Value::Array(items) => items.get(step.parse::<usize>().ok()?),
             _ => None,
         });
         found.map(FormulaValue::from_toml)
@@ -100,13 +99,15 @@ impl Formula {
 
     /// The result; `None` if it depends on missing paths.
     pub fn evaluate(&self, context: &dyn PathLookup) -> Result<Option<FormulaValue>, FormulaError> {
-        self.value(&self.expression, context)
+        self.evaluate_part(&self.expression, context)
     }
 
     /// The path, if the formula consists of nothing else.
     pub fn as_path(&self) -> Option<String> {
-        matches!(self.expression.kind, ExpressionKind::Path(_))
-            .then(|| self.paths[0].steps.join("."))
+        match self.expression.kind {
+            ExpressionKind::Path(index) => Some(self.paths[index].steps.join(".")),
+            _ => None,
+        }
     }
 
     /// Evaluates a part that must be true or false.
@@ -115,7 +116,7 @@ impl Formula {
         node: &Expression,
         context: &dyn PathLookup,
     ) -> Result<Option<bool>, FormulaError> {
-        match self.value(node, context)? {
+        match self.evaluate_part(node, context)? {
             Some(FormulaValue::Bool(truth)) => Ok(Some(truth)),
             None => Ok(None),
             Some(other) => {
@@ -126,53 +127,67 @@ impl Formula {
         }
     }
 
-    fn value(
+    /// The value of a part of the formula; `None` if it depends on missing paths.
+    fn evaluate_part(
         &self,
         node: &Expression,
         context: &dyn PathLookup,
     ) -> Result<Option<FormulaValue>, FormulaError> {
-        let truth = |truth: Option<bool>| Ok(truth.map(FormulaValue::Bool));
         match &node.kind {
             ExpressionKind::Value(value) => Ok(Some(value.clone())),
-            ExpressionKind::Path(number) => Ok(context.lookup(&self.paths[*number].steps)),
+            ExpressionKind::Path(index) => Ok(context.lookup(&self.paths[*index].steps)),
             ExpressionKind::Not(inner) => {
-                truth(self.evaluate_bool(inner, context)?.map(|truth| !truth))
+                let inner = self.evaluate_bool(inner, context)?;
+                Ok(inner.map(|truth| FormulaValue::Bool(!truth)))
             }
             ExpressionKind::Operation(operator @ ("and" | "or"), sides) => {
-                // One side is enough if it is false in `and`, or true in `or`.
-                let deciding = Some(*operator == "or");
-                let left = self.evaluate_bool(&sides[0], context)?;
-                if left == deciding {
-                    return truth(left);
+                // One side that is true decides an `or`, and one that is false decides an `and`,
+                // even if the other side is unknown.
+                let deciding = *operator == "or";
+                let mut result = Some(!deciding);
+                for side in sides.iter() {
+                    match self.evaluate_bool(side, context)? {
+                        Some(truth) if truth == deciding => {
+                            return Ok(Some(FormulaValue::Bool(truth)));
+                        }
+                        Some(_) => {}
+                        None => result = None,
+                    }
                 }
-                let right = self.evaluate_bool(&sides[1], context)?;
-                truth(if right == deciding || left.is_some() { right } else { None })
+                Ok(result.map(FormulaValue::Bool))
             }
             ExpressionKind::Operation(operator, sides) => {
-                let [left, right] =
-                    [self.value(&sides[0], context)?, self.value(&sides[1], context)?];
+                let left = self.evaluate_part(&sides[0], context)?;
+                let right = self.evaluate_part(&sides[1], context)?;
                 let (Some(left), Some(right)) = (left, right) else { return Ok(None) };
-                let are_mixed = matches!(
-                    (&left, &right),
-                    (FormulaValue::Duration(_), FormulaValue::Number(_))
-                        | (FormulaValue::Number(_), FormulaValue::Duration(_))
-                );
-                let result = match *operator {
-                    "+" | "-" | "*" | "/" => left.calculate(operator, &right),
-                    name if FUNCTIONS.contains(&name) => left.call(name, &right),
-                    _ => left.compare(operator, &right).map(FormulaValue::Bool),
-                };
-                result.map(Some).map_err(|reason| {
-                    let error = FormulaError::new(node.span.clone(), reason);
-                    if are_mixed {
-                        error.with_help("write durations with a unit: 5s")
-                    } else {
-                        error
-                    }
-                })
+                apply(operator, &left, &right, &node.span).map(Some)
             }
         }
     }
+}
+
+/// Applies arithmetic, a function or a comparison. `span` is its place in the formula.
+fn apply(
+    operator: &str,
+    left: &FormulaValue,
+    right: &FormulaValue,
+    span: &Range<usize>,
+) -> Result<FormulaValue, FormulaError> {
+    use FormulaValue::{Bool, Duration, Number};
+    let result = match operator {
+        "+" | "-" | "*" | "/" => left.calculate(operator, right),
+        name if FUNCTIONS.contains(&name) => left.call(name, right),
+        _ => left.compare(operator, right).map(Bool),
+    };
+    result.map_err(|reason| {
+        let error = FormulaError::new(span.clone(), reason);
+        match (left, right) {
+            (Duration(_), Number(_)) | (Number(_), Duration(_)) => {
+                error.with_help("write durations with a unit: 5s")
+            }
+            _ => error,
+        }
+    })
 }
 
 impl<C> FromValue<C> for Formula {
@@ -182,10 +197,13 @@ impl<C> FromValue<C> for Formula {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Formula> {
         let text: String = position.read(value, context)?;
-        let report = |error: FormulaError| {
-            position.diagnostics().add(&value.location_of(&error.span), error.reason, error.help)
-        };
-        Formula::parse(value, &text).map_err(report).ok()
+        match Formula::parse(value, &text) {
+            Ok(formula) => Some(formula),
+            Err(FormulaError { span, reason, help }) => {
+                position.diagnostics().add(&value.location_of(&span), reason, help);
+                None
+            }
+        }
     }
 }
 

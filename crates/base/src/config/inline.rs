@@ -12,11 +12,11 @@ impl Display for ValueKind {
                 f.write_str("{ ")?;
                 for (index, (key, entry)) in kind_first(entries).enumerate() {
                     let separator = if index == 0 { "" } else { ", " };
-                    match is_bare_key(key) {
-                        true => write!(f, "{separator}{key} = {}", entry.value.kind)?,
-                        false => {
-                            write!(f, "{separator}{} = {}", QuotedText(key), entry.value.kind)?
-                        }
+                    let value = &entry.value.kind;
+                    if is_bare_key(key) {
+                        write!(f, "{separator}{key} = {value}")?;
+                    } else {
+                        write!(f, "{separator}{} = {value}", QuotedText(key))?;
                     }
                 }
                 f.write_str(" }")

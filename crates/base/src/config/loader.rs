@@ -123,6 +123,10 @@ fn read(name: &str, folder: &Path) -> Result<String, FileError> {
     let path = folder.join(name);
     let name = name.escape_debug();
     let failed = |reason: String, help: &str| Err(FileError { reason, help: help.to_owned() });
+    let unreadable = |error| {
+        failed(format!("{name} cannot be read: {error}"), "check the path and its permissions")
+    };
+
     // Checked before the file is opened, because opening a pipe would block.
     let size = match path.metadata() {
         Ok(metadata) if metadata.is_file() => metadata.len(),
@@ -138,23 +142,16 @@ fn read(name: &str, folder: &Path) -> Result<String, FileError> {
             );
             return failed(format!("there is no file {name}"), &help);
         }
-        Err(error) => {
-            return failed(
-                format!("{name} cannot be read: {error}"),
-                "check the path and its permissions",
-            );
-        }
+        Err(error) => return unreadable(error),
     };
+
     let mut bytes = Vec::new();
     if size <= MAX_FILE_BYTES {
         // The limit holds even if the file grows in the meantime.
         let read = File::open(&path)
             .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
         if let Err(error) = read {
-            return failed(
-                format!("{name} cannot be read: {error}"),
-                "check the path and its permissions",
-            );
+            return unreadable(error);
         }
     }
     if size.max(bytes.len() as u64) > MAX_FILE_BYTES {
@@ -163,6 +160,7 @@ fn read(name: &str, folder: &Path) -> Result<String, FileError> {
             "keep a random sample of its lines",
         );
     }
+
     if bytes.starts_with(b"\xff\xfe") {
         let help = "save it as UTF-8; in PowerShell: … | Out-File -Encoding utf8 FILE";
         return failed(format!("{name} is encoded in UTF-16, as PowerShell writes it"), help);

@@ -29,10 +29,13 @@ const RATE_PATTERN: &str =
 pub fn definitions(table: &TableDeclaration) -> Map<String, Value> {
     let mut tables = BTreeMap::new();
     collect_tables(table, &mut tables);
-    let both = |table: &TableDeclaration| {
-        [(table.name.to_owned(), allowed_keys(table)), (required_name(table), required_keys(table))]
-    };
-    tables.values().flat_map(both).collect()
+
+    let mut definitions = Map::new();
+    for table in tables.values() {
+        definitions.insert(table.name.to_owned(), allowed_keys(table));
+        definitions.insert(required_name(table), required_keys(table));
+    }
+    definitions
 }
 
 fn collect_tables(table: &TableDeclaration, found: &mut BTreeMap<&'static str, TableDeclaration>) {
@@ -42,7 +45,9 @@ fn collect_tables(table: &TableDeclaration, found: &mut BTreeMap<&'static str, T
         }
     }
     let kinds = table.kinds.iter().map(|(_, kind)| kind);
-    table.parts.iter().chain(kinds).for_each(|part| collect_tables(part, found));
+    for part in table.parts.iter().chain(kinds) {
+        collect_tables(part, found);
+    }
 }
 
 /// A reference to a definition.
@@ -56,10 +61,8 @@ fn required_name(table: &TableDeclaration) -> String {
 
 /// The first layer: which keys the table can have.
 pub fn allowed_keys(table: &TableDeclaration) -> Value {
-    let mut properties: Map<String, Value> =
-        table.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect();
+    let mut properties = properties_of(table);
     let kinds = table.all_kinds();
-    let mut conditions = Vec::new();
     if !kinds.is_empty() {
         let words: Vec<&str> = kinds.iter().map(|(kind, _)| *kind).collect();
         let about: Vec<String> =
@@ -67,23 +70,24 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
         properties
             .insert("kind".to_owned(), json!({ "enum": words, "description": about.join("\n") }));
     }
+
+    // Each kind allows the common keys and its own.
+    let mut conditions = Vec::new();
     let common: Vec<String> = properties.keys().cloned().collect();
     for (kind, keys) in kinds {
-        let own: Map<String, Value> =
-            keys.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect();
+        let own = properties_of(keys);
         for (name, property) in &own {
-            // Several kinds can have a key of this name. The conditions tell them apart.
-            let text = format!(
-                "- kind `{kind}`: {}",
-                property["description"].as_str().unwrap_or_default()
-            );
-            let all =
-                &mut properties.entry(name).or_insert(json!({ "description": "" }))["description"];
-            *all = Value::from([all.as_str().unwrap_or_default(), &text].join("\n").trim());
+            // Several kinds can have a key of this name, so its description has a line for each.
+            let shared = properties.entry(name).or_insert(json!({}));
+            let earlier = shared["description"].as_str().unwrap_or_default();
+            let about = property["description"].as_str().unwrap_or_default();
+            let description = format!("{earlier}\n- kind `{kind}`: {about}");
+            shared["description"] = description.trim().into();
         }
         let names: Vec<&String> = common.iter().chain(own.keys()).collect();
         conditions.push((*kind, json!({ "properties": own, "propertyNames": { "enum": names } })));
     }
+
     let mut schema = conditional_on_kind(conditions);
     schema["type"] = json!("object");
     schema["description"] = json!(table.about);
@@ -92,13 +96,18 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
     schema
 }
 
+fn properties_of(table: &TableDeclaration) -> Map<String, Value> {
+    table.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect()
+}
+
 /// The type and the description of a key.
 fn property(key: &KeyDeclaration) -> Value {
-    let value_type = key.value_type.to_string();
-    let (first, rest) = value_type.split_at(value_type.chars().next().map_or(0, char::len_utf8));
+    let mut value_type = key.value_type.to_string();
+    let initial = value_type.remove(0).to_uppercase();
     let example =
         if matches!(key.value_type, ValueType::Duration(_)) { ", such as `\"250ms\"`" } else { "" };
-    let mut text = format!("{}\n\n{}{rest}{example}.", key.about, first.to_uppercase());
+    let mut text = format!("{}\n\n{initial}{value_type}{example}.", key.about);
+
     let mut schema = type_schema(&key.value_type);
     match &key.default {
         DefaultValue::Required => text.push_str(" Required."),
@@ -131,25 +140,33 @@ pub fn required_keys(table: &TableDeclaration) -> Value {
 
 /// The required keys that do not depend on `kind`.
 fn requirements(table: &TableDeclaration) -> Value {
-    let keys = table.all_keys();
-    let required =
-        keys.iter().filter(|key| key.default == DefaultValue::Required).map(|key| key.name);
-    let nested =
-        keys.iter().filter_map(|key| Some((key.name, nested_requirements(&key.value_type)?)));
-    let dependencies = keys.iter().filter_map(|key| Some((key.name, [key.needs?])));
-    let parts = [
-        ("required", json!(required.collect::<Vec<_>>())),
-        ("properties", json!(nested.collect::<BTreeMap<_, _>>())),
-        ("dependencies", json!(dependencies.collect::<BTreeMap<_, _>>())),
-        ("allOf", json!(table.all_key_sets().into_iter().map(one_key_set).collect::<Vec<_>>())),
-        ("additionalProperties", json!(true)),
-    ];
-    let is_empty = |part: &Value| *part == json!([]) || *part == json!({});
-    parts
-        .into_iter()
-        .filter(|(_, part)| !is_empty(part))
-        .map(|(name, part)| (name.to_owned(), part))
-        .collect()
+    let mut required = Vec::new();
+    let mut nested = BTreeMap::new();
+    let mut dependencies = BTreeMap::new();
+    for key in table.all_keys() {
+        if key.default == DefaultValue::Required {
+            required.push(key.name);
+        }
+        if let Some(requirements) = nested_requirements(&key.value_type) {
+            nested.insert(key.name, requirements);
+        }
+        if let Some(other) = key.needs {
+            dependencies.insert(key.name, [other]);
+        }
+    }
+    let alternatives = Vec::from_iter(table.all_key_sets().into_iter().map(one_key_set));
+
+    let mut schema = json!({
+        "required": required,
+        "properties": nested,
+        "dependencies": dependencies,
+        "allOf": alternatives,
+        "additionalProperties": true,
+    });
+    if let Value::Object(parts) = &mut schema {
+        parts.retain(|_, part| *part != json!([]) && *part != json!({}));
+    }
+    schema
 }
 
 /// The required keys of the tables in a value, if there are any.
@@ -163,10 +180,12 @@ fn nested_requirements(value_type: &ValueType) -> Option<Value> {
 
 /// Applies a schema to each kind of a table, as a chain of `if`, `then` and `else`.
 fn conditional_on_kind(schemas: Vec<(&str, Value)>) -> Value {
-    schemas.into_iter().rev().fold(json!({}), |otherwise, (kind, mut then)| {
+    let mut chain = json!({});
+    for (kind, mut then) in schemas.into_iter().rev() {
         then["additionalProperties"] = json!(true);
-        json!({ "if": has_kind(&[kind]), "then": then, "else": otherwise })
-    })
+        chain = json!({ "if": has_kind(&[kind]), "then": then, "else": chain });
+    }
+    chain
 }
 
 /// Whether a table has one of these kinds.
@@ -180,13 +199,16 @@ pub fn has_kind(kinds: &[&str]) -> Value {
 
 /// Requires exactly one of these sets of keys, without the keys of the others.
 fn one_key_set(sets: KeySets) -> Value {
-    let one = |set: &&[&'static str]| {
-        let others =
-            sets.concat().into_iter().filter(|key| !set.contains(key)).map(|key| (key, false));
-        let others: BTreeMap<&str, bool> = others.collect();
-        json!({ "required": set, "properties": others, "additionalProperties": true })
-    };
-    json!({ "anyOf": sets.iter().map(one).collect::<Vec<_>>() })
+    let mut alternatives = Vec::new();
+    for set in sets {
+        // The schema `false` forbids a key.
+        let others = sets.concat().into_iter().filter(|key| !set.contains(key));
+        let forbidden = BTreeMap::from_iter(others.map(|key| (key, false)));
+        alternatives.push(
+            json!({ "required": set, "properties": forbidden, "additionalProperties": true }),
+        );
+    }
+    json!({ "anyOf": alternatives })
 }
 
 /// The JSON schema of a type.
@@ -201,13 +223,13 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             json!({ "type": "string", "pattern": format!("{pattern}|{FORMULA_PATTERN}") })
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
-        ValueType::Number(bounds) if is_share(*bounds) => {
-            let percent =
-                json!({ "type": "string", "pattern": format!(r"^\s*{NUMBER_PATTERN}\s*%\s*$") });
-            json!({ "anyOf": [bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"]), percent] })
-        }
         ValueType::Number(bounds) => {
-            bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"])
+            let number = bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"]);
+            if !is_share(*bounds) {
+                return number;
+            }
+            let percent = format!(r"^\s*{NUMBER_PATTERN}\s*%\s*$");
+            json!({ "anyOf": [number, { "type": "string", "pattern": percent }] })
         }
         ValueType::Integer(bounds) => {
             bounded(json!({ "type": "integer" }), *bounds, ["minimum", "maximum"])
@@ -257,8 +279,9 @@ fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Val
 /// A pattern for durations. It also accepts durations that are too long or too precise.
 pub fn duration_pattern(positive: bool) -> String {
     let any = format!(r"{NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*");
-    match positive {
-        true => format!(r"^\s*({any})*{POSITIVE_NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*({any})*$"),
-        false => format!(r"^\s*({any})+$"),
+    if positive {
+        format!(r"^\s*({any})*{POSITIVE_NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*({any})*$")
+    } else {
+        format!(r"^\s*({any})+$")
     }
 }

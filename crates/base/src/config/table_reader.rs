@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::declaration::{Key, KeySets, Table};
+use super::declaration::{Key, KeySets, Table, as_toml};
 use super::document::{Document, TableEntry, Value, ValueKind};
-use super::example::as_toml;
 use super::spelling::closest_match;
 use super::value_type::{Bounds, MAX_LISTED_WORDS, UNBOUNDED, ValueType};
 use super::values::FromValue;
@@ -23,7 +22,7 @@ pub struct TableReader<'a> {
     /// The number of errors before this table.
     earlier_errors: usize,
     keys: Vec<KnownKey>,
-    /// They are reported last: if a key is only misspelt, one error is enough.
+    /// Missing keys are reported last: if a key is only misspelt, one error is enough.
     missing_keys: Vec<MissingKeys>,
     /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
     /// not known.
@@ -63,7 +62,7 @@ pub fn read_document<'a, T>(
     diagnostics: &'a Diagnostics,
     read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
 ) -> Option<T> {
-    read_titled(document.root(), ("", title.to_owned()), diagnostics, read)
+    read_titled(document.root(), "", title.to_owned(), diagnostics, read)
 }
 
 /// Reads `value` as a table with `read`, then reports every key that `read` did not read. `path` is
@@ -74,7 +73,7 @@ pub fn read_table<'a, T>(
     diagnostics: &'a Diagnostics,
     read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
 ) -> Option<T> {
-    read_titled(value, (path, title_of(path)), diagnostics, read)
+    read_titled(value, path, title_of(path), diagnostics, read)
 }
 
 fn title_of(path: &str) -> String {
@@ -88,7 +87,8 @@ pub fn without_item_numbers(path: &str) -> String {
 
 fn read_titled<'a, T>(
     value: &'a Value,
-    (path, title): (&str, String),
+    path: &str,
+    title: String,
     diagnostics: &'a Diagnostics,
     read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
 ) -> Option<T> {
@@ -98,6 +98,7 @@ fn read_titled<'a, T>(
     result
 }
 
+/// Begins to read a table. Reports an error if the value is no table.
 fn open_table<'a>(
     value: &'a Value,
     path: &str,
@@ -159,10 +160,9 @@ impl<'a> TableReader<'a> {
         self.entries.get(self.as_written(key)).map(|entry| &entry.value)
     }
 
-    /// The other name of a key, unless the table has its usual one.
+    /// The name under which the table has a key: its usual name, or else its synonym.
     fn as_written<'k>(&self, key: &'k str) -> &'k str {
-        let synonym =
-            self.keys.iter().find(|known| known.name == key).and_then(|known| known.synonym);
+        let synonym = self.known_key(key).and_then(|known| known.synonym);
         if self.entries.contains_key(key) { key } else { synonym.unwrap_or(key) }
     }
 
@@ -261,11 +261,16 @@ impl<'a> TableReader<'a> {
             self.diagnostics.add(&value.origin, reason, Some(help));
             return Vec::new();
         };
-        let read_item = |(number, item)| {
-            let names = (&*format!("{key}.{number}"), format!("[[{key}]]"));
-            read_titled(item, names, self.diagnostics, &mut read)
-        };
-        items.iter().enumerate().filter_map(read_item).collect()
+
+        let mut tables = Vec::new();
+        for (number, item) in items.iter().enumerate() {
+            let path = format!("{key}.{number}");
+            let title = format!("[[{key}]]");
+            if let Some(table) = read_titled(item, &path, title, self.diagnostics, &mut read) {
+                tables.push(table);
+            }
+        }
+        tables
     }
 
     /// Reports that a key is missing. `about` says what it is.
@@ -284,17 +289,22 @@ impl<'a> TableReader<'a> {
         if sets.iter().any(|set| includes(set, &given) && includes(&given, set)) {
             return;
         }
-        // Sets that only add keys to a shorter one are not listed.
-        let adds_keys =
-            |set: &[&str]| sets.iter().any(|other| other.len() < set.len() && includes(set, other));
-        let listed = |write: &dyn Fn(&&'static str) -> String| {
-            let sets = sets.iter().filter(|set| !adds_keys(set));
-            let sets = sets.map(|set| set.iter().map(write).collect::<Vec<_>>().join(" and "));
-            sets.collect::<Vec<_>>().join(", or ")
-        };
-        let help = format!("write {}", listed(&|key| self.assignment(key)));
-        if sets.iter().any(|set| includes(set, &given)) {
-            let reason = format!("{} needs {}", self.title, listed(&|key| format!("`{key}`")));
+
+        let mut alternatives = Vec::new();
+        let mut examples = Vec::new();
+        for set in sets {
+            // A set that only adds keys to a shorter one is not listed.
+            if sets.iter().any(|other| other.len() < set.len() && includes(set, other)) {
+                continue;
+            }
+            alternatives.push(format!("`{}`", set.join("` and `")));
+            examples.push(Vec::from_iter(set.iter().map(|key| self.assignment(key))).join(" and "));
+        }
+        let help = format!("write {}", examples.join(", or "));
+
+        let is_incomplete = sets.iter().any(|set| includes(set, &given));
+        if is_incomplete {
+            let reason = format!("{} needs {}", self.title, alternatives.join(", or "));
             self.missing_keys.push(MissingKeys { names: sets.concat(), reason, help });
         } else if let Some((last, others)) = given.split_last() {
             let reason = format!("`{}` and `{last}` exclude each other", others.join("`, `"));
@@ -304,11 +314,11 @@ impl<'a> TableReader<'a> {
 
     /// A key with an example of its value, if there is one.
     pub(super) fn assignment(&self, key: &str) -> String {
-        assignment(key, self.example(key))
+        assignment(key, self.known_key(key).and_then(|known| known.example))
     }
 
-    fn example(&self, key: &str) -> Option<&'static str> {
-        self.keys.iter().find(|known| known.name == key)?.example
+    fn known_key(&self, name: &str) -> Option<&KnownKey> {
+        self.keys.iter().find(|known| known.name == name)
     }
 
     /// Reports that the value of `key` contradicts other keys. If the key is missing, the error is
@@ -325,8 +335,8 @@ impl<'a> TableReader<'a> {
     }
 
     fn origin_of(&self, key: &str) -> &SourceLocation {
-        let mut steps = key.split('.').map(str::to_owned);
-        let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
+        let steps = Vec::from_iter(key.split('.').map(str::to_owned));
+        let value = self.value(&steps[0]).and_then(|value| value.get(&steps[1..]));
         value.map_or(self.origin, |value| &value.origin)
     }
 
@@ -345,7 +355,7 @@ impl<'a> TableReader<'a> {
     fn report_missing_and_unknown_keys(&self) {
         let is_known = |key: &str| {
             self.keys.iter().any(|known| {
-                known.name == key || known.synonym.is_some() && self.as_written(known.name) == key
+                known.name == key || (known.synonym.is_some() && self.as_written(known.name) == key)
             })
         };
         let unknown =
@@ -381,7 +391,8 @@ impl<'a> TableReader<'a> {
             None => format!("did you mean `{}`?", longer_names.join("` or `")),
         };
 
-        // Then it does not matter that another table has a key of this name.
+        // A wrong name for a missing key is a plain error. As a misfit, the key might be dropped
+        // because another kind of table has it.
         let is_needed = |name| self.missing_keys.iter().any(|keys| keys.names.contains(&name));
         if self.misnamed(key).is_some() || suggestion.is_some_and(is_needed) {
             return self.diagnostics.add(origin, reason, Some(help));
@@ -394,8 +405,10 @@ impl<'a> TableReader<'a> {
     /// preferred.
     fn suggestion(&self, key: &str) -> Option<&'static str> {
         let names = || self.keys.iter().map(|known| known.name);
-        let closest = || closest_match(key, names().filter(|name| !self.has(name)));
-        self.misnamed(key).or_else(closest).or_else(|| closest_match(key, names()))
+        let absent = names().filter(|name| !self.has(name));
+        self.misnamed(key)
+            .or_else(|| closest_match(key, absent))
+            .or_else(|| closest_match(key, names()))
     }
 
     /// The missing key that people often call by this name.
@@ -444,13 +457,11 @@ impl<'a> ValuePosition<'a> {
     where
         'a: 'v,
     {
-        match value.kind {
-            ValueKind::Table(_) => read_table(value, &self.path(), self.diagnostics, read),
-            _ => {
-                let (title, found) = (title_of(&self.path()), value.kind.describe());
-                self.report(value, format!("{title} must be a table, found {found}"))
-            }
+        if let ValueKind::Table(_) = value.kind {
+            return read_table(value, &self.path(), self.diagnostics, read);
         }
+        let title = title_of(&self.path());
+        self.report(value, format!("{title} must be a table, found {}", value.kind.describe()))
     }
 
     fn path(&self) -> String {
@@ -477,6 +488,7 @@ impl<'a> ValuePosition<'a> {
         if let Some(word) = words.iter().find(|word| *word == text) {
             return Some(word);
         }
+
         // The most similar word can be the opposite of what was meant, as "pull" is of "push".
         let all = format!("can be \"{}\"", words.join("\", \""));
         let help = match closest_match(text, words.iter().copied()) {

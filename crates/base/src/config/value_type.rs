@@ -70,23 +70,25 @@ impl ValueType {
     }
 
     /// This type with stricter bounds for its numbers, or for the length of its list.
-    pub fn with_bounds(self, (low, high): Bounds) -> ValueType {
+    pub fn with_bounds(self, new: Bounds) -> ValueType {
+        let (low, high) = new;
         let stricter = |(own_low, own_high): Bounds| {
-            let or = |bound, own| if bound == Bound::Unbounded { own } else { bound };
-            (or(low, own_low), or(high, own_high))
+            let low = if low == Bound::Unbounded { own_low } else { low };
+            let high = if high == Bound::Unbounded { own_high } else { high };
+            (low, high)
         };
         match self {
             ValueType::Duration(bounds) => ValueType::Duration(stricter(bounds)),
             ValueType::Number(bounds) => ValueType::Number(stricter(bounds)),
             ValueType::Integer(bounds) => ValueType::Integer(stricter(bounds)),
-            ValueType::Pair(item) => ValueType::Pair(Box::new(item.with_bounds((low, high)))),
+            ValueType::Pair(item) => ValueType::Pair(Box::new(item.with_bounds(new))),
             ValueType::List(item, bounds) => ValueType::List(item, stricter(bounds)),
             ValueType::Map { pattern, item, size } => {
                 ValueType::Map { pattern, item, size: stricter(size) }
             }
-            ValueType::AnyOf(types) => ValueType::AnyOf(
-                types.into_iter().map(|each| each.with_bounds((low, high))).collect(),
-            ),
+            ValueType::AnyOf(types) => {
+                ValueType::AnyOf(types.into_iter().map(|each| each.with_bounds(new)).collect())
+            }
             other => other,
         }
     }
@@ -125,6 +127,25 @@ impl ValueType {
         })
     }
 
+    /// A valid value of this type, as TOML.
+    pub(super) fn example(&self) -> String {
+        match self {
+            ValueType::Text { noun, .. } => format!("\"{noun}\""),
+            ValueType::Duration(bounds) => format!("\"{}s\"", first_within(bounds, &[2.0, 0.5])),
+            ValueType::Rate => "\"100/s\"".to_owned(),
+            ValueType::Number(bounds) => first_within(bounds, &[0.1, 2.0]).to_string(),
+            ValueType::Integer(bounds) => first_within(bounds, &[3.0, 1.0, 1000.0]).to_string(),
+            ValueType::Boolean => "true".to_owned(),
+            ValueType::OneOf(words) => format!("\"{}\"", words[0]),
+            ValueType::Pair(item) => format!("[{0}, {0}]", item.example()),
+            ValueType::List(item, _) => format!("[{}]", item.example()),
+            ValueType::Table(declaration) => declaration().example(),
+            ValueType::Map { item, .. } => format!("{{ name = {} }}", item.example()),
+            ValueType::Settings => "{ interval = [\"1s\", \"2s\"] }".to_owned(),
+            ValueType::AnyOf(types) => types[0].example(),
+        }
+    }
+
     /// Its name in the plural.
     fn plural(&self) -> String {
         match self {
@@ -135,6 +156,10 @@ impl ValueType {
             _ => "values".to_owned(),
         }
     }
+}
+
+fn first_within(bounds: &Bounds, numbers: &[f64]) -> f64 {
+    numbers.iter().copied().find(|number| bounds.contains(number)).unwrap_or(numbers[0])
 }
 
 /// Sentences do not list more words than this.

@@ -201,7 +201,8 @@ impl<C, T: FromValue<C>> FromValue<C> for MinMax<T> {
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<MinMax<T>> {
         match &value.kind {
             ValueKind::List(items) if items.len() == 2 => {
-                let [min, max] = [&items[0], &items[1]].map(|item| position.read(item, context));
+                let min = position.read(&items[0], context);
+                let max = position.read(&items[1], context);
                 Some(MinMax { min: min?, max: max? })
             }
             _ => position.mismatch(value, Self::value_type()),

@@ -75,23 +75,21 @@ impl Parser<'_> {
         self.left_associative(&["or"], |parser| parser.left_associative(&["and"], Parser::negation))
     }
 
+    /// Parses `not …`, a comparison, or just a sum.
     fn negation(&mut self) -> Result<Expression, FormulaError> {
         let start = self.next_start();
-        match self.take_operator(&["not"]) {
-            Some(_) => self.nested(|parser| {
-                let inner = parser.negation()?;
-                Ok(Expression {
-                    span: start..inner.span.end,
-                    kind: ExpressionKind::Not(Box::new(inner)),
-                })
-            }),
-            None => {
-                let left = self.sum()?;
-                match self.take_operator(&COMPARISONS) {
-                    Some(operator) => Ok(operation(left, operator, self.sum()?)),
-                    None => Ok(left),
-                }
-            }
+        if self.take_operator(&["not"]).is_some() {
+            let inner = self.nested(Parser::negation)?;
+            return Ok(Expression {
+                span: start..inner.span.end,
+                kind: ExpressionKind::Not(Box::new(inner)),
+            });
+        }
+
+        let left = self.sum()?;
+        match self.take_operator(&COMPARISONS) {
+            Some(operator) => Ok(operation(left, operator, self.sum()?)),
+            None => Ok(left),
         }
     }
 
@@ -105,14 +103,12 @@ impl Parser<'_> {
     fn operand(&mut self) -> Result<Expression, FormulaError> {
         let start = self.next_start();
         if self.take_operator(&["-"]).is_some() {
-            return self.nested(|parser| {
-                let inner = parser.operand()?;
-                let minus_one = Expression {
-                    span: start..start,
-                    kind: ExpressionKind::Value(FormulaValue::Number(-1.0)),
-                };
-                Ok(operation(minus_one, "*", inner))
-            });
+            let inner = self.nested(Parser::operand)?;
+            let minus_one = Expression {
+                span: start..start,
+                kind: ExpressionKind::Value(FormulaValue::Number(-1.0)),
+            };
+            return Ok(operation(minus_one, "*", inner));
         }
         if let Some(function) = self.take_operator(&FUNCTIONS) {
             return self.nested(|parser| parser.arguments(function, start));
@@ -126,6 +122,7 @@ impl Parser<'_> {
                     .with_help("add )")),
             };
         }
+
         let Some(((token, span), rest)) = self.tokens.split_first() else {
             let reason = "the condition is incomplete: a value is missing";
             let help = "write for example detector.timeout >= 2 * topology.interval";
@@ -171,6 +168,7 @@ impl Parser<'_> {
         self.tokens.first().map_or(self.end, |(_, span)| span.start)
     }
 
+    /// Parses one level deeper. The depth is limited, so that no formula can overflow the stack.
     fn nested(
         &mut self,
         read: impl FnOnce(&mut Self) -> Result<Expression, FormulaError>,

@@ -38,17 +38,17 @@ const MAX_TOKENS: usize = 1000;
 pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, FormulaError> {
     let mut tokens = Vec::new();
     let mut at = 0;
-    loop {
-        let rest = &text[at..];
-        let Some(found) = rest.find(|c: char| !c.is_whitespace()) else { return Ok(tokens) };
-        let (start, rest) = (at + found, &rest[found..]);
+    while let Some(spaces) = text[at..].find(|c: char| !c.is_whitespace()) {
+        let start = at + spaces;
         if tokens.len() == MAX_TOKENS {
             return Err(FormulaError::new(start..text.len(), "the condition is too long"));
         }
-        let (token, length) = next_token(rest).map_err(|error| error.shifted_by(start))?;
+        let (token, length) =
+            next_token(&text[start..]).map_err(|error| error.shifted_by(start))?;
         at = start + length;
         tokens.push((token, start..at));
     }
+    Ok(tokens)
 }
 
 /// The first token of `rest` and its length in bytes.
@@ -71,10 +71,10 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
                 "not" => Token::Operator("not"),
                 "true" => Token::Value(FormulaValue::Bool(true)),
                 "false" => Token::Value(FormulaValue::Bool(false)),
-                path => FUNCTIONS
-                    .into_iter()
-                    .find(|name| *name == path)
-                    .map_or_else(|| Token::Path(path.to_owned()), Token::Operator),
+                word => match FUNCTIONS.into_iter().find(|name| *name == word) {
+                    Some(function) => Token::Operator(function),
+                    None => Token::Path(word.to_owned()),
+                },
             };
             Ok((token, length))
         }
@@ -116,22 +116,17 @@ fn path_length(rest: &str) -> usize {
 
 /// Parses a number, or a duration such as `5s` or `1m 30s`.
 fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
-    let digits_of =
-        |text: &str| text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
-    let is_unit = |c: char| c.is_alphabetic();
-    let mut length = digits_of(rest);
-    let exponent = rest[length..].strip_prefix(['e', 'E']);
-    let signed = exponent.map(|exponent| exponent.strip_prefix(['-', '+']).unwrap_or(exponent));
-    if let Some(power) = signed.filter(|power| power.starts_with(|c: char| c.is_ascii_digit())) {
-        length = rest.len() - power.len();
-        length += power.find(|c: char| !c.is_ascii_digit()).unwrap_or(power.len());
-    } else if rest[length..].starts_with(is_unit) {
-        length = duration_length(rest, digits_of);
+    let digits = number_length(rest);
+    let exponent = exponent_length(&rest[digits..]);
+    if exponent == 0 && rest[digits..].starts_with(char::is_alphabetic) {
+        let length = duration_length(rest);
         let span = rest[..length]
             .parse::<Span>()
             .map_err(|error| FormulaError::new(0..length, error.to_string()))?;
         return Ok((Token::Value(FormulaValue::Duration(span.nanos() as f64)), length));
     }
+
+    let length = digits + exponent;
     match rest[..length].parse::<f64>() {
         Ok(number) if number.is_finite() => {
             Ok((Token::Value(FormulaValue::Number(number)), length))
@@ -143,13 +138,26 @@ fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
     }
 }
 
+/// The length of the digits and points at the start of a text.
+fn number_length(text: &str) -> usize {
+    text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len())
+}
+
+/// The length of an exponent such as `e-3` at the start of a text, or 0 without one.
+fn exponent_length(text: &str) -> usize {
+    let Some(signed) = text.strip_prefix(['e', 'E']) else { return 0 };
+    let power = signed.strip_prefix(['-', '+']).unwrap_or(signed);
+    let rest = power.trim_start_matches(|c: char| c.is_ascii_digit());
+    if rest == power { 0 } else { text.len() - rest.len() }
+}
+
 /// The length of a duration: numbers with units, with or without spaces between them.
-fn duration_length(rest: &str, digits_of: impl Fn(&str) -> usize) -> usize {
+fn duration_length(rest: &str) -> usize {
     let mut length = 0;
     loop {
         let after = &rest[length..];
         let part = after.trim_start();
-        let digits = digits_of(part);
+        let digits = number_length(part);
         let unit = &part[digits..];
         let unit = unit.find(|c: char| !c.is_alphabetic()).unwrap_or(unit.len());
         if digits == 0 || unit == 0 {
