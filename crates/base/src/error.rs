@@ -23,7 +23,7 @@ pub struct Error {
     diagnostics: Vec<Diagnostic>,
     /// The name of the document, if these are all of its errors.
     document: Option<String>,
-    /// Last lines about all diagnostics.
+    /// Lines that are printed after all diagnostics.
     context: Option<String>,
 }
 
@@ -59,7 +59,7 @@ impl Error {
         self.diagnostics.iter().filter_map(|diagnostic| diagnostic.misfit.as_ref())
     }
 
-    /// Only what it says about one of these keys.
+    /// The same error with only the diagnostics about the misfit at this path.
     pub fn about_key(&self, path: &str) -> Error {
         let mut error = self.clone();
         error.diagnostics.retain(|one| one.misfit.as_ref().is_some_and(|key| key.path == path));

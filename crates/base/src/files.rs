@@ -99,7 +99,7 @@ impl Replaces {
     fn objection(self, path: &Path) -> io::Result<Option<&'static str>> {
         Ok(match self {
             Replaces::Nothing => Some("this file exists"),
-            Replaces::Signed(signature) if !starts_with(path, signature)? => {
+            Replaces::Signed(signature) if !has_signature(path, signature)? => {
                 Some("this file exists and was not written by hbsim as such a file")
             }
             Replaces::Signed(_) | Replaces::Anything => None,
@@ -130,6 +130,7 @@ impl OutputFile {
         if !parent_folder(path).is_dir() {
             return refuse("the folder does not exist", "create it, or use another one");
         }
+
         let created = Partial::create(path, |partial| File::create_new(partial).map(Some));
         let partial = created.map_err(|error| file_error("write", path, &error))?;
         Ok(OutputFile { partial, replaces })
@@ -169,7 +170,7 @@ impl OutputFile {
 }
 
 /// Whether a file begins like a page or a trace of hbsim, with `signature` in its first 1000 bytes.
-fn starts_with(path: &Path, signature: &str) -> io::Result<bool> {
+fn has_signature(path: &Path, signature: &str) -> io::Result<bool> {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|file| file.take(1000).read_to_end(&mut bytes));
     read.map_err(|error| file_error("read", path, &error))?;
@@ -200,8 +201,10 @@ impl ResultsFolder {
                 "use the name of a new folder",
             ));
         }
+
         let create = |partial: &Path| fs::create_dir(partial).map(|()| File::open(partial).ok());
         let partial = Partial::create(target, create).map_err(failed)?;
+
         if partial.target.exists() {
             let folder = partial.target.canonicalize().map_err(failed)?;
             let is_read = |input: &&PathBuf| {
@@ -221,7 +224,8 @@ impl ResultsFolder {
 
     /// Creates a file in the folder, or in a subfolder.
     pub fn file(&self, name: &str) -> io::Result<ResultFile> {
-        let (path, shown) = (self.partial.path.join(name), self.partial.shown.join(name));
+        let path = self.partial.path.join(name);
+        let shown = self.partial.shown.join(name);
         let made = fs::create_dir_all(parent_folder(&path)).and_then(|()| File::create(&path));
         let file = made.map_err(|error| file_error("write", &shown, &error))?;
         Ok(ResultFile { file: BufWriter::new(file), shown })
@@ -237,42 +241,44 @@ impl ResultsFolder {
     /// Everything is on the disk afterwards, so the data from which it was made may be deleted.
     pub fn finish(self, mut manifest: Manifest) -> io::Result<()> {
         let Partial { path, target, shown, .. } = &self.partial;
-        let failed = |error: &io::Error| file_error("write results to", shown, error);
-        let files = files_in(path).map_err(|error| failed(&error))?;
-        let files: io::Result<Manifest> = files
-            .into_iter()
-            .map(|name| {
-                let file = path.join(&name);
-                sync(&file)?;
-                Ok((name, checksum(&file)?.into()))
-            })
-            .collect();
-        manifest.insert("files".to_owned(), files.map_err(|error| failed(&error))?.into());
+        let failed = |error: io::Error| file_error("write results to", shown, &error);
+
+        let mut checksums = Manifest::new();
+        for name in files_in(path).map_err(failed)? {
+            let file = path.join(&name);
+            sync(&file).map_err(failed)?;
+            checksums.insert(name, checksum(&file).map_err(failed)?.into());
+        }
+        manifest.insert("files".to_owned(), checksums.into());
         // Texts and numbers can always be written as TOML.
         let manifest =
             format!("{MANIFEST_COMMENT}{}", toml::to_string(&manifest).unwrap_or_default());
         let manifest_path = path.join(MANIFEST);
         let written = fs::write(&manifest_path, manifest).and_then(|()| sync(&manifest_path));
         written.map_err(|error| file_error("write", &shown.join(MANIFEST), &error))?;
+
+        // Earlier results are only moved aside, so that they can be restored after an error.
         let earlier = path.with_extension(EARLIER);
         let replaces = target.exists();
         if replaces {
             // Something may have been added during the simulation.
-            if let Some(foreign) = foreign_file(target).map_err(|error| failed(&error))? {
+            if let Some(foreign) = foreign_file(target).map_err(failed)? {
                 let help = "choose another folder";
                 return Err(refusal("results to ", shown, format!("it holds {foreign}"), help));
             }
-            fs::rename(target, &earlier).map_err(|error| failed(&error))?;
+            fs::rename(target, &earlier).map_err(failed)?;
         }
+
         let made = fs::create_dir_all(parent_folder(target));
         if let Err(error) = made.and_then(|()| fs::rename(path, target)) {
             if replaces && fs::rename(&earlier, target).is_err() {
                 // The next command with this target restores them.
                 let text = format!("{error}; the earlier results are in {}", self::shown(&earlier));
-                return Err(failed(&io::Error::other(text)));
+                return Err(failed(io::Error::other(text)));
             }
-            return Err(failed(&error));
+            return Err(failed(error));
         }
+
         if let Ok(above) = File::open(parent_folder(target)) {
             // Not every system can sync a folder. Its name then reaches the disk a little later.
             let _ = above.sync_all();
@@ -305,11 +311,12 @@ fn files_in(folder: &Path) -> io::Result<Vec<String>> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        match entry.file_type()?.is_dir() {
-            true => names.extend(
-                files_in(&entry.path())?.into_iter().map(|inner| format!("{name}/{inner}")),
-            ),
-            false => names.push(name),
+        if entry.file_type()?.is_dir() {
+            for inner in files_in(&entry.path())? {
+                names.push(format!("{name}/{inner}"));
+            }
+        } else {
+            names.push(name);
         }
     }
     names.sort_unstable();
@@ -324,7 +331,8 @@ fn sync(path: &Path) -> io::Result<()> {
 /// The checksum of a file, as it stands in the manifest.
 fn checksum(path: &Path) -> io::Result<String> {
     let mut file = File::open(path)?;
-    let (mut hasher, mut buffer) = (crc32fast::Hasher::new(), vec![0; 1 << 16]);
+    let mut hasher = crc32fast::Hasher::new();
+    let mut buffer = vec![0; 1 << 16];
     loop {
         match file.read(&mut buffer)? {
             0 => break,
@@ -337,28 +345,22 @@ fn checksum(path: &Path) -> io::Result<String> {
 /// Finds a file in a folder of results that hbsim did not write, or that was changed since.
 fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
     let names = files_in(folder)?;
-    let manifest =
-        fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default().parse::<Manifest>();
-    let written: BTreeMap<String, toml::Value> = manifest
-        .ok()
-        .and_then(|mut manifest| manifest.remove("files")?.try_into().ok())
-        .unwrap_or_default();
-    for name in names.into_iter().filter(|name| name != MANIFEST || written.is_empty()) {
-        match written.get(&name).and_then(toml::Value::as_str) {
-            None => {
-                return Ok(Some(format!(
-                    "{}, which does not belong to earlier results",
-                    printable(&name)
-                )));
-            }
-            Some(written) if written != checksum(&folder.join(&name))? => {
-                return Ok(Some(format!(
-                    "{}, which was changed after hbsim wrote it",
-                    printable(&name)
-                )));
-            }
-            Some(_) => {}
+    let manifest = fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default();
+    let mut manifest: Manifest = manifest.parse().unwrap_or_default();
+    let checksums: BTreeMap<String, toml::Value> =
+        manifest.remove("files").and_then(|files| files.try_into().ok()).unwrap_or_default();
+
+    for name in names {
+        // A manifest does not list itself. But one that lists nothing is not ours.
+        if name == MANIFEST && !checksums.is_empty() {
+            continue;
         }
+        let objection = match checksums.get(&name).and_then(toml::Value::as_str) {
+            None => "does not belong to earlier results",
+            Some(listed) if listed == checksum(&folder.join(&name))? => continue,
+            Some(_) => "was changed after hbsim wrote it",
+        };
+        return Ok(Some(format!("{}, which {objection}", printable(&name))));
     }
     Ok(None)
 }
@@ -387,12 +389,17 @@ impl Partial {
         shown: &Path,
         create: impl Fn(&Path) -> io::Result<Option<File>>,
     ) -> io::Result<Partial> {
-        let behind_link = shown.is_symlink().then(|| shown.canonicalize().ok()).flatten();
-        let target = behind_link.unwrap_or_else(|| shown.to_path_buf());
+        let mut target = shown.to_path_buf();
+        if shown.is_symlink()
+            && let Ok(behind_link) = shown.canonicalize()
+        {
+            target = behind_link;
+        }
         let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let mut above = target.ancestors().skip(1).filter(|above| *above != Path::new(""));
         let folder = above.find(|above| above.exists()).unwrap_or(Path::new(".")).to_path_buf();
         remove_leftovers(&folder, &name, &target);
+
         let mut attempt = 0;
         loop {
             let process = std::process::id();
@@ -409,6 +416,7 @@ impl Partial {
                 }
                 created => created?,
             };
+
             // Not every file system has locks.
             let _ = handle.as_ref().map(File::lock);
             // Another process may have deleted it before it was locked.
@@ -437,14 +445,19 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
     let Ok(entries) = fs::read_dir(folder) else { return };
     for path in entries.filter_map(|entry| Some(entry.ok()?.path())) {
         let Some(suffix) = suffix_of(&path, name) else { continue };
-        let (partial, earlier) = (path.with_extension(PARTIAL), path.with_extension(EARLIER));
+        let partial = path.with_extension(PARTIAL);
+        let earlier = path.with_extension(EARLIER);
         if suffix == EARLIER && partial.exists() {
             // It is handled with the partial folder.
             continue;
         }
-        let Some(_lock) = File::open(&path).ok().filter(|file| file.try_lock().is_ok()) else {
+
+        // A process that is still running holds the lock.
+        let Ok(file) = File::open(&path) else { continue };
+        if file.try_lock().is_err() {
             continue;
-        };
+        }
+
         if earlier.exists() && !target.exists() {
             let _ = fs::rename(&earlier, target);
         }
@@ -453,13 +466,16 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
     }
 }
 
-/// The suffix of a temporary file for the target `name`; `None` for any other path.
+/// The suffix of a temporary file for the target `name`, such as `.name.17.partial`; `None` for any
+/// other path.
 fn suffix_of(path: &Path, name: &str) -> Option<&'static str> {
     let rest =
         path.file_name()?.to_str()?.strip_prefix('.')?.strip_prefix(name)?.strip_prefix('.')?;
     let (number, suffix) = rest.split_once('.')?;
-    let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
-    [PARTIAL, EARLIER].into_iter().find(|known| is_number && !number.is_empty() && *known == suffix)
+    if number.is_empty() || !number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-') {
+        return None;
+    }
+    [PARTIAL, EARLIER].into_iter().find(|known| *known == suffix)
 }
 
 /// The folder of a file.

@@ -143,6 +143,7 @@ impl Diagnostics {
 }
 
 impl SourceLocation {
+    /// Places in files come first, by name and position, then arguments, then the whole document.
     fn sort_key(&self) -> (u8, &str, usize, usize) {
         match self {
             SourceLocation::File { file, start, end } => (0, &file.name, *start, *end),
@@ -156,19 +157,22 @@ impl SourceLocation {
 /// instead. The first lacks its `error: `, which is for the caller to print.
 pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Renderer) -> String {
     let name = truncated(name, MAX_MESSAGE_CHARS);
-    let levels = std::iter::once(Level::ERROR.no_name()).chain(std::iter::repeat(Level::ERROR));
-    let shown = diagnostics.iter().take(MAX_SHOWN).zip(levels);
-    let shown = shown.map(|(diagnostic, level)| diagnostic.render(level, &name, renderer) + "\n\n");
-    let more = match diagnostics.len() {
-        0..=MAX_SHOWN => String::new(),
-        count => format!("… and {} more errors\n\n", count - MAX_SHOWN),
-    };
+    let mut text = String::new();
+    for diagnostic in diagnostics.iter().take(MAX_SHOWN) {
+        let level = if text.is_empty() { Level::ERROR.no_name() } else { Level::ERROR };
+        text += &diagnostic.render(level, &name, renderer);
+        text += "\n\n";
+    }
+    if diagnostics.len() > MAX_SHOWN {
+        text += &format!("… and {} more errors\n\n", diagnostics.len() - MAX_SHOWN);
+    }
+
     let count = match diagnostics.len() {
         1 => "1 error".to_owned(),
         MAX_COUNTED.. => format!("{MAX_COUNTED} or more errors"),
         count => format!("{count} errors"),
     };
-    format!("{}{more}{count} in {name}; nothing was run", shown.collect::<String>())
+    format!("{text}{count} in {name}; nothing was run")
 }
 
 impl Serialize for Diagnostic {
@@ -213,8 +217,11 @@ impl Diagnostic {
         if self.location != SourceLocation::Document {
             return self.render(Level::ERROR.no_name(), "", renderer);
         }
-        let help = self.help.as_deref().unwrap_or_default().lines();
-        help.fold(self.reason.clone(), |text, line| format!("{text}\n  = {line}"))
+        let mut text = self.reason.clone();
+        for line in self.help.as_deref().unwrap_or_default().lines() {
+            text += &format!("\n  = {line}");
+        }
+        text
     }
 
     /// Formats the error. `document` is the name of the file that it is about.
@@ -227,6 +234,7 @@ impl Diagnostic {
                 // Only the first line is marked.
                 let line = file.text[start..].lines().next().unwrap_or_default();
                 let marked = line.get(..end.saturating_sub(start)).unwrap_or(line);
+
                 // A byte order mark is not part of the first line.
                 let text = file.text.trim_start_matches('\u{feff}');
                 let start = start.saturating_sub(file.text.len() - text.len());
@@ -334,8 +342,8 @@ mod tests {
 
     #[test]
     fn only_the_first_errors_are_shown() {
-        let (diagnostics, file) =
-            (Diagnostics::default(), SourceFile::new("a.toml", &"x\n".repeat(1000)));
+        let diagnostics = Diagnostics::default();
+        let file = SourceFile::new("a.toml", &"x\n".repeat(1000));
         for start in 0..100_000 {
             let location = SourceLocation::File { file: Arc::clone(&file), start, end: start + 1 };
             diagnostics.add(&location, "is wrong", None);

@@ -48,19 +48,13 @@ pub(super) fn ratio_variance(pairs: &[(f64, f64)], ratio: f64) -> f64 {
     sum(residuals.map(|residual| residual * residual)) / (size * (size - 1.0))
 }
 
-/// The interval of `value`, whose variance was estimated from `replications`. `None` if there are
+/// The interval of `value`, whose variance was estimated from this many runs. `None` if there are
 /// too few, or if the variance is not finite.
-fn student_interval(value: f64, variance: f64, replications: usize) -> Option<Interval> {
-    student_interval_of(value, variance, replications as f64 - 1.0)
-}
-
-/// The interval of `value`, whose variance has these degrees of freedom.
-pub(super) fn student_interval_of(value: f64, variance: f64, degrees: f64) -> Option<Interval> {
-    if degrees < 1.0 || degrees.is_nan() {
+fn student_interval(value: f64, variance: f64, runs: usize) -> Option<Interval> {
+    if runs < 2 {
         return None;
     }
-    let quantile = student_quantile(1.0 - TAIL, degrees);
-    let half_width = quantile * variance.sqrt();
+    let half_width = student_quantile(1.0 - TAIL, runs as f64 - 1.0) * variance.sqrt();
     half_width.is_finite().then_some(Interval { low: value - half_width, high: value + half_width })
 }
 

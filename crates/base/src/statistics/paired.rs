@@ -67,9 +67,12 @@ pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Opt
         let differences = errors.iter().map(|(first, other)| rest * other - share * first);
         let squares: f64 = differences.map(|difference| difference * difference).sum();
         let noise = quantile * (squares * runs as f64 / degrees).sqrt();
-        let accepted = -noise - rest * other.unseen()..=noise + share * first.unseen();
-        accepted.contains(&(rest * other_mean - share * first_mean))
+        let lowest = -noise - rest * other.unseen();
+        let highest = noise + share * first.unseen();
+        (lowest..=highest).contains(&(rest * other_mean - share * first_mean))
     };
+
+    // Bisects between the estimate and an end of the range, and turns the share back into a ratio.
     let limit_towards = |mut outside: f64| {
         let mut inside = other_mean / (first_mean + other_mean);
         for _ in 0..BISECTIONS {

@@ -14,7 +14,8 @@ use super::{Estimate, Interval, TAIL, mean};
 /// Fewer runs can agree by chance, so their variance does not show how large the bursts are.
 const RUNS_TO_SEE_BURSTS: f64 = 5.0;
 
-/// Among fewer events, two in the same run are mostly chance, unless bursts are known to be possible.
+/// Among fewer events, two in the same run are mostly chance, unless bursts are known to be
+/// possible.
 const EVENTS_TO_SEE_BURSTS: f64 = 10.0;
 
 /// Incidents that can cause many events at once, whether or not the runs contained any.
@@ -73,8 +74,9 @@ pub fn count(counts: &[u64], bursts: Bursts) -> Estimate {
 #[must_use]
 pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
     let Estimate { value, interval } = mean(amounts)?.scaled(amounts.len() as f64);
-    let Some(Interval { low, mut high }) = interval.filter(|_| value > 0.0) else {
-        return Some(Estimate { value, interval: None });
+    let Interval { low, mut high } = match interval {
+        Some(interval) if value > 0.0 => interval,
+        _ => return Some(Estimate { value, interval: None }),
     };
 
     /// Runs that agree to about four digits have no incidents to speak of.
@@ -97,6 +99,7 @@ pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Inter
 
 /// What the intervals need to know about the runs.
 struct Runs {
+    /// How many runs have any exposure.
     number: f64,
     total: f64,
     exposure: f64,
@@ -154,6 +157,7 @@ impl Runs {
             return as_seen;
         }
 
+        // With few runs, all events of one run may have come from a single burst.
         let most_from_bursts = bursts.most_per_run * self.number;
         let may_contain_burst = most_from_bursts / bursts.largest >= tail;
         let mut dispersion = self.dispersion;

@@ -34,8 +34,19 @@ const HUGE_SHAPE: f64 = 1e7;
 /// the shape.
 const MAX_TERMS: u32 = 200_000;
 
+/// Inverses search for a logarithm between these limits, within which `exp` does not overflow.
+const LOG_BRACKET: (f64, f64) = (-700.0, 700.0);
+
+/// Lentz's method for continued fractions divides by this instead of by zero.
+const TINY: f64 = 1e-300;
+
 /// A series stops when a term is this small relative to the sum.
 const NEGLIGIBLE: f64 = 1e-16;
+
+#[inline]
+fn nonzero(value: f64) -> f64 {
+    if value.abs() < TINY { TINY } else { value }
+}
 
 #[cfg(test)]
 fn assert_close(actual: f64, expected: f64, relative: f64, what: &str) {

@@ -94,15 +94,18 @@ impl FromStr for Frequency {
     fn from_str(text: &str) -> Result<Frequency, ParseFrequencyError> {
         let invalid_format = || ParseFrequencyError::InvalidFormat(text.trim().to_owned());
         let (number, unit) = text.split_once('/').ok_or_else(invalid_format)?;
-        let (number, unit) = (number.trim(), unit.trim());
-        let is_plain = !number.is_empty() && number.chars().all(|c| c.is_ascii_digit() || c == '.');
-        let count: f64 = number.parse().ok().filter(|_| is_plain).ok_or_else(invalid_format)?;
-        let matches =
-            |(name, aliases, _): &(&str, &[&str], Span)| *name == unit || aliases.contains(&unit);
+        let number = number.trim();
+        if !number.chars().all(|c| c.is_ascii_digit() || c == '.') {
+            return Err(invalid_format());
+        }
+        let count: f64 = number.parse().map_err(|_| invalid_format())?;
+
+        let unit = unit.trim();
         let unit = UNITS
             .iter()
-            .position(matches)
+            .position(|(name, aliases, _)| *name == unit || aliases.contains(&unit))
             .ok_or_else(|| ParseFrequencyError::UnknownUnit(unit.to_owned()))?;
+
         let interval = UNITS[unit].2.seconds() / count;
         if count > 0.0
             && !(Span::NANOSECOND.seconds()..=Span::LONGEST.seconds()).contains(&interval)

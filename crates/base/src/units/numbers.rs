@@ -2,6 +2,9 @@
 
 use crate::units::time::Span;
 
+const MINUTES_PER_DAY: f64 = 1440.0;
+const DAYS_PER_YEAR: f64 = 365.25;
+
 /// Sorts items by a number, lowest first. Equal items keep their order.
 pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
     // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only
@@ -23,7 +26,7 @@ pub fn precise_number(value: f64) -> String {
 pub fn exact_seconds(span: Span) -> String {
     const NANOS: u64 = Span::SECOND.nanos();
     let text = format!("{}.{:09}", span.nanos() / NANOS, span.nanos() % NANOS);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    without_trailing_zeros(&text).to_owned()
 }
 
 /// Formats a number for people, with four significant digits.
@@ -96,6 +99,8 @@ pub fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 {
     exact(round(exact(value / step)) * step)
 }
 
+/// A rate in words. `round_times` rounds the number in `3 times a day`, and `round_periods` the
+/// number in `once in 8 months`.
 fn rate_text(
     per_day: f64,
     round_times: impl Fn(f64) -> f64,
@@ -109,14 +114,16 @@ fn rate_text(
         1.0 => format!("once a {period}"),
         periods => format!("once in {}", counted(periods, period)),
     };
-    match 1.0 / per_day {
-        _ if per_day == 0.0 => "never".to_owned(),
-        _ if per_day >= 2400.0 => times(per_day / 1440.0, "a minute"),
-        _ if per_day >= 100.0 => times(per_day / 24.0, "an hour"),
-        _ if per_day >= 1.0 => times(per_day, "a day"),
-        days @ ..90.0 => once_in(days, "day"),
-        days @ ..731.0 => once_in(days / (365.25 / 12.0), "month"),
-        days => once_in(days / 365.25, "year"),
+
+    let days = 1.0 / per_day;
+    match per_day {
+        0.0 => "never".to_owned(),
+        2400.0.. => times(per_day / MINUTES_PER_DAY, "a minute"),
+        100.0.. => times(per_day / 24.0, "an hour"),
+        1.0.. => times(per_day, "a day"),
+        _ if days < 90.0 => once_in(days, "day"),
+        _ if days < 731.0 => once_in(days / (DAYS_PER_YEAR / 12.0), "month"),
+        _ => once_in(days / DAYS_PER_YEAR, "year"),
     }
 }
 
@@ -127,6 +134,7 @@ pub(crate) fn round_to_two_digits(value: f64) -> f64 {
 
 /// Formats a duration for people, in the unit that fits: `250 us`, `50 ms`, `12.6 s`.
 pub fn format_seconds(value: f64) -> String {
+    // A unit changes a little early, so that rounding gives `1 s` and never `1000 ms`.
     let magnitude = value.abs();
     if magnitude == 0.0 || magnitude == f64::INFINITY {
         format!("{} s", format_number(value))
@@ -167,8 +175,7 @@ fn decimals_for_digits(value: f64, digits: usize) -> usize {
 /// Formats `value` with this number of decimals, without trailing zeros.
 fn format_with_decimals(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
-    let text =
-        if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
+    let text = without_trailing_zeros(&text);
     group_thousands(if text == "-0" { "0" } else { text })
 }
 
@@ -186,43 +193,36 @@ fn round_to_digits(value: f64, digits: i32) -> String {
         return "0".to_owned();
     }
     let decimals = (digits - 1 - exponent(value, digits as usize)).max(0) as usize;
-    let text = format!("{value:.decimals$}");
-    if text.contains('.') {
-        text.trim_end_matches('0').trim_end_matches('.').to_owned()
-    } else {
-        text
-    }
+    without_trailing_zeros(&format!("{value:.decimals$}")).to_owned()
 }
 
-/// Groups the whole digits by thousands: `12,345`.
+fn without_trailing_zeros(number: &str) -> &str {
+    if number.contains('.') { number.trim_end_matches('0').trim_end_matches('.') } else { number }
+}
+
+/// Groups the whole digits by thousands, if there are more than four: `12,345`.
 fn group_thousands(text: &str) -> String {
-    let (sign, text) = text.strip_prefix('-').map_or(("", text), |rest| ("-", rest));
-    let (whole, rest) =
-        text.split_once('.').map_or((text, None), |(whole, rest)| (whole, Some(rest)));
-    let mut out = String::from(sign);
-    for (position, digit) in whole.chars().enumerate() {
-        if position > 0 && (whole.len() - position).is_multiple_of(3) && whole.len() > 4 {
-            out.push(',');
+    let point = text.find('.').unwrap_or(text.len());
+    let whole_digits = text[..point].trim_start_matches('-').len();
+    let mut grouped = text.to_owned();
+    if whole_digits > 4 {
+        for from_right in (3..whole_digits).step_by(3) {
+            grouped.insert(point - from_right, ',');
         }
-        out.push(digit);
     }
-    if let Some(rest) = rest {
-        out.push('.');
-        out.push_str(rest);
-    }
-    out
+    grouped
 }
 
 /// Formats a number of bytes with a unit: `2.5 GB`.
 pub fn format_bytes(bytes: f64) -> String {
-    let (mut amount, mut units) = (bytes, ["bytes", "KB", "MB", "GB", "TB", "PB"].iter());
-    let mut unit = units.next();
-    while amount >= 1000.0 {
-        let Some(larger) = units.next() else { break };
-        unit = Some(larger);
-        amount /= 1000.0;
+    let mut amount = bytes;
+    let mut unit = "bytes";
+    for larger in ["KB", "MB", "GB", "TB", "PB"] {
+        if amount >= 1000.0 {
+            amount /= 1000.0;
+            unit = larger;
+        }
     }
-    let unit = unit.copied().unwrap_or_default();
     if amount >= 100.0 || unit == "bytes" {
         format!("{amount:.0} {unit}")
     } else {

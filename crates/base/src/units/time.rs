@@ -231,6 +231,8 @@ impl fmt::Display for Span {
         if self.0 == 0 {
             return f.write_str("0s");
         }
+
+        // Days, hours and minutes are whole numbers.
         let mut rest = self.0;
         let mut separator = "";
         for (unit, size) in &UNITS[..3] {
@@ -240,6 +242,8 @@ impl fmt::Display for Span {
                 separator = " ";
             }
         }
+
+        // The rest is one decimal number, in the largest unit that fits.
         let Some((unit, size)) = UNITS[3..].iter().find(|(_, size)| rest >= *size) else {
             return Ok(());
         };
@@ -315,6 +319,7 @@ impl std::str::FromStr for Span {
         if rest.is_empty() {
             return Err(ParseSpanError::Empty);
         }
+
         while !rest.is_empty() {
             let number_end =
                 rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
@@ -323,6 +328,7 @@ impl std::str::FromStr for Span {
             let unit_end =
                 unit_text.find(|c: char| !c.is_alphabetic() && c != 'µ').unwrap_or(unit_text.len());
             let (unit, after) = unit_text.split_at(unit_end);
+
             if number.is_empty() {
                 return Err(ParseSpanError::InvalidNumber(text.trim().to_owned()));
             }
@@ -344,6 +350,7 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
         .find(|(name, _)| *name == unit)
         .map(|(_, size)| u128::from(*size))
         .ok_or_else(|| ParseSpanError::UnknownUnit(unit.to_owned()))?;
+
     let not_a_number = || ParseSpanError::InvalidNumber(format!("{number}{unit}"));
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') {
@@ -356,6 +363,7 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
     if fraction.len() > 15 {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));
     }
+
     let whole: u128 =
         if whole.is_empty() { 0 } else { whole.parse().map_err(|_| not_a_number())? };
     let scale = 10u128.pow(fraction.len() as u32);
@@ -371,9 +379,10 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
 impl serde::Serialize for Time {
     /// In traces as seconds, in binary records as nanoseconds.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match serializer.is_human_readable() {
-            true => serializer.serialize_f64(self.seconds()),
-            false => serializer.serialize_u64(self.0),
+        if serializer.is_human_readable() {
+            serializer.serialize_f64(self.seconds())
+        } else {
+            serializer.serialize_u64(self.0)
         }
     }
 }
@@ -381,9 +390,10 @@ impl serde::Serialize for Time {
 impl serde::Serialize for Span {
     /// In scenario files as text, in binary records as nanoseconds.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match serializer.is_human_readable() {
-            true => serializer.collect_str(self),
-            false => serializer.serialize_u64(self.0),
+        if serializer.is_human_readable() {
+            serializer.collect_str(self)
+        } else {
+            serializer.serialize_u64(self.0)
         }
     }
 }

@@ -75,15 +75,22 @@ impl SplitMix {
     }
 }
 
+/// Each of the runs has `distinct` values, and each value is repeated `copies` times.
+#[derive(Clone, Copy, Debug)]
+struct Study {
+    runs: usize,
+    distinct: usize,
+    copies: usize,
+}
+
 /// How often the interval at `level` contains the true quantile of an exponential distribution.
-/// Each of `replications` groups has `distinct` values, each repeated `copies` times.
-fn coverage(level: f64, replications: usize, distinct: usize, copies: usize) -> f64 {
+fn coverage(level: f64, Study { runs, distinct, copies }: Study) -> f64 {
     const STUDIES: u32 = 1000;
     let truth = -libm::log(1.0 - level);
     let mut random = SplitMix(20_240_501);
     let mut covered = 0;
     for _ in 0..STUDIES {
-        let groups = (0..replications).map(|_| {
+        let groups = (0..runs).map(|_| {
             let draws: Vec<f64> = (0..distinct).map(|_| random.exponential()).collect();
             draws.repeat(copies)
         });
@@ -97,20 +104,18 @@ fn coverage(level: f64, replications: usize, distinct: usize, copies: usize) -> 
 #[test]
 fn ninety_five_percent_intervals_cover_about_ninety_five_percent() {
     let table = [
-        // level, runs, distinct, copies, at least, at most
-        (0.5, 5, 40, 1, 0.93, 0.98),
-        (0.9, 5, 40, 1, 0.93, 0.98),
-        (0.5, 20, 20, 1, 0.93, 0.98),
-        (0.9, 20, 20, 1, 0.93, 0.98),
-        (0.5, 40, 1, 10, 0.93, 0.99),
-        (0.9, 40, 1, 10, 0.93, 0.99),
-        (0.5, 30, 5, 6, 0.93, 0.99),
-        (0.9, 30, 5, 6, 0.93, 0.99),
-        (0.99, 10, 30, 1, 0.95, 1.0),
+        (0.5, Study { runs: 5, distinct: 40, copies: 1 }, 0.93..=0.98),
+        (0.9, Study { runs: 5, distinct: 40, copies: 1 }, 0.93..=0.98),
+        (0.5, Study { runs: 20, distinct: 20, copies: 1 }, 0.93..=0.98),
+        (0.9, Study { runs: 20, distinct: 20, copies: 1 }, 0.93..=0.98),
+        (0.5, Study { runs: 40, distinct: 1, copies: 10 }, 0.93..=0.99),
+        (0.9, Study { runs: 40, distinct: 1, copies: 10 }, 0.93..=0.99),
+        (0.5, Study { runs: 30, distinct: 5, copies: 6 }, 0.93..=0.99),
+        (0.9, Study { runs: 30, distinct: 5, copies: 6 }, 0.93..=0.99),
+        (0.99, Study { runs: 10, distinct: 30, copies: 1 }, 0.95..=1.0),
     ];
-    for (level, replications, distinct, copies, min, max) in table {
-        let share = coverage(level, replications, distinct, copies);
-        let case = (level, replications, distinct, copies);
-        assert!((min..=max).contains(&share), "{case:?}: {share}");
+    for (level, study, expected) in table {
+        let share = coverage(level, study);
+        assert!(expected.contains(&share), "{level} in {study:?}: {share}");
     }
 }

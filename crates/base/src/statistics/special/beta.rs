@@ -3,20 +3,20 @@
 use super::normal::{normal_cdf, normal_quantile};
 use super::root::rising_root;
 use super::saddle_point::binomial_mass;
-use super::{HUGE_SHAPE, MAX_TERMS};
+use super::{HUGE_SHAPE, LOG_BRACKET, MAX_TERMS, nonzero};
 
 /// The regularised incomplete beta function `I_x(a, b)`: the probability that a
 /// beta variable is at most `x`, and also that at least `a` of `a + b - 1`
 /// trials of success probability `x` succeed.
 #[must_use]
 pub(crate) fn regularised_beta(a: f64, b: f64, x: f64) -> f64 {
-    lower_share(a, b, x, 1.0 - x)
+    beta_cdf(a, b, x, 1.0 - x)
 }
 
 /// The `x` at which `I_x(a, b)` reaches `probability`.
 #[must_use]
 pub(crate) fn inverse_regularised_beta(a: f64, b: f64, probability: f64) -> f64 {
-    share(inverse_log_odds(a, b, probability))
+    logistic(inverse_log_odds(a, b, probability))
 }
 
 /// The `ln(x / (1 - x))` at which `I_x(a, b)` reaches `probability`.
@@ -30,19 +30,21 @@ pub(super) fn inverse_log_odds(a: f64, b: f64, probability: f64) -> f64 {
     if probability >= 1.0 || b <= 0.0 {
         return f64::INFINITY;
     }
+
     let start = starting_log_odds(a, b, probability);
     if a.min(b) > HUGE_SHAPE {
         return start;
     }
-    rising_root((-700.0, 700.0), start, |log_odds| {
-        let (x, y) = (share(log_odds), share(-log_odds));
-        let excess = lower_share(a, b, x, y) - probability;
+    rising_root(LOG_BRACKET, start, |log_odds| {
+        let x = logistic(log_odds);
+        let y = logistic(-log_odds);
+        let excess = beta_cdf(a, b, x, y) - probability;
         (excess, leading_factor(a, b, x, y))
     })
 }
 
 /// `I_x(a, b)` given both `x` and `y = 1 - x`.
-fn lower_share(a: f64, b: f64, x: f64, y: f64) -> f64 {
+fn beta_cdf(a: f64, b: f64, x: f64, y: f64) -> f64 {
     if x <= 0.0 || b <= 0.0 {
         return 0.0;
     }
@@ -50,8 +52,9 @@ fn lower_share(a: f64, b: f64, x: f64, y: f64) -> f64 {
         return 1.0;
     }
     if a.min(b) > HUGE_SHAPE {
-        return cube_root_share(a, b, x, y);
+        return cube_root_cdf(a, b, x, y);
     }
+
     let factor = leading_factor(a, b, x, y);
     // The fraction converges fast only below the mean. Above it, the complement is used.
     let sum = if a * y >= b * x {
@@ -63,7 +66,7 @@ fn lower_share(a: f64, b: f64, x: f64, y: f64) -> f64 {
 }
 
 /// The probability with these log odds.
-fn share(log_odds: f64) -> f64 {
+fn logistic(log_odds: f64) -> f64 {
     1.0 / (1.0 + libm::exp(-log_odds))
 }
 
@@ -80,8 +83,6 @@ fn leading_factor(a: f64, b: f64, x: f64, y: f64) -> f64 {
 /// It needs `a - (a + b) x` only in the form `a y - b x`, which keeps its
 /// digits when `a` and `b` are of very different size.
 fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
-    const TINY: f64 = 1e-300;
-    let nonzero = |v: f64| if v.abs() < TINY { TINY } else { v };
     let below_mean = a * y - b * x;
     let mut fraction = nonzero(a * (below_mean + 1.0) / (a + 1.0));
     let mut c = fraction;
@@ -93,6 +94,7 @@ fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
         let numerator = (a + m - 1.0) / before * (a + b + m - 1.0) * x * scaled;
         let rise = below_mean + 1.0 + m * (1.0 + y);
         let denominator = m + scaled + (a + m) / (before + 2.0) * rise;
+
         d = 1.0 / nonzero(denominator + numerator * d);
         c = nonzero(denominator + numerator / c);
         let factor = c * d;
@@ -109,13 +111,15 @@ fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
 fn starting_log_odds(a: f64, b: f64, probability: f64) -> f64 {
     if a > 1.0 && b > 1.0 {
         let z = normal_quantile(probability);
-        let (p, q) = (1.0 / (2.0 * a - 1.0), 1.0 / (2.0 * b - 1.0));
+        let p = 1.0 / (2.0 * a - 1.0);
+        let q = 1.0 / (2.0 * b - 1.0);
         let lambda = (z * z - 3.0) / 6.0;
         let h = 2.0 / (p + q);
         let w = -z * (h + lambda).max(0.0).sqrt() / h
             - (q - p) * (lambda + 5.0 / 6.0 - 2.0 / (3.0 * h));
         return libm::log(a / b) - 2.0 * w;
     }
+
     let ln_beta = libm::lgamma(a) + libm::lgamma(b) - libm::lgamma(a + b);
     let from_below = (libm::log(probability * a) + ln_beta) / a;
     let from_above = (libm::log((1.0 - probability) * b) + ln_beta) / b;
@@ -124,7 +128,7 @@ fn starting_log_odds(a: f64, b: f64, probability: f64) -> f64 {
 
 /// `I_x(a, b)` for huge `a` and `b`: the ratio of two nearly normal cube roots
 /// (Abramowitz & Stegun 26.5.21).
-fn cube_root_share(a: f64, b: f64, x: f64, y: f64) -> f64 {
+fn cube_root_cdf(a: f64, b: f64, x: f64, y: f64) -> f64 {
     let success = libm::cbrt(b * x);
     let failure = libm::cbrt(a * y);
     let difference = success * (1.0 - 1.0 / (9.0 * b)) - failure * (1.0 - 1.0 / (9.0 * a));
@@ -176,7 +180,7 @@ mod tests {
             for b in shapes.into_iter().filter(|&b| a.min(b) >= 0.5) {
                 for probability in [1e-3, 0.025, 0.5, 0.975] {
                     let log_odds = inverse_log_odds(a, b, probability);
-                    let back = lower_share(a, b, share(log_odds), share(-log_odds));
+                    let back = beta_cdf(a, b, logistic(log_odds), logistic(-log_odds));
                     // At 1e12, a float has too few digits for more precision.
                     assert!((back - probability).abs() < 3e-4, "{a} {b} {back}");
                     let near = a.max(b) > 1e7 || (back - probability).abs() < 1e-10;

@@ -3,13 +3,7 @@
 use super::normal::{normal_cdf, normal_quantile};
 use super::root::rising_root;
 use super::saddle_point::poisson_mass;
-use super::{HUGE_SHAPE, MAX_TERMS, NEGLIGIBLE};
-
-/// The natural logarithm of the absolute value of the gamma function.
-#[must_use]
-pub(crate) fn ln_gamma(x: f64) -> f64 {
-    libm::lgamma(x)
-}
+use super::{HUGE_SHAPE, LOG_BRACKET, MAX_TERMS, NEGLIGIBLE, TINY, nonzero};
 
 /// The regularised lower incomplete gamma function `P(a, x)`: the probability
 /// that a gamma variable of shape `a` is at most `x`, and also that a Poisson
@@ -53,8 +47,9 @@ pub fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
     if a > HUGE_SHAPE {
         return wilson_hilferty_quantile(a, probability);
     }
+
     let start = libm::log(starting_quantile(a, probability));
-    let logarithm = rising_root((-700.0, 700.0), start, |ln_x| {
+    let logarithm = rising_root(LOG_BRACKET, start, |ln_x| {
         let x = libm::exp(ln_x);
         let slope = a * poisson_mass(a, x);
         (regularised_gamma(a, x) - probability, slope)
@@ -81,8 +76,6 @@ fn lower_series(a: f64, x: f64) -> f64 {
 /// `Q(a, x) = 1 - P(a, x)` by its continued fraction (Abramowitz & Stegun
 /// 6.5.31, evaluated by Lentz's method), for `x >= a + 1`.
 fn upper_fraction(a: f64, x: f64) -> f64 {
-    const TINY: f64 = 1e-300;
-    let nonzero = |v: f64| if v.abs() < TINY { TINY } else { v };
     let mut b = x + 1.0 - a;
     let mut c = 1.0 / TINY;
     let mut d = 1.0 / nonzero(b);
@@ -110,7 +103,7 @@ fn starting_quantile(a: f64, probability: f64) -> f64 {
     if a >= 1.0 && guess > 0.1 * a {
         return guess;
     }
-    libm::exp((libm::log(probability) + ln_gamma(a + 1.0)) / a)
+    libm::exp((libm::log(probability) + libm::lgamma(a + 1.0)) / a)
 }
 
 /// `P(a, x)` for huge `a`: the cube root of a gamma variable is nearly normal

@@ -51,7 +51,8 @@ pub(crate) fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
 /// The rank that the number of observations below the quantile reaches with this probability, by
 /// bisection of the decreasing function `I_level(rank, trials + 1 - rank)`.
 fn rank_reached(trials: f64, level: f64, probability: f64) -> f64 {
-    let (mut low, mut high) = (0.0, trials + 1.0);
+    let mut low = 0.0;
+    let mut high = trials + 1.0;
     // Ranks are rounded to whole numbers later.
     while high - low > 1e-4 {
         let rank = f64::midpoint(low, high);

@@ -32,9 +32,10 @@ pub fn normal_quantile(probability: f64) -> f64 {
 /// The point that leaves `tail` (at most one half) above it.
 fn upper_quantile(tail: f64) -> f64 {
     let t = (-2.0 * libm::log(tail)).sqrt();
-    let above = 2.515_517 + t * (0.802_853 + t * 0.010_328);
-    let below = 1.0 + t * (1.432_788 + t * (0.189_269 + t * 0.001_308));
-    let mut z = t - above / below;
+    let numerator = 2.515_517 + t * (0.802_853 + t * 0.010_328);
+    let denominator = 1.0 + t * (1.432_788 + t * (0.189_269 + t * 0.001_308));
+    let mut z = t - numerator / denominator;
+
     for _ in 0..3 {
         let density = libm::exp(-0.5 * z * z) / (2.0 * PI).sqrt();
         let newton = (tail - normal_cdf(-z)) / density;
@@ -78,6 +79,7 @@ pub fn normal_quantile_of_depth(depth: f64) -> f64 {
         return f64::NEG_INFINITY;
     }
     let depth = depth.min(DEEPEST);
+
     // Above the median, the tail is below exp(−z²/2) / 2. Below −40 there is no probability left.
     let (bracket, start) = if depth > LN_2 {
         let upper = (2.0 * (depth - LN_2)).sqrt();

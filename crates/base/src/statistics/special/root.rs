@@ -14,6 +14,7 @@ pub(crate) fn rising_root(
 ) -> f64 {
     const MAX_STEPS: u32 = 200;
     const TOLERANCE: f64 = 1e-14;
+
     let (mut low, mut high) = bracket;
     let inside = start > low && start < high;
     let mut at = if inside { start } else { f64::midpoint(low, high) };
@@ -28,6 +29,7 @@ pub(crate) fn rising_root(
         } else {
             high = at;
         }
+
         let newton = at - excess / slope;
         let shrinks = (newton - at).abs() <= 0.5 * last_step;
         let next = if newton > low && newton < high && shrinks {
@@ -35,6 +37,7 @@ pub(crate) fn rising_root(
         } else {
             f64::midpoint(low, high)
         };
+
         last_step = (next - at).abs();
         at = next;
         if last_step <= TOLERANCE * at.abs().max(1.0) {
