@@ -177,7 +177,7 @@ pub struct Mark {
     pub y: f64,
     /// The 95 % interval of `x`, if it is drawn.
     pub x_range: Option<[f64; 2]>,
-    /// The same for `y`.
+    /// The 95 % interval of `y`, if it is drawn.
     pub y_range: Option<[f64; 2]>,
     /// What went wrong with the setting, such as `overload`.
     pub finding: Option<String>,

@@ -33,7 +33,7 @@ pub enum Presence {
     Always,
     /// If any row has a value.
     WithValue,
-    /// The same, but only with `--all-columns`.
+    /// Only with `--all-columns`, and if any row has a value.
     OnRequest,
 }
 
@@ -82,7 +82,11 @@ impl DataTable {
 
     /// Writes the table.
     pub fn write(&self, format: DataFormat, to: impl Write) -> io::Result<()> {
-        self.writer(format, to)?.write_all(&self.rows)
+        let mut writer = self.writer(format, to)?;
+        for row in &self.rows {
+            writer.add(row)?;
+        }
+        writer.finish()
     }
 
     /// Begins a table with these columns, for rows that come from elsewhere.
@@ -148,7 +152,8 @@ impl<'a> DataWriter<'a> {
             }
             Encoder::Json { columns, has_rows, to } => {
                 let row = serde_json::to_string_pretty(&Row { columns, cells })?;
-                let separator = if std::mem::replace(has_rows, true) { "," } else { "" };
+                let separator = if *has_rows { "," } else { "" };
+                *has_rows = true;
                 write!(to, "{separator}\n  {}", row.replace('\n', "\n  "))
             }
         }
@@ -163,15 +168,6 @@ impl<'a> DataWriter<'a> {
                 to.flush()
             }
         }
-    }
-
-    /// Writes these rows and ends the table.
-    pub(crate) fn write_all(
-        mut self,
-        rows: impl IntoIterator<Item = impl AsRef<[String]>>,
-    ) -> io::Result<()> {
-        rows.into_iter().try_for_each(|row| self.add(row.as_ref()))?;
-        self.finish()
     }
 }
 
@@ -212,14 +208,16 @@ const TEXT_COLUMNS: [&str; 6] = ["scenario", "digest", "reference", "metric", "m
 impl Serialize for Cell<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Cell { column, text } = *self;
+        let is_text_column = TEXT_COLUMNS.contains(&column);
+        if text.is_empty() || (text == "inf" && !is_text_column) {
+            return serializer.serialize_none();
+        }
+
+        // As a raw value, a number keeps exactly the digits that it has in CSV.
         let can_be_plain = text.starts_with(|c: char| c.is_ascii_digit() || c == '-')
             || ["true", "false"].contains(&text);
         match serde_json::from_str::<&RawValue>(text) {
-            _ if text.is_empty() => serializer.serialize_none(),
-            _ if text == "inf" && !TEXT_COLUMNS.contains(&column) => serializer.serialize_none(),
-            Ok(plain) if can_be_plain && !TEXT_COLUMNS.contains(&column) => {
-                plain.serialize(serializer)
-            }
+            Ok(plain) if can_be_plain && !is_text_column => plain.serialize(serializer),
             _ => serializer.serialize_str(text),
         }
     }

@@ -4,8 +4,8 @@
 //! and the content security policy forbids scripts in any case.
 
 use super::chart::Chart;
+use super::table::split_at_point;
 use super::text::words;
-use super::text_table::split_at_point;
 use super::{Block, HTML_SIGNATURE, Report, ReportTable, STYLE_SHEET, escaped};
 
 /// A page runs no script, and neither loads nor sends anything.
@@ -19,6 +19,11 @@ const CHART_WIDTHS: [(&str, f64); 2] = [("wide", 860.0), ("narrow", 368.0)];
 /// A wider table is for looking things up. Aligning its points would make the page a fifth larger.
 const MAX_ALIGNED_COLUMNS: usize = 20;
 
+/// A table with more rows than this, and at most so many columns, is printed in two halves side by
+/// side.
+const LONG_TABLE_ROWS: usize = 40;
+const NARROW_TABLE_COLUMNS: usize = 4;
+
 /// Formats a report as HTML.
 pub(crate) fn to_html(report: &Report) -> String {
     let mut out = String::new();
@@ -27,6 +32,7 @@ pub(crate) fn to_html(report: &Report) -> String {
     out.push_str("<body>\n<div class=\"sheet\">\n");
     write_header(&mut out, report);
     out.push_str("<main>\n");
+
     // The chart comes first, so that a small screen shows it together with the answer.
     let mut overview: Vec<&Block> = report.overview.iter().collect();
     if let Some(chart) =
@@ -38,24 +44,27 @@ pub(crate) fn to_html(report: &Report) -> String {
     for (block, number) in overview.into_iter().zip(&mut numbers) {
         write_block(&mut out, block, number);
     }
+
     for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
         // Tables and texts are folded, so that the page stays short.
         let has_chart = section.blocks.iter().any(|block| block.as_chart().is_some());
-        out.push_str(if has_chart {
-            "<section>\n"
+        let title = escaped(&section.title);
+        if has_chart {
+            out += &format!("<section>\n<h2>{title}</h2>");
         } else {
-            "<details class=\"section\">\n<summary>"
-        });
-        write_element(&mut out, "h2", "", &section.title);
-        out.push_str(if has_chart { "" } else { "</summary>\n" });
+            out += &format!("<details class=\"section\">\n<summary><h2>{title}</h2></summary>\n");
+        }
         for (block, number) in section.blocks.iter().zip(&mut numbers) {
             write_block(&mut out, block, number);
         }
         out.push_str(if has_chart { "</section>\n" } else { "</details>\n" });
     }
+
     out.push_str("</main>\n<footer>\n");
     write_paragraph(&mut out, "", &report.command);
-    report.footer.iter().for_each(|line| write_paragraph(&mut out, "", line));
+    for line in &report.footer {
+        write_paragraph(&mut out, "", line);
+    }
     write_paragraph(&mut out, "", concat!("hbsim ", env!("CARGO_PKG_VERSION")));
     out.push_str("</footer>\n</div>\n");
     out.push_str("</body>\n</html>\n");
@@ -81,7 +90,9 @@ fn write_header(out: &mut String, report: &Report) {
         write_paragraph(out, "name", &report.title);
         write_element(out, "h1", "", &report.question);
     }
-    report.grade.iter().for_each(|block| write_block(out, block, 0));
+    for block in &report.grade {
+        write_block(out, block, 0);
+    }
     let class = if report.answer.contains('\n') { "answer lines" } else { "answer" };
     write_paragraph(out, class, &with_attached_units(&report.answer));
     write_paragraph(out, "setup", &with_attached_units(&report.setup));
@@ -122,8 +133,8 @@ fn write_chart(out: &mut String, chart: &Chart, number: usize) {
     out.push_str("<figure class=\"chart\">\n");
     write_element(out, "figcaption", "", &with_attached_units(&chart.title));
     for (class, width) in CHART_WIDTHS {
-        let (label, svg) =
-            (escaped(&chart.summary), chart.to_inline_svg(width, &format!("{class}-{number}")));
+        let label = escaped(&chart.summary);
+        let svg = chart.to_inline_svg(width, &format!("{class}-{number}"));
         out.push_str(&format!(
             "\n<div class=\"{class}\" role=\"img\" aria-label=\"{label}\">{svg}</div>"
         ));
@@ -138,70 +149,72 @@ fn write_table(out: &mut String, table: &ReportTable) {
         let rows = if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") };
         out.push_str(&format!("<details>\n<summary>Table with {rows}</summary>\n"));
     }
-    // Print long narrow tables in two columns.
-    let class =
-        if table.rows.len() > 40 && table.columns.len() <= 4 { "table long" } else { "table" };
+    let is_long = table.rows.len() > LONG_TABLE_ROWS && table.columns.len() <= NARROW_TABLE_COLUMNS;
+    let class = if is_long { "table long" } else { "table" };
     // Elements that can be scrolled must be reachable with the keyboard.
     out.push_str(&format!(
         "<div class=\"{class}\" tabindex=\"0\" role=\"group\" aria-label=\"Table\">\n<table>\n\
          <thead><tr>"
     ));
-    let class = |column: usize| match table.columns.get(column) {
-        Some(column) if column.is_numeric => "",
-        _ => "text",
-    };
-    for (position, column) in table.columns.iter().enumerate() {
-        let class = match class(position) {
-            "" => String::new(),
-            names => format!(" class=\"{names}\""),
-        };
-        // Screen readers should not announce an empty heading.
-        let (tag, scope) =
-            if column.name.is_empty() { ("td", "") } else { ("th", " scope=\"col\"") };
-        out.push_str(&format!("<{tag}{scope}{class}>"));
-        out.push_str(&escaped(&column.name));
-        out.push_str(&format!("</{tag}>"));
+
+    for column in &table.columns {
+        let class = if column.is_numeric { "" } else { " class=\"text\"" };
+        if column.name.is_empty() {
+            // Screen readers should not announce an empty heading.
+            out.push_str(&format!("<td{class}></td>"));
+        } else {
+            out.push_str(&format!("<th scope=\"col\"{class}>{}</th>", escaped(&column.name)));
+        }
     }
     out.push_str("</tr></thead>\n<tbody>\n");
-    let widest_rest = |position: usize| {
-        let rests = table.rows.iter().map(|row| split_at_point(&row[position]).1.chars().count());
-        rests.max().filter(|width| {
-            *width > 0
-                && table.columns.len() <= MAX_ALIGNED_COLUMNS
-                && table.aligns_points(position)
-        })
-    };
-    let rest_widths = Vec::from_iter((0..table.columns.len()).map(widest_rest));
-    for row in &table.rows {
-        out.push_str("<tr>");
-        // The note of a row without results takes their place.
-        let (keys, others) = row.split_at(table.key_columns);
-        let note = table.note_of(row);
-        let has_only_note = !note.is_empty() && others.concat() == note;
-        for (position, cell) in if has_only_note { keys } else { row }.iter().enumerate() {
-            let Some(width) = rest_widths[position] else {
-                write_element(out, "td", class(position), cell);
-                continue;
-            };
-            // Decimal points align if all that follows them has the same width.
-            let (whole, rest) = split_at_point(cell);
-            out.push_str(&format!(
-                "<td>{}<span style=\"min-width:{width}ch\">{}</span></td>",
-                escaped(whole),
-                escaped(rest)
-            ));
-        }
-        if has_only_note {
-            out.push_str(&format!("<td class=\"text\" colspan=\"{}\">", others.len()));
-            out.push_str(&escaped(note));
-            out.push_str("</td>");
-        }
-        out.push_str("</tr>\n");
-    }
+    write_rows(out, table);
     out.push_str("</tbody>\n</table>\n</div>\n");
     if table.collapsed {
         out.push_str("</details>\n");
     }
+}
+
+fn write_rows(out: &mut String, table: &ReportTable) {
+    let fraction_widths =
+        Vec::from_iter((0..table.columns.len()).map(|position| fraction_width(table, position)));
+    for row in &table.rows {
+        // In a row without results, the note takes the place of the results.
+        let (keys, others) = row.split_at(table.key_columns);
+        let note = table.note_of(row);
+        let has_only_note = !note.is_empty() && others.concat() == note;
+        let cells = if has_only_note { keys } else { row };
+
+        out.push_str("<tr>");
+        for (position, cell) in cells.iter().enumerate() {
+            let width = fraction_widths[position];
+            if width == 0 {
+                let class = if table.columns[position].is_numeric { "" } else { "text" };
+                write_element(out, "td", class, cell);
+            } else {
+                // Decimal points align if all that follows them has the same width.
+                let (whole, fraction) = split_at_point(cell);
+                out.push_str(&format!(
+                    "<td>{}<span style=\"min-width:{width}ch\">{}</span></td>",
+                    escaped(whole),
+                    escaped(fraction)
+                ));
+            }
+        }
+        if has_only_note {
+            let note = escaped(note);
+            out.push_str(&format!("<td class=\"text\" colspan=\"{}\">{note}</td>", others.len()));
+        }
+        out.push_str("</tr>\n");
+    }
+}
+
+/// The most characters from the decimal point on in a column, or 0 if its points are not aligned.
+fn fraction_width(table: &ReportTable, position: usize) -> usize {
+    if table.columns.len() > MAX_ALIGNED_COLUMNS || !table.aligns_points(position) {
+        return 0;
+    }
+    let fractions = table.rows.iter().map(|row| split_at_point(&row[position]).1);
+    fractions.map(|fraction| fraction.chars().count()).max().unwrap_or(0)
 }
 
 fn write_paragraph(out: &mut String, class: &str, text: &str) {

@@ -9,16 +9,17 @@ mod html;
 mod markdown;
 mod screen;
 mod svg;
+mod table;
 #[cfg(test)]
 mod tests;
 mod text;
 mod text_chart;
-mod text_table;
 
 pub use csv_and_json::{
     DataColumn, DataFormat, DataTable, DataWriter, Presence, column_name, serialize_precisely,
 };
 pub use screen::{Screen, WIDTH};
+pub use table::{ReportTable, TableColumn};
 pub use text::{push_wrapped, wrap_text};
 
 use std::{fmt, io};
@@ -34,7 +35,8 @@ const STYLE_SHEET: &str = include_str!("page.css");
 /// Every page has this text near its beginning. Only such a file may be
 /// replaced by a new one.
 pub const HTML_SIGNATURE: &str = r#"<meta name="generator" content="hbsim">"#;
-/// The same for pictures. Drawing programs reformat the start of a picture when they save it.
+/// Every picture begins with this text. A drawing program reformats it when it saves the picture,
+/// so an edited picture is not replaced.
 pub const SVG_SIGNATURE: &str = r#"<svg data-generator="hbsim""#;
 
 /// The mark of a goal that is met.
@@ -105,7 +107,8 @@ impl Report {
         text + &screen.paint(screen::FAINT, "More with --all, charts with --report FILE.html.\n")
     }
 
-    /// The answer and the main tables for a pull request or a wiki, and with `all` also the details.
+    /// The answer and the main tables for a pull request or a wiki, and with `all` also the
+    /// details.
     pub fn to_markdown(&self, all: bool) -> String {
         markdown::to_markdown(self, all)
     }
@@ -121,8 +124,8 @@ impl Report {
         self.picture(None, None).expect("no chart was named")
     }
 
-    /// The same, or the chart of this name, optionally with another title. `None` if no chart has
-    /// that name.
+    /// A picture of the chart with this name, or without a name as in [`Report::to_svg`]. `title`
+    /// replaces its own title. `None` if no chart has that name.
     pub fn picture(&self, name: Option<&str>, title: Option<&str>) -> Option<String> {
         let mut all = self.charts().cloned();
         let mut charts = match name {
@@ -133,9 +136,11 @@ impl Report {
             ],
         };
 
-        if let (Some(title), Some(first)) = (title, charts.first_mut()) {
+        if let Some(title) = title
+            && let Some(first) = charts.first_mut()
+        {
             let own = std::mem::replace(&mut first.title, title.to_owned());
-            // A sentence in place of a chart is all that it has to show.
+            // Without a drawing, the old title is the whole content, so it must stay visible.
             if !first.has_drawing() {
                 first.subtitle = format!("{own} {}", first.subtitle);
             }
@@ -270,83 +275,6 @@ impl Block {
     }
 }
 
-/// A table for people.
-#[derive(Clone, Debug, Serialize, Default)]
-pub struct ReportTable {
-    /// The columns.
-    pub columns: Vec<TableColumn>,
-    /// The rows. Each has one text for each column.
-    pub rows: Vec<Vec<String>>,
-    /// How many of the first columns tell the rows apart.
-    pub key_columns: usize,
-    /// Whether HTML hides the table until the reader opens it.
-    pub collapsed: bool,
-    /// Whether the last column has sentences, which are wrapped.
-    pub ends_in_sentences: bool,
-}
-
-/// A column of a table.
-#[derive(Clone, Debug, Serialize)]
-pub struct TableColumn {
-    /// The heading. It can have several lines.
-    pub name: String,
-    /// Whether it contains numbers, which are aligned to the right.
-    pub(crate) is_numeric: bool,
-    /// Whether a table that is too wide for a terminal had best be divided before this column.
-    pub starts_part: bool,
-    /// Whether text shows a value only once if all rows with the same first key have it.
-    pub omits_repeats: bool,
-    /// Whether it has notes on some rows. In text, they stand at the end of their rows.
-    pub(crate) has_notes: bool,
-}
-
-impl ReportTable {
-    /// A table with these columns. A leading `#` in a name marks a column of numbers.
-    pub fn new(columns: &[impl AsRef<str>], rows: Vec<Vec<String>>) -> ReportTable {
-        let column = |name: &str| TableColumn {
-            name: name.strip_prefix('#').unwrap_or(name).to_owned(),
-            is_numeric: name.starts_with('#'),
-            starts_part: false,
-            omits_repeats: false,
-            has_notes: false,
-        };
-        ReportTable {
-            columns: columns.iter().map(|name| column(name.as_ref())).collect(),
-            rows,
-            ..ReportTable::default()
-        }
-    }
-
-    /// Adds a column with a cell for each row, unless all are empty.
-    pub fn add_column(&mut self, name: &str, cells: impl Iterator<Item = String>) {
-        let cells = Vec::from_iter(cells.take(self.rows.len()));
-        if cells.iter().all(String::is_empty) {
-            return;
-        }
-        self.columns.extend(ReportTable::new(&[name], Vec::new()).columns);
-        for (row, cell) in self.rows.iter_mut().zip(cells) {
-            row.push(cell);
-        }
-    }
-
-    /// Adds a column with a note for each row, unless all are empty.
-    pub fn add_notes(&mut self, notes: impl Iterator<Item = String>) {
-        let position = self.columns.len();
-        self.add_column("note", notes);
-        if let Some(column) = self.columns.get_mut(position) {
-            column.has_notes = true;
-        }
-    }
-
-    fn note_of<'a>(&self, row: &'a [String]) -> &'a str {
-        self.columns.iter().position(|column| column.has_notes).map_or("", |notes| &row[notes])
-    }
-    /// The same table, hidden until the reader opens it.
-    pub fn collapsed(self) -> ReportTable {
-        ReportTable { collapsed: true, ..self }
-    }
-}
-
 /// A text that contains no markup. Characters that are invalid in HTML or XML are replaced by
 /// visible symbols.
 fn escaped(text: &str) -> String {
@@ -359,6 +287,7 @@ fn escaped(text: &str) -> String {
             '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&#39;"),
             '\n' | '\t' => out.push(c),
+            // Unicode has a picture for each of these control characters.
             '\0'..='\x1f' => out.extend(char::from_u32(0x2400 + c as u32)),
             '\x7f' => out.push('\u{2421}'),
             '\u{80}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}' => out.push(char::REPLACEMENT_CHARACTER),

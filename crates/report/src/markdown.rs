@@ -7,13 +7,17 @@ pub(crate) fn to_markdown(report: &Report, all: bool) -> String {
     parts.extend(report.answer.lines().map(|line| format!("**{}**", escaped(line))));
     parts.push(escaped(&report.setup));
     parts.extend(report.overview.iter().filter_map(block_text));
-    for section in report.details.iter().filter(|_| all) {
-        let blocks = Vec::from_iter(section.blocks.iter().filter_map(block_text));
-        if !blocks.is_empty() {
-            parts.push(format!("### {}", escaped(&section.title)));
-            parts.extend(blocks);
+
+    if all {
+        for section in &report.details {
+            let blocks = Vec::from_iter(section.blocks.iter().filter_map(block_text));
+            if !blocks.is_empty() {
+                parts.push(format!("### {}", escaped(&section.title)));
+                parts.extend(blocks);
+            }
         }
     }
+
     if !report.command.is_empty() {
         parts.push(format!("Made with:\n\n{}", fenced(&report.command)));
     }

@@ -1,11 +1,12 @@
 //! Where a text is shown, and the few styles that lead the eye there.
 //!
-//! They are among the basic colours, which a terminal adapts to its background. Yellow is hard to
+//! The styles use the basic colours, which a terminal adapts to its background. Yellow is hard to
 //! read on white, so results do not use it.
 
 use anstyle::{AnsiColor, Style};
 
-/// The width of sentences, which are hard to read in longer lines, and of tables outside a terminal.
+/// The width of sentences, which are hard to read in longer lines, and of tables outside a
+/// terminal.
 pub const WIDTH: usize = 80;
 
 /// The answer, and headings.
@@ -22,7 +23,7 @@ pub(crate) const GOOD: Style = AnsiColor::Green.on_default();
 pub(crate) const BAD: Style = AnsiColor::Red.on_default();
 pub(crate) const PLAIN: Style = Style::new();
 
-/// What the place can show to which a text goes.
+/// What a terminal, a file or a pipe can show.
 #[derive(Clone, Copy, Debug)]
 pub struct Screen {
     /// The number of characters in a line of a table.

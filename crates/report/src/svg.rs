@@ -69,16 +69,17 @@ pub(crate) fn to_file(charts: &[&Chart]) -> String {
 }
 
 fn draw(canvas: &mut Canvas<'_>, drawing: &Drawing) {
+    // Each kind of chart returns `None` if it has no data to draw.
     let drawn = match drawing {
         Drawing::Curves { x, y, curves, vertical_lines } => {
-            curves::draw(canvas, [x, y], curves, vertical_lines)
+            curves::draw(canvas, x, y, curves, vertical_lines)
         }
         Drawing::StackedBars { x, y, categories, bars, vertical_lines } => {
-            stacked_bars::draw(canvas, [x, y], categories, bars, vertical_lines)
+            stacked_bars::draw(canvas, x, y, categories, bars, vertical_lines)
         }
         Drawing::Lanes { x, lanes, from, until } => lanes::draw(canvas, x, lanes, *from..*until),
         Drawing::ErrorBars { x, bars } => error_bars::draw(canvas, x, bars),
-        Drawing::Heatmap { x, y, colour, cells } => heatmap::draw(canvas, [x, y], colour, cells),
+        Drawing::Heatmap { x, y, colour, cells } => heatmap::draw(canvas, x, y, colour, cells),
         Drawing::Nothing => Some(()),
     };
     if drawn.is_none() {

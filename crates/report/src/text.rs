@@ -10,14 +10,19 @@ pub(crate) fn to_text(report: &Report, all: bool, screen: Screen) -> String {
     let mut parts = Vec::from_iter(report.grade.iter().map(|block| block_text(block, screen)));
     parts.push(answer_text(&answer, screen) + &sentence_lines(&report.setup));
     parts.extend(report.overview.iter().map(|block| block_text(block, screen)));
-    for section in report.details.iter().filter(|_| all) {
-        let blocks = Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
-        if blocks.iter().any(|block| !block.is_empty()) {
-            let underline = "-".repeat(section.title.chars().count().min(WIDTH));
-            parts.push(screen.paint(STRONG, &(wrapped(&section.title) + &wrapped(&underline))));
-            parts.extend(blocks);
+
+    if all {
+        for section in &report.details {
+            let blocks =
+                Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
+            if blocks.iter().any(|block| !block.is_empty()) {
+                let underline = "-".repeat(section.title.chars().count().min(WIDTH));
+                parts.push(screen.paint(STRONG, &(wrapped(&section.title) + &wrapped(&underline))));
+                parts.extend(blocks);
+            }
         }
     }
+
     // A command in the footer must stay in one line.
     parts.push(report.footer.iter().map(|line| screen.paint(FAINT, line) + "\n").collect());
     parts.retain(|part| !part.is_empty());
@@ -57,8 +62,10 @@ fn facts_text(facts: &[(String, String)], screen: Screen) -> String {
     for (name, value) in facts {
         let mut name = name.as_str();
         if name.chars().count() > width {
-            text += &screen.paint(NAME, &wrapped(std::mem::take(&mut name)));
+            text += &screen.paint(NAME, &wrapped(name));
+            name = "";
         }
+        // The name is painted last, because its escape codes must not count as indentation.
         let mut lines = String::new();
         push_wrapped(&mut lines, &format!("{name:<width$}   "), value);
         text += &lines.replacen(name, &screen.paint(NAME, name), 1);

@@ -34,21 +34,28 @@ pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
     screen.paint(STRONG, &text) + &picture
 }
 
-/// The bar for a share of the height of a line. Any share above zero is visible, and so is any
-/// share below one.
+/// The bar for a share of the height of a line. Only zero looks empty, and only one looks full.
 fn bar(share: f64) -> char {
-    BARS[((share * 8.0).ceil() as usize).min(if share < 1.0 { 7 } else { 8 })]
+    let eighths = (share * 8.0).ceil() as usize;
+    let highest = if share < 1.0 { 7 } else { 8 };
+    BARS[eighths.min(highest)]
 }
 
 /// Lines with a name each, above a time axis.
-fn above_axis(lines: Vec<(String, String)>, label: &str, range: TimeRange) -> String {
+fn above_axis(mut lines: Vec<(String, String)>, label: &str, range: TimeRange) -> String {
     let margin = lines.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
     let width = lines.first().map_or(0, |(_, line)| line.chars().count());
-    let [from, until] = [range.from, range.until].map(short_duration);
+    let from = short_duration(range.from);
+    let until = short_duration(range.until);
     let between = width.saturating_sub(from.len() + until.len() + 2);
-    let axis = (String::new(), format!("{from} {label:^between$} {until}"));
-    let line = |(name, line)| format!("  {name:>margin$} {line}").trim_end().to_owned() + "\n";
-    lines.into_iter().chain([axis]).map(line).collect()
+    lines.push((String::new(), format!("{from} {label:^between$} {until}")));
+
+    let mut text = String::new();
+    for (name, line) in lines {
+        text += format!("  {name:>margin$} {line}").trim_end();
+        text += "\n";
+    }
+    text
 }
 
 /// The periods that the characters along a time axis stand for.
@@ -61,22 +68,21 @@ fn steps(TimeRange { from, until }: TimeRange) -> impl Iterator<Item = TimeRange
 fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Option<String> {
     let range = TimeRange { from: bars.first()?.from, until: bars.last()?.until };
     let highest = bars.iter().flat_map(|bar| bar.heights.iter().copied()).reduce(f64::max)?;
-    let line = |share: &dyn Fn(&StackedBar) -> f64| -> String {
-        let width = (STEPS / bars.len()).max(1);
-        bars.iter().flat_map(|one| std::iter::repeat_n(bar(share(one)), width)).collect()
-    };
+    let bar_width = (STEPS / bars.len()).max(1);
+    let is_histogram = categories.len() == 1;
+    let height = if is_histogram { HISTOGRAM_LINES } else { 1 };
+
     let mut lines = Vec::new();
-    if categories.len() == 1 {
-        for below in (0..HISTOGRAM_LINES).rev() {
-            let name = if lines.is_empty() { short_number(highest) } else { String::new() };
-            lines.push((
-                name,
-                line(&|bar| bar.heights[0] / highest * HISTOGRAM_LINES as f64 - below as f64),
-            ));
-        }
-    } else {
-        for (category, name) in categories.iter().enumerate() {
-            lines.push((name.clone(), line(&|bar| bar.heights[category] / highest)));
+    for (category, name) in categories.iter().enumerate() {
+        let mut name = if is_histogram { short_number(highest) } else { name.clone() };
+        for lines_below in (0..height).rev() {
+            let mut line = String::new();
+            for StackedBar { heights, .. } in bars {
+                let share = heights[category] / highest * height as f64 - lines_below as f64;
+                line.extend(std::iter::repeat_n(bar(share), bar_width));
+            }
+            // Only the top line has the name.
+            lines.push((std::mem::take(&mut name), line));
         }
     }
     Some(above_axis(lines, label, range))
@@ -97,12 +103,18 @@ fn labelled_bars(bars: &[ErrorBar]) -> String {
 
 /// A line for each node, and a legend.
 fn lanes(label: &str, lanes: &[Lane], range: TimeRange) -> String {
-    let (mut lines, mut legend) = (Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    let mut legend = Vec::new();
     for lane in lanes {
-        let symbols: Vec<_> = steps(range).map(|step| lane_symbol(lane, step)).collect();
-        lines.push((lane.name.clone(), symbols.iter().map(|(symbol, _)| symbol).collect()));
-        legend.extend(symbols.iter().map(|(symbol, meaning)| format!("{symbol} {meaning}")));
+        let mut line = String::new();
+        for step in steps(range) {
+            let (symbol, meaning) = lane_symbol(lane, step);
+            line.push(symbol);
+            legend.push(format!("{symbol} {meaning}"));
+        }
+        lines.push((lane.name.clone(), line));
     }
+
     legend.sort_unstable();
     legend.dedup();
     let legend: String = legend.chunks(4).map(|line| format!("  {}\n", line.join("   "))).collect();
@@ -111,22 +123,20 @@ fn lanes(label: &str, lanes: &[Lane], range: TimeRange) -> String {
 
 /// The symbol for the most important state of a node in a period, and its meaning.
 fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'static str) {
+    if lane.opinions.iter().any(|one| one.dead && one.from < until && one.until > from) {
+        return ('█', "declared dead");
+    }
+
     let states = lane.states.iter().filter(|state| state.from < until && state.until > from);
-    let state = states.clone().max_by_key(|state| state.condition == NodeCondition::Leader);
-    let is_dead = lane
-        .opinions
-        .iter()
-        .any(|opinion| opinion.dead && opinion.from < until && opinion.until > from);
-    match state.map(|state| state.condition) {
-        _ if is_dead => ('█', "declared dead"),
+    let conditions = Vec::from_iter(states.map(|state| state.condition));
+    // A leader is always shown as one. Otherwise the last condition wins.
+    match conditions.iter().max_by_key(|condition| **condition == NodeCondition::Leader) {
         Some(NodeCondition::Crashed) => ('x', "crashed"),
         Some(NodeCondition::Paused) => ('p', "paused"),
         Some(NodeCondition::Partitioned) => ('/', "partitioned"),
         Some(NodeCondition::Away) => ('_', "away"),
         Some(NodeCondition::Degraded) => ('~', "degraded"),
-        Some(NodeCondition::Leader)
-            if states.clone().any(|state| state.condition == NodeCondition::Partitioned) =>
-        {
+        Some(NodeCondition::Leader) if conditions.contains(&NodeCondition::Partitioned) => {
             ('!', "partitioned leader")
         }
         Some(NodeCondition::Leader) => ('L', "leader"),

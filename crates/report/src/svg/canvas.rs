@@ -16,6 +16,8 @@ const FILE_MARGIN: f64 = 12.0;
 const FILE_ZOOM: f64 = 1.5;
 /// The height of a line of text, relative to the size of its font.
 const LINE_HEIGHT: f64 = 1.45;
+/// How far the baseline lies below the middle of a text, relative to the size of its font.
+const BASELINE_OFFSET: f64 = 0.35;
 
 /// Where the picture will be shown.
 pub(super) enum Destination<'a> {
@@ -36,7 +38,8 @@ pub(super) struct Rect {
 
 impl Rect {
     pub(super) fn around([x, y]: Point, width: f64, height: f64) -> Rect {
-        let (across, down) = (width / 2.0, height / 2.0);
+        let across = width / 2.0;
+        let down = height / 2.0;
         Rect { left: x - across, top: y - down, right: x + across, bottom: y + down }
     }
 
@@ -122,7 +125,8 @@ impl<'a> Canvas<'a> {
     /// Writes one line of text, whose middle is at the height of the point.
     pub(super) fn text(&mut self, [x, y]: Point, text: &str, style: Text) {
         // Not every program supports `dominant-baseline`, so the baseline is calculated.
-        let (x, baseline) = (pixels(x), pixels(y + 0.35 * style.size));
+        let baseline = pixels(y + BASELINE_OFFSET * style.size);
+        let x = pixels(x);
         let mut tag =
             format!(r#"<text x="{x}" y="{baseline}" fill="{}""#, self.paint(style.colour));
         tag += match style.anchor {
@@ -164,7 +168,8 @@ impl<'a> Canvas<'a> {
         if path.is_empty() {
             return;
         }
-        let (colour, width) = (self.paint(colour), pixels(width));
+        let colour = self.paint(colour);
+        let width = pixels(width);
         let kind = match kind {
             LineKind::Solid => "",
             LineKind::Dashed => r#" stroke-dasharray="3 4""#,
@@ -194,7 +199,8 @@ impl<'a> Canvas<'a> {
             }
             Symbol::Star { rays, turn } => polygon(at, rays, turn, &[1.6 * radius, 0.7 * radius]),
         };
-        let (colour, paper) = (self.paint(colour), self.paint(PAPER));
+        let colour = self.paint(colour);
+        let paper = self.paint(PAPER);
         self.elements += &format!(r#"<{shape} fill="{colour}" stroke="{paper}"/>"#);
     }
 
@@ -204,15 +210,18 @@ impl<'a> Canvas<'a> {
 
     /// Shows a text while the pointer is in this rectangle. It must be drawn after the marks there.
     pub(super) fn tooltip(&mut self, rect: Rect, text: &str) {
-        let (path, text) = (path_around(rect), escaped(text));
+        let path = path_around(rect);
+        let text = escaped(text);
         self.elements += &format!(r#"<path d="{path}" class="tip"><title>{text}</title></path>"#);
     }
 
     pub(super) fn finish(self) -> String {
         let mut definitions = String::new();
         for (number, fill) in self.patterns.iter().enumerate() {
-            let (colour, paper) = (self.paint(fill.colour), self.paint(PAPER));
-            let (id, lines) = (self.pattern_id(number), fill.pattern.unwrap_or_default());
+            let colour = self.paint(fill.colour);
+            let paper = self.paint(PAPER);
+            let id = self.pattern_id(number);
+            let lines = fill.pattern.unwrap_or_default();
             definitions += &format!(
                 "<pattern id=\"{id}\" width=\"8\" height=\"8\" patternUnits=\"userSpaceOnUse\">\
                  <path d=\"M0 0h8v8H0Z\" fill=\"{colour}\"/><path d=\"{lines}\" stroke=\"{paper}\" \
@@ -220,31 +229,32 @@ impl<'a> Canvas<'a> {
             );
         }
 
-        let (margin, start, background) = match self.destination {
-            Destination::Page { .. } => {
-                (0.0, r#"<svg class="plot" aria-hidden="true""#.to_owned(), String::new())
-            }
-            Destination::File { title, description } => (
-                FILE_MARGIN,
-                format!(r#"{SVG_SIGNATURE} xmlns="http://www.w3.org/2000/svg" role="img""#),
-                format!(
-                    "<title>{}</title><desc>{}</desc><style>.tip{{pointer-events:all}}</style>\
-                     <rect x=\"-{FILE_MARGIN}\" y=\"-{FILE_MARGIN}\" width=\"100%\" \
-                     height=\"100%\" fill=\"{}\"/>",
-                    escaped(title),
-                    escaped(description),
-                    self.paint(PAPER),
-                ),
-            ),
-        };
-        let [width, height] = [self.width, self.top].map(|size| (size + 2.0 * margin).ceil());
-        let zoom = if self.is_file() { FILE_ZOOM } else { 1.0 };
+        let mut margin = 0.0;
+        let mut zoom = 1.0;
+        let mut start = r#"<svg class="plot" aria-hidden="true""#.to_owned();
+        let mut background = String::new();
+        if let Destination::File { title, description } = self.destination {
+            margin = FILE_MARGIN;
+            zoom = FILE_ZOOM;
+            start = format!(r#"{SVG_SIGNATURE} xmlns="http://www.w3.org/2000/svg" role="img""#);
+            background = format!(
+                "<title>{}</title><desc>{}</desc><style>.tip{{pointer-events:all}}</style>\
+                 <rect x=\"-{FILE_MARGIN}\" y=\"-{FILE_MARGIN}\" width=\"100%\" \
+                 height=\"100%\" fill=\"{}\"/>",
+                escaped(title),
+                escaped(description),
+                self.paint(PAPER),
+            );
+        }
+
+        let width = (self.width + 2.0 * margin).ceil();
+        let height = (self.top + 2.0 * margin).ceil();
         let corner = pixels(-margin);
         format!(
             "{start} width=\"{}\" height=\"{}\" viewBox=\"{corner} {corner} {width} \
              {height}\" font-family=\"{FONTS}\" font-size=\"{}\" fill=\"none\" \
-             stroke-linejoin=\"round\" paint-order=\"stroke\">{background}<defs>{definitions}</defs>\
-             {}</svg>\n",
+             stroke-linejoin=\"round\" paint-order=\"stroke\">{background}\
+             <defs>{definitions}</defs>{}</svg>\n",
             zoom * width,
             zoom * height,
             Text::PLAIN.size,

@@ -28,9 +28,16 @@ const SAMPLE_DISTANCE: f64 = 6.0;
 const MIN_ROOM_FOR_NAME: f64 = 24.0;
 /// So many places along a line are tried for its name. More would only take longer.
 const PLACES_FOR_NAME: usize = 40;
+/// The widths of lines, in pixels.
+const USUAL_LINE: f64 = 2.4;
+const THICKEST_LINE: f64 = 3.8;
+const THINNEST_LINE: f64 = 1.4;
+/// The opacity of all confidence bands together, and the most that a single band has.
+const TOTAL_BAND_OPACITY: f64 = 0.5;
+const MAX_BAND_OPACITY: f64 = 0.16;
 
 /// A curve with its look.
-struct Styled<'a> {
+struct StyledCurve<'a> {
     curve: &'a Curve,
     group: Group<'a>,
     width: f64,
@@ -41,29 +48,33 @@ struct Styled<'a> {
 
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
-    axes @ [x, y]: [&NumberAxis; 2],
+    x: &NumberAxis,
+    y: &NumberAxis,
     curves: &[Curve],
     lines: &[VerticalLine],
 ) -> Option<()> {
     let groups = Group::all(curves.iter().map(|curve| curve.name.as_str()));
-    let curves = Vec::from_iter(curves.iter().map(|curve| Styled::new(curve, &groups, axes)));
-    let domains = domains(&curves, axes, lines)?;
+    let curves = Vec::from_iter(curves.iter().map(|curve| StyledCurve::new(curve, &groups, x, y)));
+    let [x_domain, y_domain] = domains(&curves, x, y, lines)?;
 
     draw_legend(canvas, &curves, groups.len());
     canvas.paragraph(&y.label, Text::MUTED);
     panels(canvas, curves.iter().map(|one| one.curve.panel.as_str()), |canvas, panel| {
-        let frame = Frame::draw(canvas, panel, domains, lines);
+        let frame = Frame::draw(canvas, panel, x_domain, y_domain, lines);
         let shown = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == panel.title));
         let has_intervals = shown.iter().map(|one| one.marks.len()).sum::<usize>() <= MAX_INTERVALS;
 
         // Bands add up where they overlap, and all lines must lie on top of them.
-        let opacity = (0.5 / groups.len() as f64).min(0.16);
+        let opacity = (TOTAL_BAND_OPACITY / groups.len() as f64).min(MAX_BAND_OPACITY);
         for one in &shown {
             one.draw_band(canvas, &frame, opacity);
         }
         frame.draw_lines(canvas, lines);
         for one in &shown {
-            one.draw_line(canvas, &frame, has_intervals);
+            if has_intervals {
+                one.draw_intervals(canvas, &frame);
+            }
+            one.draw_line(canvas, &frame);
         }
         for one in &shown {
             one.draw_points(canvas, &frame, groups.len() > 1);
@@ -77,38 +88,44 @@ pub(super) fn draw(
     Some(())
 }
 
-/// All panels have the same axes. `None` if there is nothing to draw.
+/// The ranges of the two axes, which all panels share. `None` if there is nothing to draw.
 fn domains<'a>(
-    curves: &[Styled<'_>],
-    [x, y]: [&'a NumberAxis; 2],
+    curves: &[StyledCurve<'_>],
+    x: &'a NumberAxis,
+    y: &'a NumberAxis,
     lines: &[VerticalLine],
 ) -> Option<[Domain<'a>; 2]> {
     let points = curves.iter().flat_map(|one| &one.points);
     let marks = curves.iter().flat_map(|one| &one.marks);
     let bands = curves.iter().flat_map(|one| &one.curve.band);
 
-    let across = points.clone().map(|[x, _]| *x);
-    let across = lines.iter().map(|line| line.at).fold(Domain::of(x, across)?, Domain::including);
-    let across = across.with_intervals(marks.clone().filter_map(|mark| mark.x_range).flatten());
+    let mut x_domain = Domain::of(x, points.clone().map(|[x, _]| *x))?;
+    for line in lines {
+        x_domain = x_domain.including(line.at);
+    }
+    let x_limits = marks.clone().filter_map(|mark| mark.x_range).flatten();
+    let x_domain = x_domain.with_intervals(x_limits).with_zero_within(0.3);
 
     let heights = points.map(|[_, y]| *y);
-    let up = Domain::of(y, heights.clone())?;
-    let ends =
-        marks.filter_map(|mark| mark.y_range).chain(bands.map(|[_, low, high]| [*low, *high]));
-    let up = up.with_intervals(ends.flatten()).starting_at_zero(heights);
+    let band_ranges = bands.map(|&[_, low, high]| [low, high]);
+    let y_limits = marks.filter_map(|mark| mark.y_range).chain(band_ranges).flatten();
+    let y_domain =
+        Domain::of(y, heights.clone())?.with_intervals(y_limits).starting_at_zero(heights);
 
-    Some([across.with_zero_within(0.3).padded(0.03), up.padded(0.08)])
+    Some([x_domain.padded(0.03), y_domain.padded(0.08)])
 }
 
-fn draw_legend(canvas: &mut Canvas<'_>, curves: &[Styled<'_>], group_count: usize) {
+fn draw_legend(canvas: &mut Canvas<'_>, curves: &[StyledCurve<'_>], group_count: usize) {
     let mut entries: Vec<(Sample<'_>, &str)> = Vec::new();
-    for Styled { group, .. } in curves.iter().filter(|_| group_count > 1) {
-        if entries.iter().all(|(_, name)| *name != group.name) {
-            let has_line = |one: &Styled<'_>| one.group.name == group.name && one.points.len() > 1;
+    for StyledCurve { group, .. } in curves {
+        if group_count > 1 && entries.iter().all(|(_, name)| *name != group.name) {
+            let has_line =
+                |one: &StyledCurve<'_>| one.group.name == group.name && one.points.len() > 1;
             let sample = if curves.iter().any(has_line) { Sample::Line } else { Sample::Point };
             entries.push((sample(*group), group.name));
         }
     }
+
     let marks = curves.iter().flat_map(|one| &one.marks);
     let findings = distinct(marks.filter_map(|mark| mark.finding.as_deref())).join(" or ");
     if !findings.is_empty() {
@@ -117,39 +134,44 @@ fn draw_legend(canvas: &mut Canvas<'_>, curves: &[Styled<'_>], group_count: usiz
     legend::draw(canvas, &entries);
 }
 
-impl<'a> Styled<'a> {
-    fn new(curve: &'a Curve, groups: &[Group<'a>], [x, y]: [&NumberAxis; 2]) -> Styled<'a> {
+impl<'a> StyledCurve<'a> {
+    fn new(
+        curve: &'a Curve,
+        groups: &[Group<'a>],
+        x: &NumberAxis,
+        y: &NumberAxis,
+    ) -> StyledCurve<'a> {
         let position = Group::position(groups, &curve.name);
         let mut group = groups[position];
         let chosen = Colour::named(&curve.colour);
         group.colour = chosen.unwrap_or(group.colour);
 
         // Lines often coincide. Each is thinner than the one below it, so that all stay visible.
-        let (usual, thickest, thinnest) = (2.4, 3.8, 1.4);
-        let width = match groups.len() {
-            count @ 3.. if !curve.stepped && chosen.is_none() => {
-                thickest - (thickest - thinnest) * position as f64 / (count - 1) as f64
-            }
-            _ => usual,
+        let width = if groups.len() >= 3 && !curve.stepped && chosen.is_none() {
+            THICKEST_LINE
+                - (THICKEST_LINE - THINNEST_LINE) * position as f64 / (groups.len() - 1) as f64
+        } else {
+            USUAL_LINE
         };
 
         let can_show = |[across, up]: [f64; 2]| x.can_show(across) && (y.can_show(up) || up == 0.0);
         let points = curve.points.iter().copied().filter(|point| can_show(*point)).collect();
         let marks = curve.marks.iter().filter(|mark| can_show([mark.x, mark.y])).collect();
-        Styled { curve, group, width, points, marks }
+        StyledCurve { curve, group, width, points, marks }
     }
 
     /// The corners of the line through some points.
     fn corners(&self, frame: &Frame<'_>, points: impl Iterator<Item = [f64; 2]>) -> Vec<Point> {
         let mut corners: Vec<Point> = Vec::new();
-        for point @ [x, _] in points.map(|point| frame.pixel(point)) {
+        for [x, y] in points.map(|point| frame.pixel(point)) {
             if self.curve.stepped
                 && let Some(&[_, level]) = corners.last()
             {
                 corners.push([x, level]);
             }
-            corners.push(point);
+            corners.push([x, y]);
         }
+
         // A distribution has hundreds of steps, most of them too small to be seen.
         let end = corners.pop();
         corners.dedup_by(|next, last| distance(*next, *last) < 1.0);
@@ -166,21 +188,30 @@ impl<'a> Styled<'a> {
         }
     }
 
-    fn draw_line(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, has_intervals: bool) {
-        let (colour, mut intervals) = (self.group.colour, Vec::new());
-        for &&Mark { x, y, x_range, y_range, .. } in self.marks.iter().filter(|_| has_intervals) {
-            intervals.extend(x_range.map(|ends| ends.map(|x| frame.pixel([x, y]))));
-            intervals.extend(y_range.map(|ends| ends.map(|y| frame.pixel([x, y]))));
+    fn draw_intervals(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>) {
+        let mut intervals = Vec::new();
+        for mark in &self.marks {
+            if let Some(ends) = mark.x_range {
+                intervals.push(ends.map(|x| frame.pixel([x, mark.y])));
+            }
+            if let Some(ends) = mark.y_range {
+                intervals.push(ends.map(|y| frame.pixel([mark.x, y])));
+            }
         }
+        let colour = self.group.colour;
         canvas.lines(intervals, Stroke { colour, width: 1.2, kind: LineKind::Faint });
+    }
+
+    fn draw_line(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>) {
+        let colour = self.group.colour;
 
         // The slope towards the zero of a logarithmic axis means nothing, so that line is dashed.
-        let is_apart = |[_, y]: &[f64; 2]| !frame.y.domain.axis.can_show(*y);
-        let steps = self.points.windows(2).filter(|ends| ends.iter().any(is_apart));
+        let is_logarithmic_zero = |[_, y]: &[f64; 2]| !frame.y.domain.axis.can_show(*y);
+        let steps = self.points.windows(2).filter(|ends| ends.iter().any(is_logarithmic_zero));
         let steps = steps.map(|ends| [frame.pixel(ends[0]), frame.pixel(ends[1])]);
         canvas.lines(steps, Stroke::dashed(colour, 1.2));
 
-        let parts = self.points.split(is_apart);
+        let parts = self.points.split(is_logarithmic_zero);
         let mut parts = Vec::from_iter(parts.map(|part| self.corners(frame, part.iter().copied())));
         parts.retain(|corners| corners.len() > 1);
         canvas.lines(parts, Stroke::solid(colour, self.width));
@@ -190,12 +221,12 @@ impl<'a> Styled<'a> {
         let Group { symbol, colour, .. } = self.group;
         let radius = 2.2 + 0.7 * self.width;
         let count = self.points.len();
-        let step = match count {
-            _ if self.marks.iter().any(|mark| !mark.label.is_empty()) => Some(1),
-            _ if count <= MAX_SYMBOLS && (!self.curve.stepped || count == 1) => Some(1),
-            _ => is_one_of_several.then_some(count.div_ceil(FEW_SYMBOLS).max(1)),
-        };
-        if let Some(step) = step {
+        let has_all_symbols = self.marks.iter().any(|mark| !mark.label.is_empty())
+            || count == 1
+            || (count <= MAX_SYMBOLS && !self.curve.stepped);
+        // A few symbols are enough to tell one curve from the others.
+        if has_all_symbols || is_one_of_several {
+            let step = if has_all_symbols { 1 } else { count.div_ceil(FEW_SYMBOLS).max(1) };
             for point in self.points.iter().skip(step / 2).step_by(step) {
                 canvas.symbol(frame.pixel(*point), symbol, radius, colour);
             }
@@ -212,10 +243,9 @@ impl<'a> Styled<'a> {
             canvas.tooltip(reach([mark.x, mark.y]), &mark.tooltip);
         }
         if self.marks.is_empty() {
-            for &point @ [x, y] in
-                self.points.iter().step_by(self.points.len().div_ceil(MAX_TOOLTIPS).max(1))
-            {
-                let (x, y) = (frame.x.domain.axis.format(x), frame.y.domain.axis.format(y));
+            for &point in thinned(&self.points, MAX_TOOLTIPS) {
+                let x = frame.x.domain.axis.format(point[0]);
+                let y = frame.y.domain.axis.format(point[1]);
                 canvas.tooltip(reach(point), &format!("{}\n{x}: {y}", self.group.name));
             }
         }
@@ -227,10 +257,11 @@ impl<'a> Styled<'a> {
         let mut samples = Vec::from_iter(corners.first().copied());
         for ends in corners.windows(2) {
             let count = (distance(ends[0], ends[1]) / SAMPLE_DISTANCE).ceil();
-            for share in (1..=count as usize).map(|number| number as f64 / count) {
-                samples.push(
-                    [0, 1].map(|axis| ends[0][axis] + share * (ends[1][axis] - ends[0][axis])),
-                );
+            let [from_x, from_y] = ends[0];
+            let [to_x, to_y] = ends[1];
+            for number in 1..=count as usize {
+                let share = number as f64 / count;
+                samples.push([from_x + share * (to_x - from_x), from_y + share * (to_y - from_y)]);
             }
         }
         samples
@@ -238,7 +269,7 @@ impl<'a> Styled<'a> {
 }
 
 /// Writes the labels of the points, or else the name of each line beside it.
-fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&Styled<'_>]) {
+fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurve<'_>]) {
     let lines = Vec::from_iter(curves.iter().map(|one| one.samples(frame)));
     let all_lines = lines.concat();
     let area = Rect {
@@ -255,15 +286,17 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&Styled<'_>
     let mut has_labels = false;
     for one in curves {
         let style = Text { colour: one.group.colour, ..Text::LABEL };
-        for mark in one.marks.iter().step_by(one.marks.len().div_ceil(MAX_LABELS).max(1)) {
-            let text = shorten(&mark.label, MAX_LABEL_WIDTH, style);
-            if !text.is_empty() {
-                // A label across a line is better than none.
-                let (at, label) = (frame.pixel([mark.x, mark.y]), (text.trim(), style));
-                _ = space.place(canvas, at, label, &all_lines)
-                    || space.place(canvas, at, label, &[]);
+        for mark in thinned(&one.marks, MAX_LABELS) {
+            if mark.label.is_empty() {
+                continue;
             }
-            has_labels |= !mark.label.is_empty();
+            has_labels = true;
+            let text = shorten(&mark.label, MAX_LABEL_WIDTH, style);
+            let at = frame.pixel([mark.x, mark.y]);
+            if !space.place(canvas, at, text.trim(), style, &all_lines) {
+                // A label across a line is better than none.
+                space.place(canvas, at, text.trim(), style, &[]);
+            }
         }
     }
 
@@ -274,21 +307,32 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&Styled<'_>
     for (number, one) in curves.iter().enumerate() {
         // A name beside two lines would mislead, so it goes where the others are farthest away.
         let others = [&lines[..number], &lines[number + 1..]].concat().concat();
-        let room =
-            |at: &Point| others.iter().map(|other| distance(*at, *other)).fold(f64::MAX, f64::min);
-        let stride = lines[number].len().div_ceil(PLACES_FOR_NAME).max(1);
-        let mut places =
-            Vec::from_iter(lines[number].iter().step_by(stride).map(|at| (*at, room(at))));
-        places.retain(|(_, room)| *room >= MIN_ROOM_FOR_NAME);
+        let mut places = Vec::new();
+        for &at in thinned(&lines[number], PLACES_FOR_NAME) {
+            let room = others.iter().map(|other| distance(at, *other)).fold(f64::MAX, f64::min);
+            if room >= MIN_ROOM_FOR_NAME {
+                places.push((at, room));
+            }
+        }
         sort_by_number(&mut places, |(_, room)| -room);
 
         let style = Text { colour: one.group.colour, ..Text::LABEL };
         let name = shorten(one.group.name, MAX_LABEL_WIDTH, style);
-        _ = places.iter().any(|(at, _)| space.place(canvas, *at, (&name, style), &all_lines));
+        for (at, _) in places {
+            if space.place(canvas, at, &name, style, &all_lines) {
+                break;
+            }
+        }
     }
 }
 
+/// At most `limit` of the items, at equal distances.
+fn thinned<T>(items: &[T], limit: usize) -> impl Iterator<Item = &T> {
+    items.iter().step_by(items.len().div_ceil(limit).max(1))
+}
+
 fn distance(one: Point, other: Point) -> f64 {
-    let (across, down) = (one[0] - other[0], one[1] - other[1]);
+    let across = one[0] - other[0];
+    let down = one[1] - other[1];
     (across * across + down * down).sqrt()
 }

@@ -41,17 +41,19 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, axis: &NumberAxis, bars: &[ErrorBar]
 
 fn draw_panel(
     canvas: &mut Canvas<'_>,
-    panel @ Panel { left, right, .. }: Panel<'_>,
+    panel: Panel<'_>,
     domain: Domain<'_>,
     bars: &[&ErrorBar],
     groups: &[Group<'_>],
 ) {
+    let Panel { left, right, .. } = panel;
     let values = Vec::from_iter(
         bars.iter().map(|bar| domain.axis.format(round_with(bar.value, 3, f64::round))),
     );
-    let names = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
-    let has_names_above = names > MAX_SHARE_OF_NAMES * (right - left);
-    let (indent, step) = if has_names_above { (GAP, STEP + ROW_HEIGHT) } else { (names, STEP) };
+    let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
+    let has_names_above = names_width > MAX_SHARE_OF_NAMES * (right - left);
+    let indent = if has_names_above { GAP } else { names_width };
+    let step = if has_names_above { STEP + ROW_HEIGHT } else { STEP };
     let scale =
         Scale { domain, from: left + indent, to: right - widest(&values, Text::MUTED) - 2.0 * GAP };
 
@@ -83,11 +85,13 @@ fn draw_panel(
 }
 
 fn draw_bar(canvas: &mut Canvas<'_>, scale: Scale<'_>, y: f64, bar: &ErrorBar, group: Group<'_>) {
-    let (at, colour) = (|value| [scale.pixel(value), y], group.colour);
+    let at = |value| [scale.pixel(value), y];
+    let colour = group.colour;
 
     // A logarithmic axis has no zero at which a bar could start.
     if !scale.domain.axis.logarithmic {
-        let [left, right] = [0.0, bar.value].map(|end| scale.pixel(end));
+        let left = scale.pixel(0.0);
+        let right = scale.pixel(bar.value);
         let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, THICKNESS) };
         canvas.rect(rect, Fill::faint(colour, 0.4));
     }

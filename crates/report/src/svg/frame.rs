@@ -4,13 +4,13 @@ use hbsim_base::units::sort_by_number;
 
 use super::canvas::{Anchor, Canvas, Point, Rect, Text};
 use super::labels::{shorten, widest, width_of};
-use super::scale::{Domain, Scale};
+use super::scale::{Domain, Scale, Tick};
 use super::style::{Fill, GRID, INK, Stroke, distinct};
-use crate::chart::{NumberAxis, VerticalLine};
+use crate::chart::VerticalLine;
 
 /// A narrower panel has too few ticks.
 const MIN_PANEL_WIDTH: f64 = 300.0;
-/// The heights of a frame. With its titles, that of a file has about the shape of a slide.
+/// The heights of a frame. In a file, the frame and its titles have about the shape of a slide.
 const HEIGHT_ON_SLIDE: f64 = 190.0;
 const NARROW_HEIGHT: f64 = 220.0;
 const WIDE_HEIGHT: f64 = 280.0;
@@ -19,14 +19,15 @@ pub(super) const ROW_HEIGHT: f64 = 18.0;
 /// The space between a text and what it belongs to.
 pub(super) const GAP: f64 = 8.0;
 /// The least distances between ticks.
-const HORIZONTAL_TICKS: f64 = 56.0;
-const VERTICAL_TICKS: f64 = 30.0;
+const X_TICK_DISTANCE: f64 = 56.0;
+const Y_TICK_DISTANCE: f64 = 30.0;
 /// However long an axis is, more ticks would only be noise.
 const MOST_TICKS: f64 = 10.0;
 /// Labels of vertical lines that would need more rows only appear in their tooltips.
 const MAX_LABEL_ROWS: usize = 6;
 const MAX_LABEL_WIDTH: f64 = 220.0;
 const VERTICAL_LINE: Stroke = Stroke::dashed(INK, 1.2);
+const GRID_LINE: Stroke = Stroke::solid(GRID, 1.0);
 const SHADE: Fill = Fill::faint(INK, 0.12);
 
 /// The horizontal extent of a panel.
@@ -45,12 +46,15 @@ pub(super) fn panels<'a>(
 ) {
     let titles = distinct(titles);
     // Rows of equal length put panels with the same value of a key below each other.
-    let rows = titles.len().div_ceil(((canvas.width / MIN_PANEL_WIDTH) as usize).max(1));
+    let max_columns = ((canvas.width / MIN_PANEL_WIDTH) as usize).max(1);
+    let rows = titles.len().div_ceil(max_columns);
     let columns = titles.len().div_ceil(rows);
     let width = canvas.width / columns as f64;
 
     for row in titles.chunks(columns) {
-        let (top, mut bottom) = (canvas.top, canvas.top);
+        // All panels of a row start at the same height, and the next row below the tallest.
+        let top = canvas.top;
+        let mut bottom = top;
         for (column, title) in row.iter().enumerate() {
             let left = column as f64 * width;
             canvas.top = top;
@@ -76,19 +80,19 @@ pub(super) fn horizontal_axis(
 ) {
     let bottom = canvas.advance(ROW_HEIGHT + GAP / 2.0);
     // Long texts, such as "2 min 30 s", need fewer ticks.
-    let texts = scale.ticks(HORIZONTAL_TICKS).into_iter().map(|(_, text)| text);
-    let distance = HORIZONTAL_TICKS.max(widest(texts, Text::MUTED) + 2.0 * GAP);
+    let texts = scale.ticks(X_TICK_DISTANCE).into_iter().map(|tick| tick.text);
+    let distance = X_TICK_DISTANCE.max(widest(texts, Text::MUTED) + 2.0 * GAP);
     let ticks = scale.ticks(distance.max((scale.to - scale.from) / MOST_TICKS));
     canvas.lines(
-        ticks.iter().map(|(x, _)| [[*x, top], [*x, bottom + GAP / 2.0]]),
-        Stroke::solid(GRID, 1.0),
+        ticks.iter().map(|tick| [[tick.pixel, top], [tick.pixel, bottom + GAP / 2.0]]),
+        GRID_LINE,
     );
 
     let mut used_until = f64::MIN;
-    for (x, text) in ticks {
+    for Tick { pixel, text } in ticks {
         // A text at an end of the axis moves inwards, rather than be cut off.
         let half = width_of(&text, Text::MUTED) / 2.0;
-        let x = x.max(panel.left + half).min(panel.right - half);
+        let x = pixel.max(panel.left + half).min(panel.right - half);
         if x - half >= used_until {
             canvas.text(
                 [x, bottom + GAP / 2.0 + ROW_HEIGHT / 2.0],
@@ -116,7 +120,8 @@ impl<'a> Frame<'a> {
     pub(super) fn draw(
         canvas: &mut Canvas<'_>,
         panel: Panel<'_>,
-        [x, y]: [Domain<'a>; 2],
+        x_domain: Domain<'a>,
+        y_domain: Domain<'a>,
         lines: &[VerticalLine],
     ) -> Frame<'a> {
         let height = if canvas.is_file() {
@@ -126,13 +131,17 @@ impl<'a> Frame<'a> {
         } else {
             WIDE_HEIGHT
         };
-        let texts = Scale { domain: y, from: height, to: 0.0 }.ticks(VERTICAL_TICKS);
-        let left = panel.left + widest(texts.iter().map(|(_, text)| text), Text::MUTED) + GAP;
-        let x = Scale { domain: x, from: left, to: panel.right - 2.0 * GAP };
+
+        // The ticks of the vertical axis decide where the frame begins on the left. Its top is
+        // only known later, because it depends on the labels above the frame.
+        let ticks = Scale { domain: y_domain, from: height, to: 0.0 }.ticks(Y_TICK_DISTANCE);
+        let left = panel.left + widest(ticks.iter().map(|tick| &tick.text), Text::MUTED) + GAP;
+        let x = Scale { domain: x_domain, from: left, to: panel.right - 2.0 * GAP };
 
         label_lines(canvas, x, lines);
         let top = canvas.advance(height + GAP) + GAP;
-        let y = Scale { domain: y, from: top + height, to: top };
+        let y = Scale { domain: y_domain, from: top + height, to: top };
+
         for line in lines {
             if let Some(until) = line.until {
                 let period =
@@ -141,17 +150,17 @@ impl<'a> Frame<'a> {
             }
         }
 
-        let ticks = y.ticks(VERTICAL_TICKS);
+        let ticks = y.ticks(Y_TICK_DISTANCE);
         canvas
-            .lines(ticks.iter().map(|(y, _)| [[x.from, *y], [x.to, *y]]), Stroke::solid(GRID, 1.0));
-        for (y, text) in ticks {
-            canvas.text([left - GAP, y], &text, Text::MUTED.at(Anchor::End));
+            .lines(ticks.iter().map(|tick| [[x.from, tick.pixel], [x.to, tick.pixel]]), GRID_LINE);
+        for tick in ticks {
+            canvas.text([left - GAP, tick.pixel], &tick.text, Text::MUTED.at(Anchor::End));
         }
         horizontal_axis(canvas, x, panel, top);
         Frame { x, y }
     }
 
-    /// The lines themselves lie on top of the marks.
+    /// Draws the vertical lines. This is a separate step, so that they can lie on top of the marks.
     pub(super) fn draw_lines(&self, canvas: &mut Canvas<'_>, lines: &[VerticalLine]) {
         let shown = lines.iter().filter(|line| self.x.domain.axis.can_show(line.at));
         let pixels = shown.map(|line| self.x.pixel(line.at));
@@ -165,42 +174,50 @@ impl<'a> Frame<'a> {
 
 /// Writes the labels of vertical lines in as many rows as they need.
 fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
-    let axis: &NumberAxis = x.domain.axis;
-    let mut lines = Vec::from_iter(lines.iter().filter(|line| axis.can_show(line.at)));
-    lines.retain(|line| !line.label.is_empty());
+    let axis = x.domain.axis;
+    let mut lines = Vec::from_iter(lines);
+    lines.retain(|line| axis.can_show(line.at) && !line.label.is_empty());
     sort_by_number(&mut lines, |line| line.at);
 
-    // Each row is used up to a pixel.
-    let mut rows: Vec<f64> = Vec::new();
-    let (mut starts, mut texts) = (Vec::new(), Vec::new());
-    for VerticalLine { at, label, .. } in lines {
-        let pixel = x.pixel(*at);
+    // For each row, the pixel at which its last label ends.
+    let mut row_ends: Vec<f64> = Vec::new();
+    let mut line_tops = Vec::new();
+    let mut labels = Vec::new();
+    for line in lines {
+        let pixel = x.pixel(line.at);
         let room = (x.to - pixel).max(pixel - x.from).min(MAX_LABEL_WIDTH);
-        let text = shorten(label, room, Text::LABEL);
+        let text = shorten(&line.label, room, Text::LABEL);
         let width = width_of(&text, Text::LABEL) + GAP / 2.0;
-        let (left, anchor, side) = match pixel + width <= x.to + GAP {
-            true => (pixel, Anchor::Start, 1.0),
-            false => (pixel - width, Anchor::End, -1.0),
-        };
+        let fits_on_right = pixel + width <= x.to + GAP;
+        let left = if fits_on_right { pixel } else { pixel - width };
+        let right = left + width;
 
-        let row = rows.iter().position(|used| used + GAP <= left).unwrap_or(rows.len());
-        let top = canvas.top + row.min(MAX_LABEL_ROWS) as f64 * ROW_HEIGHT;
+        // The label goes into the first row that has room, or else into a new one.
+        let row = row_ends.iter().position(|end| end + GAP <= left).unwrap_or(row_ends.len());
+        let top = canvas.top + row as f64 * ROW_HEIGHT;
         if row < MAX_LABEL_ROWS {
-            rows.resize(rows.len().max(row + 1), 0.0);
-            rows[row] = left + width;
-            let at = [pixel + side * GAP / 2.0, top + ROW_HEIGHT / 2.0];
-            texts.push((at, text, anchor));
+            match row_ends.get_mut(row) {
+                Some(end) => *end = right,
+                None => row_ends.push(right),
+            }
+            let middle = top + ROW_HEIGHT / 2.0;
+            if fits_on_right {
+                labels.push(([pixel + GAP / 2.0, middle], text, Anchor::Start));
+            } else {
+                labels.push(([pixel - GAP / 2.0, middle], text, Anchor::End));
+            }
         }
-        let tooltip = format!("{label}\n{}", axis.format(*at));
-        canvas.tooltip(Rect { left, top, right: left + width, bottom: top + ROW_HEIGHT }, &tooltip);
-        starts.push([pixel, top + GAP / 2.0]);
+
+        let tooltip = format!("{}\n{}", line.label, axis.format(line.at));
+        canvas.tooltip(Rect { left, top, right, bottom: top + ROW_HEIGHT }, &tooltip);
+        line_tops.push([pixel, top + GAP / 2.0]);
     }
 
-    // A line can pass behind the labels of lower rows.
-    canvas.advance(rows.len() as f64 * ROW_HEIGHT);
-    let end = canvas.top + GAP;
-    canvas.lines(starts.into_iter().map(|start @ [x, _]| [start, [x, end]]), VERTICAL_LINE);
-    for (at, text, anchor) in texts {
+    // The labels are drawn last, because a line can pass behind those of lower rows.
+    canvas.advance(row_ends.len() as f64 * ROW_HEIGHT);
+    let bottom = canvas.top + GAP;
+    canvas.lines(line_tops.into_iter().map(|[x, top]| [[x, top], [x, bottom]]), VERTICAL_LINE);
+    for (at, text, anchor) in labels {
         canvas.text(at, &text, Text::LABEL.at(anchor));
     }
 }

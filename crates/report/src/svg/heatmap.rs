@@ -9,12 +9,8 @@ use super::scale::{Domain, Scale};
 use super::style::{Colour, Fill, INK, RISING};
 use crate::chart::{CategoryAxis, HeatmapCell, NumberAxis};
 
-/// The colours of the lowest, the middle and the highest value, each with that of a text on it.
-const HEAT: [(Colour, Colour); 3] = [
-    (Colour("heat-0"), Colour("heat-text-0")),
-    (Colour("heat-1"), Colour("heat-text-1")),
-    (Colour("heat-2"), Colour("heat-text-2")),
-];
+/// The colours of the lowest, the middle and the highest value.
+const HEAT: [Colour; 3] = [Colour("heat-0"), Colour("heat-1"), Colour("heat-2")];
 /// A cell that is zero, which a logarithmic scale has no colour for.
 const HATCHED: Fill = Fill::patterned(Colour("line"), RISING);
 const MAX_CELL_HEIGHT: f64 = 36.0;
@@ -28,11 +24,15 @@ const LEGEND_STEPS: u32 = 18;
 
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
-    [x, y]: [&CategoryAxis; 2],
+    x: &CategoryAxis,
+    y: &CategoryAxis,
     colour: &NumberAxis,
     cells: &[HeatmapCell],
 ) -> Option<()> {
-    cells.first()?;
+    if cells.is_empty() {
+        return None;
+    }
+
     let values = cells.iter().map(|cell| cell.value);
     let domain = Domain::of(colour, values).map(|domain| domain.padded(0.0));
     if let Some(domain) = domain {
@@ -60,6 +60,7 @@ pub(super) fn draw(
                 INK
             }
         };
+        // A text that is too wide for its cell shrinks.
         let size = Text::PLAIN.size * (rect.width() / width_of(&cell.text, Text::PLAIN)).min(1.0);
         if size >= SMALLEST_TEXT {
             let style = Text { size, colour, ..Text::PLAIN.at(Anchor::Middle) };
@@ -72,12 +73,14 @@ pub(super) fn draw(
         let name = shorten(name, left - GAP, Text::MUTED);
         canvas.text([left - GAP, centre(0, row)[1]], &name, Text::MUTED.at(Anchor::End));
     }
+
     // Where the names of the columns do not fit, only every second or third is shown.
     let needed = widest(&x.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width);
     let step = ((needed + GAP) / width).ceil();
     let middle = canvas.advance(ROW_HEIGHT + GAP / 2.0) + GAP / 2.0 + ROW_HEIGHT / 2.0;
     for (column, name) in x.categories.iter().enumerate().step_by(step as usize) {
-        let (name, x) = (shorten(name, step * width - GAP, Text::MUTED), centre(column, 0)[0]);
+        let name = shorten(name, step * width - GAP, Text::MUTED);
+        let [x, _] = centre(column, 0);
         let half = width_of(&name, Text::MUTED) / 2.0;
         if x >= half && x + half <= canvas.width {
             canvas.text([x, middle], &name, Text::MUTED.at(Anchor::Middle));
@@ -90,23 +93,24 @@ pub(super) fn draw(
 /// Fills a rectangle with the colour for a share of the scale. Returns the colour for a text on it.
 fn draw_heat(canvas: &mut Canvas<'_>, rect: Rect, share: f64) -> Colour {
     // One colour shines through the next. So the page can change both between light and dark.
-    let (lower, mix) = if share < 0.5 { (0, 2.0 * share) } else { (1, 2.0 * share - 1.0) };
-    canvas.rect(rect, Fill::solid(HEAT[lower].0));
-    canvas.rect(rect, Fill::faint(HEAT[lower + 1].0, mix));
+    let lower = if share < 0.5 { 0 } else { 1 };
+    let mix = 2.0 * share - lower as f64;
+    canvas.rect(rect, Fill::solid(HEAT[lower]));
+    canvas.rect(rect, Fill::faint(HEAT[lower + 1], mix));
 
     // The middle colour takes a dark text in both styles, and that is readable only close to it.
-    let nearest = match share {
-        ..0.39 => 0,
-        0.39..0.61 => 1,
-        _ => 2,
-    };
-    HEAT[nearest].1
+    match share {
+        ..0.39 => Colour("heat-text-0"),
+        0.39..0.61 => Colour("heat-text-1"),
+        _ => Colour("heat-text-2"),
+    }
 }
 
 fn draw_scale(canvas: &mut Canvas<'_>, domain: Domain<'_>) {
     canvas.paragraph(&domain.axis.label, Text::PLAIN);
     let width = LEGEND_WIDTH.min(canvas.width);
-    let (top, step) = (canvas.advance(Text::PLAIN.size), width / f64::from(LEGEND_STEPS));
+    let top = canvas.advance(Text::PLAIN.size);
+    let step = width / f64::from(LEGEND_STEPS);
     for number in (0..LEGEND_STEPS).map(f64::from) {
         let rect =
             Rect { left: number * step, top, right: (number + 1.0) * step, bottom: canvas.top };

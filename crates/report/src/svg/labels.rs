@@ -32,8 +32,8 @@ pub(super) fn shorten(text: &str, width: f64, style: Text) -> String {
     let mut kept = characters.len().min((4.0 * width / style.size) as usize + 1);
     while width_of(&short, style) > width && kept > 0 {
         kept -= 1;
-        let (start, end) =
-            (&characters[..kept.div_ceil(2)], &characters[characters.len() - kept / 2..]);
+        let start = &characters[..kept.div_ceil(2)];
+        let end = &characters[characters.len() - kept / 2..];
         short = start.iter().chain(&['…']).chain(end).collect();
     }
     short
@@ -80,12 +80,14 @@ impl FreeSpace {
         &mut self,
         canvas: &mut Canvas<'_>,
         at: Point,
-        (text, style): (&str, Text),
+        text: &str,
+        style: Text,
         lines: &[Point],
     ) -> bool {
         let width = width_of(text, style);
         for ([right, down], anchor) in PLACES {
-            let [x, y] = [at[0] + right, at[1] + down];
+            let x = at[0] + right;
+            let y = at[1] + down;
             let middle = match anchor {
                 Anchor::Start => x + width / 2.0,
                 Anchor::Middle => x,

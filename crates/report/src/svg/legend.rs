@@ -44,12 +44,15 @@ impl Sample<'_> {
 
 /// Draws the entries from left to right, in as many rows as they need.
 pub(super) fn draw(canvas: &mut Canvas<'_>, entries: &[(Sample<'_>, &str)]) {
-    let (mut left, mut middle) = (f64::INFINITY, 0.0);
+    // Starting beyond the right edge makes the first entry open a row.
+    let mut left = f64::INFINITY;
+    let mut middle = 0.0;
     for (sample, name) in entries.iter().take(MAX_ENTRIES) {
         let short = shorten(name, canvas.width - SAMPLE_WIDTH - GAP, Text::PLAIN);
         let width = SAMPLE_WIDTH + GAP + width_of(&short, Text::PLAIN);
         if left + width > canvas.width {
-            (left, middle) = (0.0, canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0);
+            left = 0.0;
+            middle = canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0;
         }
 
         sample.draw(canvas, [left + SAMPLE_WIDTH / 2.0, middle]);

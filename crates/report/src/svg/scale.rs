@@ -8,7 +8,8 @@ const MINUTE: f64 = 60.0;
 const HOUR: f64 = 60.0 * MINUTE;
 const DAY: f64 = 24.0 * HOUR;
 
-/// Round durations from a second on. They are steps of a linear axis, or ticks of a logarithmic one.
+/// Round durations from a second on. They are steps of a linear axis, or ticks of a logarithmic
+/// one.
 const ROUND_DURATIONS: [f64; 17] = [
     1.0,
     2.0,
@@ -102,14 +103,19 @@ impl<'a> Domain<'a> {
     /// readable.
     pub(super) fn with_intervals(self, ends: impl IntoIterator<Item = f64>) -> Self {
         let reach = INTERVAL_REACH * self.low.abs().max(self.high.abs());
-        let (lowest, highest) = match self.axis.logarithmic {
-            true => (self.low / LOGARITHMIC_REACH, self.high * LOGARITHMIC_REACH),
-            // If all values are zero, there is nothing to flatten.
-            false if reach == 0.0 => (f64::MIN, f64::MAX),
-            false => (self.low - reach, self.high + reach),
-        };
-        let ends = ends.into_iter().filter(|end| self.axis.can_show(*end));
-        ends.map(|end| end.clamp(lowest, highest)).fold(self, Domain::including)
+        let mut domain = self;
+        for end in ends.into_iter().filter(|end| self.axis.can_show(*end)) {
+            let shown = if self.axis.logarithmic {
+                end.clamp(self.low / LOGARITHMIC_REACH, self.high * LOGARITHMIC_REACH)
+            } else if reach == 0.0 {
+                // If all values are zero, there is nothing to flatten.
+                end
+            } else {
+                end.clamp(self.low - reach, self.high + reach)
+            };
+            domain = domain.including(shown);
+        }
+        domain
     }
 
     /// Begins at zero. A logarithmic axis only does if zero is among these values.
@@ -132,6 +138,8 @@ impl<'a> Domain<'a> {
             let factor = if low < high { libm::pow(high / low, share) } else { 2.0 };
             return Domain { low: low / factor, high: high * factor, ..self };
         }
+
+        // An axis needs a length even if all values are equal.
         let padding = match high - low {
             0.0 if high == 0.0 => 1.0,
             0.0 => 0.1 * high.abs(),
@@ -146,7 +154,8 @@ impl<'a> Domain<'a> {
     /// drawn at that end.
     pub(super) fn share(self, value: f64) -> f64 {
         let place = |value| if self.axis.logarithmic { libm::log(value) } else { value };
-        let (low, high) = (place(self.low), place(self.high));
+        let low = place(self.low);
+        let high = place(self.high);
         let share =
             if value > self.low { ((place(value) - low) / (high - low)).min(1.0) } else { 0.0 };
         if value > 0.0 { self.zero_gap + (1.0 - self.zero_gap) * share } else { share }
@@ -154,34 +163,37 @@ impl<'a> Domain<'a> {
 
     /// Round values, with at most about `most` steps between them.
     pub(super) fn ticks(self, most: usize) -> Vec<f64> {
-        if self.axis.logarithmic {
-            let fine = self.logarithmic_ticks(&[1.0, 2.0, 5.0], 1);
-            if fine.len() > most + 1 {
-                // The factor between every third round duration is about ten, too.
-                let coarse = self.logarithmic_ticks(&[1.0], 3);
-                let step = coarse.len().div_ceil(most + 1).max(1);
-                return if coarse.len() > 1 {
-                    coarse.into_iter().step_by(step).collect()
-                } else {
-                    fine.into_iter().step_by(2).collect()
-                };
-            } else if fine.len() > 1 {
-                return fine;
-            }
+        if !self.axis.logarithmic {
+            return self.linear_ticks(most);
         }
 
-        let least = (self.high - self.low) / most as f64 * (1.0 - ROUNDING);
-        let decimal = |least: f64| {
-            let power = libm::exp10(libm::log10(least).floor());
-            let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);
-            steps.into_iter().find(|step| *step >= least).unwrap_or(10.0 * power)
-        };
-        let step = if self.axis.unit == AxisUnit::Seconds && least > 1.0 {
-            let round = ROUND_DURATIONS.into_iter().find(|step| *step >= least);
-            round.unwrap_or_else(|| DAY * decimal(least / DAY))
+        let fine = self.logarithmic_ticks(&[1.0, 2.0, 5.0], 1);
+        if fine.len() < 2 {
+            return self.linear_ticks(most);
+        }
+        if fine.len() <= most + 1 {
+            return fine;
+        }
+
+        // Only powers of ten. The factor between every third round duration is about ten, too.
+        let coarse = self.logarithmic_ticks(&[1.0], 3);
+        if coarse.len() < 2 {
+            return fine.into_iter().step_by(2).collect();
+        }
+        let step = coarse.len().div_ceil(most + 1);
+        coarse.into_iter().step_by(step).collect()
+    }
+
+    /// The multiples of a round step.
+    fn linear_ticks(self, most: usize) -> Vec<f64> {
+        let min_step = (self.high - self.low) / most as f64 * (1.0 - ROUNDING);
+        let step = if self.axis.unit == AxisUnit::Seconds && min_step > 1.0 {
+            let round = ROUND_DURATIONS.into_iter().find(|step| *step >= min_step);
+            round.unwrap_or_else(|| DAY * next_round_number(min_step / DAY))
         } else {
-            decimal(least)
+            next_round_number(min_step)
         };
+
         let first = (self.low / step - ROUNDING).ceil();
         let ticks = (0..=most).map(|number| (first + number as f64) * step);
         ticks.filter(|tick| self.contains(*tick)).collect()
@@ -208,6 +220,21 @@ impl<'a> Domain<'a> {
     }
 }
 
+/// Rounds up to 1, 2 or 5 times a power of ten.
+fn next_round_number(value: f64) -> f64 {
+    let power = libm::exp10(libm::log10(value).floor());
+    [power, 2.0 * power, 5.0 * power]
+        .into_iter()
+        .find(|round| *round >= value)
+        .unwrap_or(10.0 * power)
+}
+
+/// A labelled position on an axis.
+pub(super) struct Tick {
+    pub pixel: f64,
+    pub text: String,
+}
+
 /// A domain that lies between two pixels.
 #[derive(Clone, Copy)]
 pub(super) struct Scale<'a> {
@@ -222,16 +249,16 @@ impl Scale<'_> {
         self.from + self.domain.share(value) * (self.to - self.from)
     }
 
-    /// The pixel and the text of each tick. They are at least about `distance` apart.
-    pub(super) fn ticks(self, distance: f64) -> Vec<(f64, String)> {
+    /// Ticks that are at least about `distance` pixels apart.
+    pub(super) fn ticks(self, distance: f64) -> Vec<Tick> {
         let most = (((self.to - self.from).abs() / distance) as usize).max(2);
-        let tick = |value| (self.pixel(value), self.domain.axis.format(value));
+        let tick = |value| Tick { pixel: self.pixel(value), text: self.domain.axis.format(value) };
         let mut ticks = Vec::from_iter(self.domain.ticks(most).into_iter().map(tick));
         if self.domain.zero_gap > 0.0 {
             ticks.insert(0, tick(0.0));
         }
         // On a very short axis, neighbours differ only in digits that are not shown.
-        ticks.dedup_by(|one, other| one.1 == other.1);
+        ticks.dedup_by(|one, other| one.text == other.text);
         ticks
     }
 }

@@ -13,21 +13,22 @@ const MIN_WIDTH_FOR_GAP: f64 = 6.0;
 
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
-    [x, y]: [&NumberAxis; 2],
+    x: &NumberAxis,
+    y: &NumberAxis,
     categories: &[String],
     bars: &[StackedBar],
     lines: &[VerticalLine],
 ) -> Option<()> {
     // Bars start at zero, which a logarithmic axis cannot show.
     let y = &NumberAxis { logarithmic: false, ..y.clone() };
-    let up = Domain::of(y, bars.iter().map(|bar| bar.heights.iter().sum()))?.including(0.0);
+    let y_domain = Domain::of(y, bars.iter().map(|bar| bar.heights.iter().sum()))?.including(0.0);
     let ends = bars.iter().flat_map(|bar| [bar.from, bar.until]);
-    let across = Domain::of(x, ends.chain(lines.iter().map(|line| line.at)))?;
+    let x_domain = Domain::of(x, ends.chain(lines.iter().map(|line| line.at)))?;
     // The axis of a histogram goes on, so that its limits can be seen.
-    let across = if lines.iter().all(|line| line.until.is_some()) {
-        across.padded(0.0)
+    let x_domain = if lines.iter().all(|line| line.until.is_some()) {
+        x_domain.padded(0.0)
     } else {
-        across.with_zero_within(0.7).padded(0.1)
+        x_domain.with_zero_within(0.7).padded(0.1)
     };
 
     let mut entries = Vec::new();
@@ -40,7 +41,7 @@ pub(super) fn draw(
     canvas.paragraph(&y.label, Text::MUTED);
 
     let panel = Panel { title: "", left: 0.0, right: canvas.width };
-    let frame = Frame::draw(canvas, panel, [across, up.padded(0.04)], lines);
+    let frame = Frame::draw(canvas, panel, x_domain, y_domain.padded(0.04), lines);
     for bar in bars {
         draw_bar(canvas, &frame, bar, categories);
     }
@@ -54,27 +55,35 @@ pub(super) fn draw(
 }
 
 fn draw_bar(canvas: &mut Canvas<'_>, frame: &Frame<'_>, bar: &StackedBar, categories: &[String]) {
-    let (x, y) = (frame.x.domain.axis, frame.y.domain.axis);
-    let [left, right] = [bar.from, bar.until].map(|end| frame.x.pixel(end));
+    let x = frame.x.domain.axis;
+    let y = frame.y.domain.axis;
+    let left = frame.x.pixel(bar.from);
+    let right = frame.x.pixel(bar.until);
     let gap = if right - left >= MIN_WIDTH_FOR_GAP { 0.75 } else { 0.0 };
 
-    let (mut sum, mut parts) = (0.0, Vec::new());
+    let mut sum = 0.0;
+    let mut tooltip_lines = Vec::new();
     for (number, (height, name)) in bar.heights.iter().zip(categories).enumerate() {
         if *height > 0.0 {
-            let [bottom, top] = [sum, sum + height].map(|level| frame.y.pixel(level));
+            let bottom = frame.y.pixel(sum);
+            let top = frame.y.pixel(sum + height);
             canvas
                 .rect(Rect { left: left + gap, top, right: right - gap, bottom }, Fill::at(number));
-            parts.insert(0, format!("{} {name}", y.format(*height)));
+            tooltip_lines.insert(0, format!("{} {name}", y.format(*height)));
             sum += height;
         }
     }
 
-    if parts.len() > 1 {
-        parts.push(format!("{} in total", y.format(sum)));
+    if tooltip_lines.len() > 1 {
+        tooltip_lines.push(format!("{} in total", y.format(sum)));
     }
-    if !parts.is_empty() {
-        let text =
-            format!("{} to {}\n{}", x.format(bar.from), x.format(bar.until), parts.join("\n"));
+    if !tooltip_lines.is_empty() {
+        let text = format!(
+            "{} to {}\n{}",
+            x.format(bar.from),
+            x.format(bar.until),
+            tooltip_lines.join("\n")
+        );
         canvas.tooltip(Rect { left, top: frame.y.to, right, bottom: frame.y.from }, &text);
     }
 }

@@ -63,6 +63,9 @@ impl<'a> Group<'a> {
     /// A group for each of the different names, in their order.
     pub(super) fn all(names: impl Iterator<Item = &'a str>) -> Vec<Group<'a>> {
         let names = distinct(names);
+
+        // A style is an index into the colours and the symbols. Each topology has its own, and
+        // other groups get the styles that are left.
         let style_of_topology = |name: &&str| {
             let first_word = name.split([' ', ',']).next();
             GROUP_COLOURS.iter().position(|(_, kind)| first_word == Some(kind))
@@ -119,7 +122,8 @@ pub(super) enum Symbol {
 pub(super) const DIAMOND: Symbol = Symbol::Polygon { corners: 4, turn: 0.0 };
 pub(super) const CROSS: Symbol = Symbol::Star { rays: 4, turn: 0.5 };
 
-/// There are fewer symbols than colours, so that groups with the same colour differ in their symbols.
+/// There are fewer symbols than colours, so that groups with the same colour differ in their
+/// symbols.
 const SYMBOLS: [Symbol; 8] = [
     Symbol::Circle,
     Symbol::Polygon { corners: 4, turn: 0.5 },

@@ -21,7 +21,8 @@ const VALUES: [&[f64]; 8] = [
     &[f64::NAN, 1.0, f64::INFINITY, 2.0],
 ];
 
-/// A chart of each kind with `count` groups of these values, in which every text begins with `text`.
+/// A chart of each kind with `count` groups of these values, in which every text begins with
+/// `text`.
 fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Chart> {
     let names = Vec::from_iter((0..count).map(|number| format!("{text} {number}")));
     let axis = || NumberAxis { label: text.to_owned(), ..axis.clone() };
@@ -59,7 +60,7 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
         high: Some(value * 2.0),
     };
     let lane = |(name, from): (&String, f64)| {
-        let (until, condition) = (from + 1.0, NodeCondition::Paused);
+        let until = from + 1.0;
         Lane {
             name: name.clone(),
             group: name.clone(),
@@ -69,7 +70,7 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
             states: vec![ConditionPeriod {
                 from,
                 until,
-                condition,
+                condition: NodeCondition::Paused,
                 by_action: false,
                 note: text(),
             }],
@@ -91,24 +92,23 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
         tooltip: text(),
     };
 
-    let (x, y) = (axis, axis);
     let drawings = [
         Drawing::Curves {
-            x: x(),
-            y: y(),
+            x: axis(),
+            y: axis(),
             curves: names.iter().map(curve).collect(),
             vertical_lines: lines(),
         },
         Drawing::StackedBars {
-            x: x(),
-            y: y(),
+            x: axis(),
+            y: axis(),
             categories: names.clone(),
             bars: values.iter().map(stacked).collect(),
             vertical_lines: lines(),
         },
-        Drawing::ErrorBars { x: x(), bars: each().map(bar).collect() },
+        Drawing::ErrorBars { x: axis(), bars: each().map(bar).collect() },
         Drawing::Lanes {
-            x: NumberAxis { logarithmic: false, ..x() },
+            x: NumberAxis { logarithmic: false, ..axis() },
             lanes: each().map(lane).collect(),
             from: 0.0,
             until: 9.0,

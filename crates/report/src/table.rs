@@ -1,20 +1,54 @@
-//! Formats a table as text. No column is ever left out: a table that is too wide for the screen
-//! continues below, with its key columns repeated.
+//! Tables for people, and their layout as text.
+//!
+//! No column is ever left out: a table that is too wide for the screen continues below, with its
+//! key columns repeated.
 
 use anstyle::Style;
+use serde::Serialize;
 
 use super::screen::{BAD, FAINT, GOOD, NAME, PLAIN, STRONG, Screen};
 use super::text::wrap_text;
-use super::{MET, MISSED, NOT_SHOWN, ReportTable, TableColumn};
+use super::{MET, MISSED, NOT_SHOWN};
 
 /// Between two columns.
 const GAP: &str = "  ";
-/// The name of a metric or a key is broken into lines of about this length, unless its cells are wider.
+/// The name of a metric or a key is broken into lines of about this length, unless its cells are
+/// wider.
 const HEADING_WIDTH: usize = 14;
 /// A sentence in a table has at least this much room, even if its line gets too long.
 const MIN_SENTENCE_WIDTH: usize = 30;
 
-/// A column with its measures.
+/// A table for people.
+#[derive(Clone, Debug, Serialize, Default)]
+pub struct ReportTable {
+    /// The columns.
+    pub columns: Vec<TableColumn>,
+    /// The rows. Each has one text for each column.
+    pub rows: Vec<Vec<String>>,
+    /// How many of the first columns tell the rows apart.
+    pub key_columns: usize,
+    /// Whether HTML hides the table until the reader opens it.
+    pub collapsed: bool,
+    /// Whether the last column has sentences, which are wrapped.
+    pub ends_in_sentences: bool,
+}
+
+/// A column of a table.
+#[derive(Clone, Debug, Serialize)]
+pub struct TableColumn {
+    /// The heading. It can have several lines.
+    pub name: String,
+    /// Whether it contains numbers, which are aligned to the right.
+    pub(crate) is_numeric: bool,
+    /// Whether a table that is too wide for a terminal had best be divided before this column.
+    pub starts_part: bool,
+    /// Whether text shows a value only once if all rows with the same first key have it.
+    pub omits_repeats: bool,
+    /// Whether it has notes on some rows. In text, they stand at the end of their rows.
+    pub(crate) has_notes: bool,
+}
+
+/// The layout of a column in text.
 struct TextColumn<'a> {
     /// Its position in the table.
     position: usize,
@@ -23,13 +57,59 @@ struct TextColumn<'a> {
     width: usize,
     /// Values end here, and their intervals follow.
     value_width: usize,
-    /// The room for the decimal point of a value and what follows it, if the points are aligned.
-    fraction_width: Option<usize>,
+    /// The room for the decimal point of a value and what follows it, or 0 without alignment.
+    fraction_width: usize,
 }
 
 impl ReportTable {
-    /// The same with a column for each row, named by its first cell. Intervals and the ends of long
-    /// headings get a second row, so that the columns stay narrow.
+    /// A table with these columns. A leading `#` in a name marks a column of numbers.
+    pub fn new(columns: &[impl AsRef<str>], rows: Vec<Vec<String>>) -> ReportTable {
+        let column = |name: &str| TableColumn {
+            name: name.strip_prefix('#').unwrap_or(name).to_owned(),
+            is_numeric: name.starts_with('#'),
+            starts_part: false,
+            omits_repeats: false,
+            has_notes: false,
+        };
+        ReportTable {
+            columns: columns.iter().map(|name| column(name.as_ref())).collect(),
+            rows,
+            ..ReportTable::default()
+        }
+    }
+
+    /// Adds a column with a cell for each row, unless all are empty.
+    pub fn add_column(&mut self, name: &str, cells: impl Iterator<Item = String>) {
+        let cells = Vec::from_iter(cells.take(self.rows.len()));
+        if cells.iter().all(String::is_empty) {
+            return;
+        }
+        self.columns.extend(ReportTable::new(&[name], Vec::new()).columns);
+        for (row, cell) in self.rows.iter_mut().zip(cells) {
+            row.push(cell);
+        }
+    }
+
+    /// Adds a column with a note for each row, unless all are empty.
+    pub fn add_notes(&mut self, notes: impl Iterator<Item = String>) {
+        let position = self.columns.len();
+        self.add_column("note", notes);
+        if let Some(column) = self.columns.get_mut(position) {
+            column.has_notes = true;
+        }
+    }
+
+    pub(crate) fn note_of<'a>(&self, row: &'a [String]) -> &'a str {
+        self.columns.iter().position(|column| column.has_notes).map_or("", |notes| &row[notes])
+    }
+
+    /// The same table, hidden until the reader opens it.
+    pub fn collapsed(self) -> ReportTable {
+        ReportTable { collapsed: true, ..self }
+    }
+
+    /// The table with a column for each of its rows, named by the first cell. Intervals and the
+    /// ends of long headings get a second row, so that the columns stay narrow.
     pub fn transposed(&self) -> ReportTable {
         let mut names = vec![String::new()];
         names.extend(self.rows.iter().map(|row| format!("#{}", row[0].trim())));
@@ -60,6 +140,7 @@ impl ReportTable {
             (0..self.columns.len()).filter(|position| !self.columns[*position].has_notes);
         let columns = Vec::from_iter(positions.map(|position| self.measure(position)));
         let (keys, others) = columns.split_at(self.key_columns);
+
         // Without keys, the rows of a second table could not be told apart.
         let can_continue = !keys.is_empty() || self.rows.len() == 1;
         let room =
@@ -72,7 +153,8 @@ impl ReportTable {
         tables.join("\n")
     }
 
-    /// The keys and some other columns. What several rows have in common is written once.
+    /// Formats one part of a table: the key columns, and the other columns that fit beside them. A
+    /// value that several rows have in common is written once.
     fn part_text<'a>(
         &self,
         mut keys: &[TextColumn<'a>],
@@ -81,6 +163,7 @@ impl ReportTable {
         screen: Screen,
     ) -> String {
         let mut rows = Vec::from_iter(&self.rows);
+        // Later parts leave out the rows whose values are all in other parts.
         if !is_first {
             rows.retain(|row| {
                 let only_continues_name = row[keys.len()..].iter().all(String::is_empty);
@@ -88,13 +171,16 @@ impl ReportTable {
             });
         }
 
-        let follows_first_key = |column: &&TextColumn<'_>| {
-            let agree = |pair: &[&Vec<String>]| {
-                pair[0][0] != pair[1][0] || pair[0][column.position] == pair[1][column.position]
-            };
-            keys.len() > 1 && column.column.omits_repeats && rows.windows(2).all(agree)
-        };
-        let mut shared = Vec::from_iter(part.iter().filter(follows_first_key));
+        // The columns whose value is only written when the first key changes.
+        let mut shared = Vec::new();
+        for layout in part {
+            if keys.len() > 1
+                && layout.column.omits_repeats
+                && depends_only_on_first_key(&rows, layout.position)
+            {
+                shared.push(layout);
+            }
+        }
         if !is_first && shared.len() == part.len() {
             // Costs that only depend on the topology need no row for each timeout.
             keys = &keys[..1];
@@ -120,7 +206,8 @@ impl ReportTable {
         text
     }
 
-    /// Whether a column has results in one unit. Otherwise 314 B would look larger than 1.6 kB.
+    /// Whether the decimal points of a column are aligned. That needs results in a single unit,
+    /// because otherwise 314 B would look larger than 1.6 kB.
     pub(crate) fn aligns_points(&self, position: usize) -> bool {
         let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
         let mut units = Vec::new();
@@ -129,19 +216,16 @@ impl ReportTable {
         }
         units.dedup();
 
-        let is_result = (1..=position).contains(&self.key_columns);
+        let is_result = self.key_columns > 0 && position >= self.key_columns;
         is_result && self.columns[position].is_numeric && units.len() == 1
-    }
-
-    fn has_sentences(&self, position: usize) -> bool {
-        self.ends_in_sentences && position + 1 == self.columns.len()
     }
 
     fn measure(&self, position: usize) -> TextColumn<'_> {
         let column = &self.columns[position];
         let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
         let fractions = values.map(|value| length(split_at_point(value).1));
-        let fraction_width = fractions.max().filter(|_| self.aligns_points(position));
+        let fraction_width =
+            if self.aligns_points(position) { fractions.max().unwrap_or(0) } else { 0 };
 
         let mut value_width = 0;
         let mut interval_width = 0;
@@ -172,16 +256,20 @@ impl ReportTable {
         note: &str,
         screen: Screen,
     ) -> String {
-        // The note of a row without results takes their place.
+        // Empty cells at the end are left out, so that the note can take their place.
         let last_filled = columns.iter().rposition(|column| !row[column.position].is_empty());
         let count = last_filled.map_or(0, |last| last + 1).max(self.key_columns).min(columns.len());
 
-        let (mut text, mut indent) = (String::new(), 0);
+        let mut text = String::new();
+        let mut indent = 0;
         for column in &columns[..count] {
-            text += &match self.has_sentences(column.position) {
-                true => hanging_text(&row[column.position], PLAIN, indent, screen),
-                false => self.cell_text(&row[column.position], column, screen) + GAP,
-            };
+            let cell = &row[column.position];
+            if self.ends_in_sentences && column.position + 1 == self.columns.len() {
+                text += &hanging_text(cell, PLAIN, indent, screen);
+            } else {
+                text += &self.cell_text(cell, column, screen);
+                text += GAP;
+            }
             indent += column.width + GAP.len();
         }
 
@@ -205,13 +293,20 @@ impl ReportTable {
             _ if value.ends_with(": met") => GOOD,
             _ => PLAIN,
         };
+
         let value = &padded(value, column.fraction_width);
         let before = if column.column.is_numeric { column.value_width - length(value) } else { 0 };
         let after = column.width - before - length(value) - length(interval);
-        let [value, interval] = [(style, value.as_str()), (FAINT, interval)]
-            .map(|(style, text)| screen.paint(style, text));
+        let value = screen.paint(style, value);
+        let interval = screen.paint(FAINT, interval);
         format!("{:before$}{value}{interval}{:after$}", "", "")
     }
+}
+
+/// Whether neighbouring rows with the same first key always agree in this column.
+fn depends_only_on_first_key(rows: &[&Vec<String>], position: usize) -> bool {
+    let mut neighbours = rows.iter().zip(rows.iter().skip(1));
+    neighbours.all(|(row, next)| row[0] != next[0] || row[position] == next[position])
 }
 
 /// A sentence that begins at `indent` in the current line, and goes on below that place.
@@ -230,10 +325,11 @@ fn heading_text(columns: &[&TextColumn<'_>]) -> String {
             let name = heading.iter().nth_back(from_below).map_or("", String::as_str);
             // A heading stands above the values, and not above their intervals.
             let ends_with_values = column.is_numeric && value_width == width;
-            line += &match ends_with_values {
-                true => format!("{name:>width$}{GAP}"),
-                false => format!("{name:<width$}{GAP}"),
-            };
+            if ends_with_values {
+                line += &format!("{name:>width$}{GAP}");
+            } else {
+                line += &format!("{name:<width$}{GAP}");
+            }
         }
         text.extend([line.trim_end(), "\n"]);
     }
@@ -259,7 +355,8 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
 /// Divides columns among tables that have this much room. A part stays together if it can.
 fn split<'a, 'b>(columns: &'a [TextColumn<'b>], room: usize) -> Vec<&'a [TextColumn<'b>]> {
     let fits = |columns: &[TextColumn<'_>]| width_of(columns).saturating_sub(GAP.len()) <= room;
-    let (mut tables, mut rest) = (Vec::new(), columns);
+    let mut tables = Vec::new();
+    let mut rest = columns;
     while !fits(rest) && rest.len() > 1 {
         let most = (1..rest.len()).rfind(|count| fits(&rest[..*count])).unwrap_or(1);
         let count = (1..=most).rfind(|count| rest[*count].column.starts_part).unwrap_or(most);
@@ -270,26 +367,27 @@ fn split<'a, 'b>(columns: &'a [TextColumn<'b>], room: usize) -> Vec<&'a [TextCol
     tables
 }
 
-/// With the gap after each column.
+/// The width of these columns, including the gap after each.
 fn width_of(columns: &[TextColumn<'_>]) -> usize {
     columns.iter().map(|column| column.width + GAP.len()).sum()
 }
 
-/// `12.6 s` and ` (12.5–12.7)`.
+/// Splits a cell into its value and its interval: `12.6 s` and ` (12.5–12.7)`.
 fn split_interval(cell: &str) -> (&str, &str) {
     let start = cell.rfind(" (").filter(|start| cell[*start..].contains('–'));
     cell.split_at(start.unwrap_or(cell.len()))
 }
 
-/// `1,200` and `.5 s`. A word such as `never` counts as a whole number.
+/// Splits a value before its decimal point: `1,200` and `.5 s`. A word such as `never` counts as a
+/// whole number.
 pub(crate) fn split_at_point(value: &str) -> (&str, &str) {
     value.split_at(value.find(['.', ' ']).unwrap_or(value.len()))
 }
 
 /// A value with the spaces after it that bring its decimal point to its place.
-fn padded(value: &str, fraction_width: Option<usize>) -> String {
+fn padded(value: &str, fraction_width: usize) -> String {
     let (whole, fraction) = split_at_point(value);
-    format!("{whole}{fraction:0$}", fraction_width.unwrap_or(0))
+    format!("{whole}{fraction:fraction_width$}")
 }
 
 fn length(text: &str) -> usize {
