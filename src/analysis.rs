@@ -1,7 +1,8 @@
 //! Searches over many scenarios, for `compare` and `tune`.
 //!
 //! - [`settings`] lists the intervals and timeouts that a search can try.
-//! - [`topologies`] compares topologies at the same detection time, which [`search`] finds.
+//! - [`search`] finds the first of them that is large enough.
+//! - [`topologies`] compares topologies at the same detection time.
 //!
 //! Its results are data, and `answers` makes reports of them.
 

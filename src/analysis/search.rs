@@ -2,39 +2,55 @@
 
 use hbsim_base::error::Error;
 
-/// Halving alone gets through 500 timeouts in this many steps. Most searches need two.
+/// After this many trials, the search stops aiming and only halves. Halving alone would have got
+/// through 500 timeouts by then. Most searches need two trials.
 const MAX_STEPS: usize = 10;
 
-/// The position of the first of these ascending values that is large enough; their number if none
-/// is. `excess_at` says by how much a result lies above its goal. An excess of zero ends the
-/// search.
+/// Finds the position of the first of these ascending values that is large enough. If none is, the
+/// result is `values.len()`.
+///
+/// `excess_at` tries the value at a position, and says by how much its result lies above the goal.
+/// An excess of zero ends the search. Trials are expensive, so each aims at the point where the
+/// line through the last two results meets the goal (the secant method). Where that is impossible,
+/// the search halves the remaining values.
 pub(crate) fn boundary(
     values: &[f64],
     mut guess: f64,
     mut excess_at: impl FnMut(usize) -> Result<f64, Error>,
 ) -> Result<usize, Error> {
-    let (mut open, mut tried) = (0..values.len(), Vec::new());
-    while !open.is_empty() {
-        let mut position = open.start + nearest(&values[open.clone()], guess);
-        if let (Some((last, _)), false) = (tried.last(), guess.is_finite()) {
+    let mut remaining = 0..values.len();
+    let mut tried = Vec::new();
+    while !remaining.is_empty() {
+        let mut position = remaining.start + nearest(&values[remaining.clone()], guess);
+        if !guess.is_finite()
+            && let Some((last_value, _)) = tried.last()
+        {
             // Long timeouts take long to simulate, so a blind step at most doubles the value.
-            position =
-                position.min(values.partition_point(|value| *value < 2.0 * last)).max(open.start);
+            let doubled = values.partition_point(|value| *value < 2.0 * last_value);
+            position = position.min(doubled).max(remaining.start);
         }
 
-        let (value, excess) = (values[position], excess_at(position)?);
+        let value = values[position];
+        let excess = excess_at(position)?;
         if excess == 0.0 {
             return Ok(position);
         }
-        open = if excess < 0.0 { position + 1..open.end } else { open.start..position };
+        if excess < 0.0 {
+            remaining.start = position + 1;
+        } else {
+            remaining.end = position;
+        }
 
         // Until two results say otherwise, a second more of timeout costs a second.
-        let slope = tried.last().map_or(1.0, |(last, before)| (excess - before) / (value - last));
+        let slope = match tried.last() {
+            Some((last_value, last_excess)) => (excess - last_excess) / (value - last_value),
+            None => 1.0,
+        };
         let can_aim = slope > 0.0 && slope.is_finite() && tried.len() < MAX_STEPS;
         guess = if can_aim { value - excess / slope } else { f64::NAN };
         tried.push((value, excess));
     }
-    Ok(open.start)
+    Ok(remaining.start)
 }
 
 /// The excess of a trial that only says whether a value is large enough.

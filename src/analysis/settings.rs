@@ -1,6 +1,10 @@
 //! The settings that a search can try: those of a real system, or else the scenario's own keys.
 //!
 //! `why`, `compare --topologies` and `tune` all vary a timeout in this way.
+//!
+//! - An [`Axis`] has the values to try for one key, such as all timeouts.
+//! - A [`Line`] varies one axis, while the interval and any other changes stay fixed.
+//! - A [`Setting`] is one point on a line: the changes for `--set`, and the resulting scenario.
 
 pub(crate) mod axis;
 
@@ -13,12 +17,12 @@ use hbsim_sim::theory::is_overloaded;
 use crate::analysis::search::{boundary, side};
 use axis::Axis;
 
-/// Real processes reply more slowly than networks. So a probe keeps its time, or gets at least
+/// Real processes reply more slowly than networks. So a probe keeps its timeout, or gets at least
 /// this share of the interval.
 const SHARE_TO_REPLY: f64 = 0.25;
-/// A line ends at this multiple of the current timeout or, if that is longer, of the seconds that
-/// the usual faults of a machine last. A time that must be reached counts with its square root.
+/// A line ends at this multiple of the current timeout, or of [`USUAL_FAULT`] if that is longer.
 const LARGEST_FACTOR: f64 = 32.0;
+/// The seconds that the usual faults of a machine last.
 const USUAL_FAULT: f64 = 4.0;
 
 pub(crate) const INTERVAL: &str = "topology.interval";
@@ -33,8 +37,8 @@ pub(crate) struct Settings {
     /// Rounds a time that follows from the timeout, such as the longest election timeout.
     pub round: fn(f64) -> f64,
     pub document: Document,
-    /// The same without conditions, whose logs take long to read.
-    cluster: Document,
+    /// The document without its conditions, whose logs take long to read.
+    without_conditions: Document,
     files: InputFiles,
     pub intervals: Axis,
     pub timeouts: Axis,
@@ -48,7 +52,7 @@ pub(crate) struct Line {
     pub axis: Axis,
     /// `None` keeps the interval.
     pub interval: Option<f64>,
-    /// Further changes that all of them have.
+    /// Further changes that all settings of the line have.
     pub fixed: Vec<String>,
 }
 
@@ -66,8 +70,9 @@ pub(crate) struct Setting {
     pub assignments: Vec<String>,
     /// The scenario with these changes, but without its conditions.
     pub scenario: Scenario,
-    /// Its place on its line, and whether people would choose that number.
+    /// Its value on the axis of its line.
     pub value: f64,
+    /// Whether people would choose that number.
     pub is_round: bool,
 }
 
@@ -81,17 +86,22 @@ impl Setting {
         self.scenario.time_scale().longest_timeout
     }
 
-    /// The queue of an overloaded monitor may take longer to fill than any trial lasts.
+    /// Why the setting cannot work. Overload is calculated instead of simulated, because the queue
+    /// of an overloaded monitor may take longer to fill than any trial lasts.
     pub(crate) fn timing_problems(&self) -> Vec<String> {
-        let overload = is_overloaded(&self.scenario)
-            .then(|| "there are more heartbeats than the monitor can process".to_owned());
-        self.scenario.timeout_warnings().into_iter().chain(overload).collect()
+        let mut problems = self.scenario.timeout_warnings();
+        if is_overloaded(&self.scenario) {
+            problems.push("there are more heartbeats than the monitor can process".to_owned());
+        }
+        problems
     }
 }
 
 impl Settings {
     pub(crate) fn of(document: Document, files: InputFiles) -> Result<Settings, Error> {
         let current = Scenario::read(&document, files.clone())?;
+
+        // A real system is tuned by its own parameters, even if it has only one of the two.
         let of_system = [ParameterRole::Interval, ParameterRole::Timeout].map(|role| {
             current
                 .parameters
@@ -104,14 +114,14 @@ impl Settings {
             _ => of_system.map(Option::unwrap_or_default),
         };
 
-        let mut cluster = document.clone();
-        cluster.remove("conditions");
+        let mut without_conditions = document.clone();
+        without_conditions.remove("conditions");
         Ok(Settings {
             current,
             allows_warnings: false,
             round: |seconds| round_with(seconds, 2, f64::ceil),
             document,
-            cluster,
+            without_conditions,
             files,
             intervals,
             timeouts,
@@ -119,7 +129,8 @@ impl Settings {
         })
     }
 
-    /// If this key overrules a parameter of the system, it is varied in its place.
+    /// Takes note that a key was set directly. If it overrules a parameter of the real system, the
+    /// search varies hbsim's own key instead, but within the limits of that parameter.
     pub(crate) fn follow(&mut self, key: &str) {
         let [intervals, timeouts] = own_axes(&self.current);
         if key == INTERVAL {
@@ -127,6 +138,7 @@ impl Settings {
         } else if ["detector", "detector.kind"].contains(&key) || self.current.is_timeout_key(key) {
             self.timeouts = timeouts;
         }
+
         for axis in [&mut self.intervals, &mut self.timeouts] {
             if let Some(parameter) =
                 self.current.parameters.iter().find(|one| one.stands_for(&axis.key))
@@ -140,6 +152,7 @@ impl Settings {
         self.kept.iter().any(|kept| kept == key)
     }
 
+    /// Whether the user has listed the values to try.
     pub(crate) fn has_chosen_values(&self) -> bool {
         self.intervals.is_chosen || self.timeouts.is_chosen
     }
@@ -155,6 +168,7 @@ impl Settings {
         axes.into_iter().map(|axis| Line { axis, ..Line::only(fixed.to_vec()) }).collect()
     }
 
+    /// The numbers that can vary besides the interval and the timeout.
     pub(crate) fn other_axes(&self) -> Vec<Axis> {
         if self.current.parameters.is_empty() {
             return self
@@ -181,6 +195,7 @@ impl Settings {
         let current = self.unchanged()?;
         let waits =
             |one: &Setting| (one.wait(), one.scenario.topology_properties().process.stall_limit);
+
         let mut found = Vec::new();
         for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
             let mut longer = self.along(&line, silence);
@@ -189,6 +204,8 @@ impl Settings {
             let first = boundary(&values, 0.0, |position| Ok(side(helps(&longer[position]))))?;
             found.extend(longer.into_iter().nth(first));
         }
+
+        // Prefer the setting that changes the fewest parameters.
         Ok(found
             .into_iter()
             .min_by_key(|one| one.scenario.parameters_unlike(&self.current).count()))
@@ -197,33 +214,44 @@ impl Settings {
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
     /// time of `needed` seconds.
     pub(crate) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
-        let scale = self.current.time_scale();
-        let longest = (LARGEST_FACTOR * scale.longest_timeout.max(USUAL_FAULT))
-            .max(LARGEST_FACTOR.sqrt() * needed);
+        // Without an axis, a line is a single setting, which only counts if it changes something.
+        let mut values = Vec::from_iter(line.axis.with_two_digits().map(Some));
+        if line.axis.values.is_empty() {
+            values.push(None);
+        }
 
-        let mut all = Vec::new();
-        for value in
-            line.axis.with_two_digits().map(Some).chain(line.axis.values.is_empty().then_some(None))
-        {
+        let current = self.current.time_scale();
+        let usual_limit = LARGEST_FACTOR * current.longest_timeout.max(USUAL_FAULT);
+        let limit = usual_limit.max(LARGEST_FACTOR.sqrt() * needed);
+
+        let mut settings = Vec::new();
+        for value in values {
             let Ok(setting) = self.setting(line, value) else { continue };
+
+            // The line ends when the value itself, the timeout or the added recovery gets too long.
             let new = setting.scenario.time_scale();
-            let seconds = line.axis.unit.and(value).unwrap_or_default();
-            if !line.axis.is_chosen
-                && seconds.max(new.longest_timeout).max(new.recovery - scale.recovery) > longest
-            {
+            let seconds = if line.axis.unit.is_some() { setting.value } else { 0.0 };
+            let longest = seconds.max(new.longest_timeout).max(new.recovery - current.recovery);
+            if longest > limit && !line.axis.is_chosen {
                 break;
             }
-            let is_excluded = setting.assignments.is_empty() && value.is_none();
-            if !is_excluded && self.is_usable(&setting) && self.has_values(&setting, line, value) {
-                all.push(setting);
+
+            let changes_nothing = value.is_none() && setting.assignments.is_empty();
+            if !changes_nothing
+                && self.is_usable(&setting)
+                && self.took_effect(&setting, line, value)
+            {
+                settings.push(setting);
             }
         }
-        all
+        settings
     }
 
     fn is_usable(&self, setting: &Setting) -> bool {
         let scenario = &setting.scenario;
-        let [old, new] = [&self.current, scenario].map(Scenario::heartbeat_timing);
+        let old = self.current.heartbeat_timing();
+        let new = scenario.heartbeat_timing();
+        // Without probes, the old timeout is `None`, which is less than any other.
         let can_reply =
             new.probe_timeout >= old.probe_timeout.min(Some(new.interval.scaled(SHARE_TO_REPLY)));
 
@@ -239,10 +267,12 @@ impl Settings {
             && (self.allows_warnings || !scenario.has_trap_about(&keys))
     }
 
-    /// A system may round a parameter, or another key may overrule it.
-    fn has_values(&self, setting: &Setting, line: &Line, value: Option<f64>) -> bool {
+    /// Whether the setting really has the values that were asked for. A system may round a
+    /// parameter, or another key may overrule it.
+    fn took_effect(&self, setting: &Setting, line: &Line, value: Option<f64>) -> bool {
         self.in_own_units(line, value).into_iter().all(|(name, value)| {
             let parameter = setting.scenario.parameters.iter().find(|one| one.name == name);
+            // The low precision ignores errors of floating-point arithmetic.
             parameter.and_then(|one| one.value).is_none_or(|actual| actual as f32 == value as f32)
         })
     }
@@ -257,22 +287,21 @@ impl Settings {
         self.setting(&Line::only(Vec::new()), None)
     }
 
-    /// All values of the timeout, in ascending order.
-    pub(crate) fn timeout_values(&self) -> &[f64] {
-        &self.timeouts.values
-    }
-
-    /// The current interval with one of these values.
+    /// The current interval with this timeout.
     pub(crate) fn with_timeout(&self, value: f64) -> Result<Setting, Error> {
         self.setting(&self.timeout_line(None, &[]), Some(value))
     }
 
+    /// The setting at one value of a line. With `None`, the key of the axis stays as it is.
     fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
         let Line { axis, interval, fixed } = line;
         let mut assignments =
             Vec::from_iter(interval.map(|value| self.intervals.assignment(value)));
+
+        // The current value needs no assignment, unless the interval changes.
         let changed = value.filter(|_| interval.is_some() || value != axis.current);
         if let Some(value) = changed {
+            // Some timeouts consist of several keys.
             let several = self.current.keys_of_timeout(
                 &axis.key,
                 Span::from_seconds(value),
@@ -288,14 +317,14 @@ impl Settings {
         let followers =
             followers.into_iter().map(|(name, value)| format!("{name}={}", precise_number(value)));
         for set in followers.chain(fixed.iter().cloned()) {
-            if !self.is_kept(key_of(&set))
-                && assignments.iter().all(|own| key_of(own) != key_of(&set))
-            {
+            let key = key_of(&set);
+            let is_assigned = assignments.iter().any(|earlier| key_of(earlier) == key);
+            if !is_assigned && !self.is_kept(key) {
                 assignments.push(set);
             }
         }
 
-        let scenario = self.read(&self.cluster, &assignments)?;
+        let scenario = self.read(&self.without_conditions, &assignments)?;
         let is_round = value.is_none_or(|value| axis.is_round(value));
         Ok(Setting { assignments, scenario, value: value.unwrap_or_default(), is_round })
     }
@@ -307,7 +336,9 @@ impl Settings {
 
     fn read(&self, document: &Document, assignments: &[String]) -> Result<Scenario, Error> {
         let mut document = document.clone();
-        assignments.iter().try_for_each(|assignment| document.set(assignment))?;
+        for assignment in assignments {
+            document.set(assignment)?;
+        }
         Scenario::read(&document, self.files.clone())
     }
 }

@@ -32,10 +32,12 @@ const LONGER_WITH_DEAD_NODE: f64 = 2.0;
 /// Simulates the runs of a scenario.
 pub(crate) type Simulate<'a> = &'a dyn Fn(Scenario) -> Result<Estimates, Error>;
 
-/// The scenario's own detection time in short runs, and the timeout that others try first for it.
+/// What all compared topologies aim at, in seconds.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Goal {
+    /// The mean detection time of the scenario itself in short runs.
     detection: f64,
+    /// The timeout that the other topologies try first.
     first_timeout: f64,
 }
 
@@ -79,19 +81,25 @@ impl Goal {
         Ok(Goal { detection, first_timeout: own_timeout.max(detection) })
     }
 
+    /// Finds the timeout that gives a topology this detection time, and the worst node to lose.
     pub(crate) fn calibrate(
         self,
         variant: &Variant,
         simulate: Simulate<'_>,
     ) -> Result<Calibration, Error> {
+        // Try one timeout, and correct it by as much as its detection time misses the goal.
         let mut timeout = variant.timeout_near(self.first_timeout);
-        if let Some(first) = timeout
-            && let Some(detection) = detection_time(&variant.with_timeout(timeout)?.0, simulate)?
-            && (detection - self.detection).abs() > CLOSE_ENOUGH * self.detection
-        {
-            timeout = variant.timeout_near(first + self.detection - detection);
+        if let Some(first) = timeout {
+            let (scenario, _) = variant.with_timeout(timeout)?;
+            if let Some(detection) = detection_time(&scenario, simulate)?
+                && (detection - self.detection).abs() > CLOSE_ENOUGH * self.detection
+            {
+                timeout = variant.timeout_near(first + self.detection - detection);
+            }
         }
-        let worst_node = worst_dead_node(&variant.with_timeout(timeout)?.0, simulate)?;
+
+        let (scenario, _) = variant.with_timeout(timeout)?;
+        let worst_node = worst_dead_node(&scenario, simulate)?;
         Ok(Calibration { timeout, worst_node })
     }
 }
@@ -100,7 +108,7 @@ fn detection_time(scenario: &Scenario, simulate: Simulate<'_>) -> Result<Option<
     Ok(simulate(short_runs(scenario, 1.0))?.value(Metric::DetectedMean))
 }
 
-/// Crashes the first node of each role, each in runs of its own.
+/// The node without which most crashes stay undetected. It tries the first node of each role.
 fn worst_dead_node(scenario: &Scenario, simulate: Simulate<'_>) -> Result<Option<DeadNode>, Error> {
     let mut dead_nodes = Vec::new();
     for role in NodeRole::ALL {

@@ -28,6 +28,7 @@ impl Axis {
         // Durations end before 10,000 s, and numbers before 1000.
         let decades = if unit.is_some() { -5..=1 } else { -3..=0 };
         let step = step * unit.unwrap_or(1.0);
+
         let mut values = Vec::new();
         for decade in decades {
             for digits in (100..300).chain((300..1000).step_by(10)) {
@@ -58,6 +59,7 @@ impl Axis {
         self.values.retain(|value| range.contains(&rounded(value / unit)));
     }
 
+    /// Whether the user has listed so few values that all are tried.
     pub(crate) fn is_list(&self) -> bool {
         self.is_chosen && self.values.len() <= LONGEST_LIST
     }
@@ -84,6 +86,7 @@ impl Axis {
         rounded(value / self.unit.unwrap_or(1.0))
     }
 
+    /// The change for `--set`, such as `detector.timeout=2.5s`.
     pub(crate) fn assignment(&self, value: f64) -> String {
         format!("{}={}{}", self.key, precise_number(value), self.unit.map_or("", |_| "s"))
     }
@@ -96,5 +99,7 @@ pub(crate) fn rounded(value: f64) -> f64 {
 
 /// The first three digits of a positive number.
 pub(crate) fn leading_digits(value: f64) -> u32 {
-    (value / libm::exp10((libm::log10(value) + 1e-9).floor() - 2.0)).round() as u32
+    // The small addition keeps a power of ten from falling into the decade below.
+    let exponent = (libm::log10(value) + 1e-9).floor();
+    (value / libm::exp10(exponent - 2.0)).round() as u32
 }

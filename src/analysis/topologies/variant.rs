@@ -57,20 +57,21 @@ impl Variant {
                 changes.push(Assignment::new(&path, "random:1"));
             }
         }
-        changes.iter().try_for_each(|change| document.set(&change.to_string()))?;
+        for change in &changes {
+            document.set(&change.to_string())?;
+        }
         let KindChange { document, dropped, .. } = change_kinds(document, files, tried)?;
 
         // `run` would refuse an option that is meant for another topology, so its table is
         // replaced.
-        for (table, _) in dropped
-            .iter()
-            .filter(|path| base.is_given(path))
-            .filter_map(|path| path.split_once('.'))
-        {
-            changes.push(Assignment::new(
-                table,
-                document.at(table).map_or("{}".to_owned(), |keys| keys.kind.to_string()),
-            ));
+        for path in &dropped {
+            if base.is_given(path)
+                && let Some((table, _)) = path.split_once('.')
+            {
+                let remaining =
+                    document.at(table).map_or("{}".to_owned(), |keys| keys.kind.to_string());
+                changes.push(Assignment::new(table, remaining));
+            }
         }
 
         let context = format!(
@@ -91,16 +92,20 @@ impl Variant {
                 format!("{kind} has its own failure detector, whose timeout hbsim cannot vary");
             return Err(Error::invalid(reason).with_help(help));
         }
+
         settings.follow(DETECTOR_KIND);
         // Round values would be too far apart to match a detection time.
         settings.round = |seconds| seconds;
-        let timeouts = valid_timeouts(settings).ok_or_else(|| {
-            Error::invalid(format!(
+        let timeouts = valid_timeouts(settings);
+        if timeouts.is_empty() {
+            let reason = format!(
                 "runs of {} are too short for the timeouts of {kind}",
                 settings.current.duration
-            ))
-            .with_help("increase duration, or shorten topology.interval")
-        })?;
+            );
+            return Err(
+                Error::invalid(reason).with_help("increase duration, or shorten topology.interval")
+            );
+        }
         Ok(Variant { changes, timeouts, ..variant })
     }
 
@@ -135,12 +140,13 @@ impl Variant {
     }
 }
 
-/// An election timeout, for example, must be longer than the interval.
-fn valid_timeouts(settings: &Settings) -> Option<Vec<f64>> {
-    let mut timeouts = settings.timeout_values().to_vec();
+/// The timeouts that fit into a run, and are not too short for the topology. An election timeout,
+/// for example, must be longer than the interval.
+fn valid_timeouts(settings: &Settings) -> Vec<f64> {
+    let mut timeouts = settings.timeouts.values.clone();
     timeouts.retain(|timeout| *timeout < settings.current.duration.seconds());
     let invalid = timeouts.partition_point(|timeout| settings.with_timeout(*timeout).is_err());
-    Some(timeouts.split_off(invalid)).filter(|valid| !valid.is_empty())
+    timeouts.split_off(invalid)
 }
 
 /// The paths of the keys by which faults select the leader.
