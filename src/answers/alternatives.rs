@@ -1,32 +1,43 @@
 //! Several results side by side: the settings of a sweep, or the rows of a comparison.
 //!
-//! Nothing is ranked. `columns` says which metrics are shown, `keys` what tells the rows
-//! apart, and `tables` and `charts` show them in the order in which they were asked for.
+//! Nothing is ranked: the rows keep the order in which they were asked for. This file writes the
+//! sentences and tables. `columns` says which metrics are shown, `keys` what tells the rows apart,
+//! and `charts` draws them.
 
 mod charts;
 pub(super) mod columns;
 mod keys;
-mod tables;
 
 use std::collections::BTreeSet;
 
-use hbsim_base::statistics::Estimate;
-use hbsim_base::units::{Span, counted, format_number, short_duration};
-use hbsim_report::{Block, MET, Remark, Report};
+use hbsim_base::statistics::{Bounds, Estimate};
+use hbsim_base::units::{Span, counted, format_number, round_with, short_duration, short_number};
+use hbsim_report::{Block, MET, NOT_SHOWN, Remark, Report, ReportTable, Section};
 use hbsim_sim::model::Authority;
 use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
+use super::causes::{CAUSES, FAILURE_CAUSES, main_causes};
+use super::charts::{is_bound, upper_bound};
 use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::{
     conditions_text, fault_names, few_runs_note, few_runs_remark, list_text, range_text,
 };
-use columns::Column;
+use super::uncertainty::{format_estimate, with_rounded_ends};
+pub(super) use charts::bar_charts;
+use columns::{
+    ALREADY_DOWN, BYTES, COSTS, CRASHES, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVE_RATE,
+    FALSE_POSITIVES, MESSAGES, UNDETECTED, UNNOTICED, cost_columns, main_columns,
+};
 pub(super) use keys::Key;
-pub(crate) use tables::MAX_ROWS;
+
+/// A longer table is not read, but plotted or filtered.
+pub(crate) const MAX_ROWS: usize = 200;
+/// The mark of the setting that the file itself has.
+const OWN_SETTING: &str = "▸";
 
 /// A setting with its results.
 #[derive(Default)]
@@ -53,6 +64,7 @@ pub(crate) struct Alternative {
     rare_faults: Box<[RareFault]>,
     /// The first of its findings.
     finding: Option<Finding>,
+    /// Why the interval of its false positives is wide.
     burst: Option<String>,
     omissions: Vec<String>,
     note: Option<String>,
@@ -66,9 +78,11 @@ impl Alternative {
         for metric in Metric::ALL.iter().copied() {
             // Totals are shown per run, because rows can have different numbers of runs.
             let runs = if metric.formula().is_total() { summary.replications } else { 1 };
-            let estimate = summary.shown(metric).map(|all| all.scaled(1.0 / f64::from(runs)));
-            estimates.extend(estimate.map(|estimate| (metric, estimate)));
+            if let Some(estimate) = summary.shown(metric) {
+                estimates.push((metric, estimate.scaled(1.0 / f64::from(runs))));
+            }
         }
+
         let measured = scenario.duration - scenario.warmup;
         Alternative {
             labels,
@@ -99,7 +113,8 @@ impl Alternative {
         Alternative { labels, why_no_result: Some(note), ..Alternative::default() }
     }
 
-    /// A sweep keeps thousands of alternatives. Those that no table has only need what charts draw.
+    /// Saves memory, because a sweep keeps thousands of alternatives. A row beyond the end of the
+    /// table only needs the metrics that charts draw.
     pub(crate) fn keep_what_is_shown(&mut self, row: usize, chosen: &[Metric]) {
         if row >= MAX_ROWS {
             let is_drawn =
@@ -111,11 +126,11 @@ impl Alternative {
 
     /// A table of these metrics with this one row, and a chart for each.
     pub(super) fn alone(mut self, chosen: &[Metric]) -> Vec<Block> {
-        // A single scenario has a table of its own for them.
+        // A single scenario has a table of its own for its goals.
         self.goals.clear();
         let table = Alternatives { noun: "scenario", keys: Vec::new(), all: vec![self], chosen };
-        let notes = table.reading_aids(&table.main_columns()).join(" ");
-        let charts = table.bar_charts().into_iter().map(Block::Chart);
+        let notes = table.reading_aids(&main_columns(&table)).join(" ");
+        let charts = bar_charts(&table).into_iter().map(Block::Chart);
         [table.main_table(), Block::Note(notes)].into_iter().chain(charts).collect()
     }
 
@@ -129,6 +144,60 @@ impl Alternative {
 
     fn has(&self, metric: Metric) -> bool {
         self.value(metric).is_some_and(|value| value > 0.0)
+    }
+
+    /// What was observed in its runs, and what was left out of its scenario.
+    pub(super) fn notes(&self) -> String {
+        let mark = self.finding.map(Finding::mark);
+        let notes = [self.why_no_result.as_deref(), mark, self.note.as_deref()];
+        Vec::from_iter(notes.into_iter().flatten()).join("; ")
+    }
+
+    /// The main causes of its false positives or failed requests; empty for other columns.
+    fn causes(&self, column: Column) -> String {
+        let count = |metric| self.value(metric).unwrap_or(0.0);
+        let causes = if [FALSE_POSITIVES, FALSE_POSITIVE_RATE].contains(&column) {
+            main_causes(CAUSES.map(|cause| (cause.name, count(cause.metric))))
+        } else if FAILED_REQUESTS.contains(&column) {
+            main_causes(FAILURE_CAUSES.map(|cause| (cause.name, count(cause.metric))))
+        } else {
+            Vec::new()
+        };
+        match &causes[..] {
+            [only] => (*only).to_owned(),
+            // The usual table has no room for two long names.
+            several => several.join(", ").replace("packet loss", "loss"),
+        }
+    }
+
+    fn cell(&self, column: Column) -> String {
+        self.formatted(column, |value| column.format(value))
+    }
+
+    fn formatted(&self, column: Column, format: impl Fn(f64) -> String) -> String {
+        match self.estimate(column.metric) {
+            Some(estimate) if column.has_interval => {
+                format_estimate(with_rounded_ends(estimate), format)
+            }
+            Some(estimate) => format(estimate.value),
+            None if column.metric == DETECTION.metric && self.has(Metric::Undetected) => {
+                "never".to_owned()
+            }
+            None => String::new(),
+        }
+    }
+
+    /// For a comparison in which the timeout is no key.
+    fn timeout_text(&self) -> String {
+        match self.timeout {
+            Some(timeout) => format!("timeout {}", short_duration(timeout.seconds())),
+            None => "learned timeout".to_owned(),
+        }
+    }
+
+    /// The estimate, if a chart can show it.
+    fn drawn(&self, column: Column) -> Option<Estimate> {
+        self.estimate(column.metric).filter(|estimate| estimate.value.is_finite())
     }
 }
 
@@ -145,8 +214,8 @@ pub(super) struct Alternatives<'a> {
 impl Alternatives<'_> {
     /// The table and the charts. The answer has the findings and the goals, and then these lines.
     pub(super) fn report(&self, lines: Vec<String>, notes: Vec<String>) -> Report {
-        let mut overview = vec![self.main_table(), self.notes(&self.main_columns(), notes)];
-        overview.extend(self.charts().into_iter().chain(self.grid()).map(Block::Chart));
+        let mut overview = vec![self.main_table(), self.notes(&main_columns(self), notes)];
+        overview.extend(charts::all(self).into_iter().map(Block::Chart));
 
         let mut answer = self.finding_sentences();
         for omission in self.all.iter().flat_map(|one| &one.omissions) {
@@ -178,7 +247,7 @@ impl Alternatives<'_> {
     }
 
     /// A sentence for each mark that occurs, in their fixed order.
-    pub(super) fn finding_sentences(&self) -> Vec<String> {
+    fn finding_sentences(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         for finding in self.findings() {
             let mark = finding.mark();
@@ -205,6 +274,7 @@ impl Alternatives<'_> {
         if grades.is_empty() {
             return None;
         }
+
         let met = grades.iter().filter(|grade| **grade == Grade::Met).count();
         let verb = if met == 1 { "is" } else { "are" };
         let goals =
@@ -221,7 +291,7 @@ impl Alternatives<'_> {
         let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
             let values = self.all.iter().filter(|one| one.why_no_result.is_none()).map(value);
             let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
-            range_text([format(low), format(values.fold(0.0, f64::max))])
+            range_text(low, values.fold(0.0, f64::max), format)
         };
         let plural = |count: &str| if count == "1" { "" } else { "s" };
         let nodes = range(|one| one.nodes.into(), format_number);
@@ -248,7 +318,7 @@ impl Alternatives<'_> {
         format!("with {} in some or all of them", list_text(&Vec::from_iter(faults)))
     }
 
-    /// What all simulated rows have in common, if they have.
+    /// The value that all simulated rows have in common; `None` if they differ.
     pub(super) fn shared<T: PartialEq>(&self, of_row: impl Fn(&Alternative) -> T) -> Option<T> {
         let mut values = self.simulated().map(of_row);
         let first = values.next()?;
@@ -258,6 +328,220 @@ impl Alternatives<'_> {
     /// All except those that are impossible, or whose messages are too large.
     fn simulated(&self) -> impl Iterator<Item = &Alternative> + Clone {
         self.all.iter().filter(|one| one.runs > 0)
+    }
+
+    /// The table below the answer.
+    fn main_table(&self) -> Block {
+        let mut table = self.table_of(&main_columns(self));
+        table.add_notes(self.all.iter().map(Alternative::notes));
+        Block::Table(table)
+    }
+
+    /// The keys, the marks for goals, and these columns.
+    pub(super) fn table_of(&self, columns: &[Column]) -> ReportTable {
+        let mut table = self.table_of_keys();
+        let marks = self.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
+        table.add_column("", marks.map(str::to_owned));
+        self.add_columns(&mut table, columns);
+        table
+    }
+
+    /// The simulated alternatives that the table has room for.
+    fn rows(&self) -> impl Iterator<Item = &Alternative> + Clone {
+        self.all.iter().take(MAX_ROWS).filter(|one| one.runs > 0)
+    }
+
+    /// The largest share by which an end of an interval in this column differs from its value.
+    fn largest_error(&self, column: Column) -> f64 {
+        let estimates = self.rows().map(|one| one.estimate(column.metric)).filter(Option::is_some);
+        let error = |Bounds { low, value, high }| (high - value).max(value - low) / value;
+        estimates.map(Bounds::from).map(error).fold(0.0, f64::max)
+    }
+
+    /// The cost, if it needs no column.
+    fn common_cost_sentence(&self) -> Option<String> {
+        if !self.chosen.is_empty() || !cost_columns(self).is_empty() {
+            return None;
+        }
+        let first = self.rows().next()?;
+        Some(format!(
+            "Each {} sends {} messages/s, or about {}.",
+            self.noun,
+            first.cell(MESSAGES),
+            first.cell(BYTES)
+        ))
+    }
+
+    /// All further metrics that are not the same in all rows.
+    fn details(&self) -> Section {
+        let shown = main_columns(self);
+        let mut columns = Vec::new();
+        for &metric in Metric::ALL {
+            // Per run, `false_positives` is the same as `false_positives_per_run`.
+            let is_shown = metric == Metric::FalsePositives
+                || shown.iter().any(|column| column.metric == metric);
+            let mut neighbours = self.rows().zip(self.rows().skip(1));
+            if !is_shown && neighbours.any(|(a, b)| a.value(metric) != b.value(metric)) {
+                columns.push(Column::of(metric));
+            }
+        }
+
+        let mut blocks = Vec::new();
+        if !columns.is_empty() {
+            let mut table = self.table_of_keys();
+            self.add_columns(&mut table, &columns);
+            blocks = vec![Block::Table(table), Block::Note(self.reading_aids(&columns).join(" "))];
+        }
+        Section::new("All other metrics that differ", blocks)
+    }
+
+    /// What one must know to read these columns.
+    fn reading_aids(&self, columns: &[Column]) -> Vec<String> {
+        let mut sentences = Vec::new();
+        let is_by_majority = self.rows().any(|one| one.is_by_majority);
+        if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
+            sentences.push(
+                "A wrong opinion of one node is a false positive only if most nodes share it."
+                    .to_owned(),
+            );
+        }
+        if [UNDETECTED, UNNOTICED, ALREADY_DOWN].iter().any(|part| columns.contains(part))
+            && let Some(Some(crashes)) = self.shared(|one| one.value(CRASHES.metric))
+        {
+            sentences.push(format!("A run has {}.", counted(crashes, "crash")));
+        }
+        if columns.iter().any(|column| column.metric == Metric::Verdicts) {
+            sentences
+                .push("Verdicts are detected crashes and false positives together.".to_owned());
+        }
+        if columns.iter().any(|column| self.rows().any(|one| one.cell(*column).ends_with(')'))) {
+            sentences.push("Brackets give the 95 % interval.".to_owned());
+        }
+
+        // Only the detection time can come first without its interval.
+        if let Some(time) = columns.first()
+            && !time.has_interval
+            && self.largest_error(*time) > 0.0
+        {
+            let percent = (100.0 * self.largest_error(*time)).ceil();
+            sentences.push(format!("Detection times are good to ±{percent} %."));
+        }
+
+        // Counts per run share one upper limit for their zeros, but each rate has its own unit.
+        let (per_run, rates): (Vec<Column>, Vec<Column>) =
+            columns.iter().partition(|column| column.label().ends_with("run"));
+        let mut limits = Vec::new();
+        if let Some(limit) = self.limit_of_zeros(&per_run) {
+            limits.push(format!("{limit} per run"));
+        }
+        for rate in rates {
+            if let Some(limit) = self.limit_of_zeros(&[rate]) {
+                limits.push(format!("{limit} {}", rate.label()));
+            }
+        }
+        if !limits.is_empty() {
+            sentences.push(format!("A count of 0 has an upper limit of {}.", limits.join(", or ")));
+        }
+
+        let mut missing = Vec::new();
+        for &metric in self.chosen {
+            if self.all.iter().all(|one| one.estimate(metric).is_none()) {
+                missing.push(metric.name());
+            }
+        }
+        if !missing.is_empty() {
+            sentences.push(format!("These runs give no value for {}.", list_text(&missing)));
+        }
+        sentences
+    }
+
+    /// The highest upper limit among the counts of zero, rounded up; `None` if there are none.
+    fn limit_of_zeros(&self, columns: &[Column]) -> Option<String> {
+        let estimates = columns
+            .iter()
+            .flat_map(|column| self.rows().filter_map(|one| one.estimate(column.metric)));
+        let limit =
+            estimates.filter(|estimate| is_bound(*estimate)).map(upper_bound).reduce(f64::max)?;
+        Some(format_number(round_with(limit, 2, f64::ceil)))
+    }
+
+    /// What the marks beside the keys mean.
+    fn row_marks(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if !self.keys.is_empty() && self.rows().any(|one| one.is_own) {
+            sentences.push(format!("{OWN_SETTING} is your setting."));
+        }
+        if let Some(row) =
+            self.rows().find(|one| Grade::of_all(&one.goals) == Some(Grade::NotShown))
+            && let Some(goal) = row.goals.iter().find(|goal| goal.grade == Grade::NotShown)
+        {
+            let metric = goal.metric.name();
+            sentences.push(format!("The first {NOT_SHOWN} is about {metric}: {}.", goal.note));
+        }
+        sentences
+    }
+
+    /// A table with the keys of the first alternatives.
+    fn table_of_keys(&self) -> ReportTable {
+        let rows = vec![Vec::new(); MAX_ROWS.min(self.all.len())];
+        let mut table = ReportTable { rows, ..ReportTable::default() };
+        for (number, key) in (1..).zip(&self.keys) {
+            let alignment = if key.is_numeric { "#" } else { "" };
+            // The first key is not repeated in each row, so the mark goes with the last.
+            let has_mark = number == self.keys.len() && self.rows().any(|one| one.is_own);
+            let labels = self.all.iter().map(|one| match one.is_own {
+                true if has_mark => format!("{OWN_SETTING} {}", key.label(one)),
+                false if has_mark && !key.is_numeric => format!("  {}", key.label(one)),
+                _ => key.label(one).to_owned(),
+            });
+            table.add_column(&format!("{alignment}{}", key.name), labels);
+        }
+
+        // A formula or a number of misses lets the timeout follow the interval.
+        if matches!(&self.keys[..], [only] if only.name == "interval")
+            && self.shared(|one| one.timeout).is_none()
+        {
+            let timeouts = self
+                .all
+                .iter()
+                .map(|one| one.timeout.map_or(String::new(), |timeout| timeout.to_string()));
+            table.add_column("#timeout", timeouts);
+        }
+        ReportTable { key_columns: table.columns.len(), ..table }
+    }
+
+    /// Adds these columns, and the main causes beside a count that has causes.
+    fn add_columns(&self, table: &mut ReportTable, columns: &[Column]) {
+        for column in columns {
+            // Among seconds, 750 ms would look like the longest time.
+            let values = self.rows().filter_map(|one| one.value(column.metric));
+            let in_seconds = values
+                .filter(|value| *value > 0.0)
+                .any(|value| column.format(value).ends_with(" s"));
+            let format = |value: f64| {
+                if in_seconds && value.is_finite() {
+                    format!("{} s", short_number(value))
+                } else {
+                    column.format(value)
+                }
+            };
+
+            let position = table.columns.len();
+            let cells = self.all.iter().map(|one| one.formatted(*column, format));
+            table.add_column(&format!("#{}", column.heading()), cells);
+
+            if let Some(added) = table.columns.get_mut(position) {
+                added.omits_repeats = COSTS.contains(column);
+                // If the table is too wide, the costs move below it together.
+                added.starts_part = !COSTS[1..].contains(column);
+            }
+
+            // Failed requests only get the room for their causes if these tell rows apart.
+            if !FAILED_REQUESTS.contains(column) || self.shared(|one| one.causes(*column)).is_none()
+            {
+                table.add_column("mostly from", self.all.iter().map(|one| one.causes(*column)));
+            }
+        }
     }
 
     /// These sentences, and what else changes how the table must be read.
@@ -280,7 +564,7 @@ impl Alternatives<'_> {
     }
 
     /// Names the faults for which the runs of any alternative are too short.
-    pub(super) fn too_short_sentence(&self) -> Option<String> {
+    fn too_short_sentence(&self) -> Option<String> {
         too_short_sentence(self.all.iter().flat_map(|one| &one.rare_faults))
     }
 
@@ -290,7 +574,7 @@ impl Alternatives<'_> {
     }
 
     /// What readers of CSV and JSON should know about the numbers.
-    pub(super) fn remarks(&self) -> Vec<Remark> {
+    fn remarks(&self) -> Vec<Remark> {
         let few_runs = self.simulated().find_map(|one| few_runs_remark(one.runs));
         let sentences = self.too_short_sentence().into_iter().chain(self.burst_sentence());
         few_runs.into_iter().chain(sentences.map(Remark::for_data)).collect()
@@ -301,15 +585,10 @@ impl Alternatives<'_> {
     }
 
     /// The first of these columns that all alternatives have.
-    fn common(&self, columns: &[Column]) -> Option<Column> {
+    fn first_in_all_rows(&self, columns: &[Column]) -> Option<Column> {
         columns
             .iter()
             .copied()
             .find(|column| self.simulated().all(|one| one.estimate(column.metric).is_some()))
     }
-}
-
-fn capitalised(text: &str) -> String {
-    let (first, rest) = text.split_at(1);
-    first.to_uppercase() + rest
 }

@@ -1,18 +1,34 @@
-//! The causes of false positives in words.
+//! The causes of false positives and of failed requests in words.
 
 use hbsim_base::units::sort_by_number;
-use hbsim_sim::results::{Cause, Metric};
+use hbsim_sim::results::{Cause, FailureCause, Metric};
 
-/// A cause in words, and the metrics that count its false positives and its wrong opinions.
-pub(super) const CAUSES: [(&str, Metric, Metric); Cause::ALL.len()] = [
-    ("reports of others", Metric::FalsePositivesRelay, Metric::WrongOpinionsRelay),
-    ("partitions", Metric::FalsePositivesPartition, Metric::WrongOpinionsPartition),
-    ("pauses", Metric::FalsePositivesPause, Metric::WrongOpinionsPause),
-    ("paused observers", Metric::FalsePositivesObserverPause, Metric::WrongOpinionsObserverPause),
-    ("overload", Metric::FalsePositivesOverload, Metric::WrongOpinionsOverload),
-    ("packet loss", Metric::FalsePositivesLoss, Metric::WrongOpinionsLoss),
-    ("slow starts", Metric::FalsePositivesStartUp, Metric::WrongOpinionsStartUp),
-    ("late heartbeats", Metric::FalsePositivesLatency, Metric::WrongOpinionsLatency),
+/// A cause in words, and the metric that counts its cases.
+#[derive(Clone, Copy)]
+pub(super) struct NamedCause {
+    pub name: &'static str,
+    pub metric: Metric,
+}
+
+/// The causes of false positives, in the order of [`Cause`].
+pub(super) const CAUSES: [NamedCause; Cause::ALL.len()] = [
+    NamedCause { name: "reports of others", metric: Metric::FalsePositivesRelay },
+    NamedCause { name: "partitions", metric: Metric::FalsePositivesPartition },
+    NamedCause { name: "pauses", metric: Metric::FalsePositivesPause },
+    NamedCause { name: "paused observers", metric: Metric::FalsePositivesObserverPause },
+    NamedCause { name: "overload", metric: Metric::FalsePositivesOverload },
+    NamedCause { name: "packet loss", metric: Metric::FalsePositivesLoss },
+    NamedCause { name: "slow starts", metric: Metric::FalsePositivesStartUp },
+    NamedCause { name: "late heartbeats", metric: Metric::FalsePositivesLatency },
+];
+
+/// The causes of failed requests.
+pub(super) const FAILURE_CAUSES: [NamedCause; FailureCause::ALL.len()] = [
+    NamedCause { name: "crashed or hung nodes", metric: Metric::FailedRequestsCrash },
+    NamedCause { name: "pauses and the network", metric: Metric::FailedRequestsPause },
+    NamedCause { name: "false positives", metric: Metric::FailedRequestsFalsePositive },
+    NamedCause { name: "overload", metric: Metric::FailedRequestsOverload },
+    NamedCause { name: "nodes that leave or start", metric: Metric::FailedRequestsDeployment },
 ];
 
 /// The fewest causes that make up more than half of all cases, the most frequent first.

@@ -32,7 +32,7 @@ pub(crate) fn time_axis(label: impl Into<String>) -> NumberAxis {
 }
 
 /// An axis of shares between 0 and 1.
-pub(in crate::answers) fn share_axis(label: impl Into<String>) -> NumberAxis {
+pub(super) fn share_axis(label: impl Into<String>) -> NumberAxis {
     NumberAxis { label: label.into(), unit: AxisUnit::Share, logarithmic: false }
 }
 
@@ -42,13 +42,13 @@ pub(crate) fn round_for_chart(value: f64) -> f64 {
 }
 
 /// The rounded ends of an interval; `None` for an end that is unknown or infinite.
-pub(in crate::answers) fn interval_ends(interval: Option<Interval>) -> [Option<f64>; 2] {
-    let finite = |end: f64| Some(round_for_chart(end)).filter(|end| end.is_finite());
-    interval.map_or([None; 2], |Interval { low, high }| [finite(low), finite(high)])
+pub(super) fn interval_ends(interval: Option<Interval>) -> [Option<f64>; 2] {
+    let Some(Interval { low, high }) = interval else { return [None; 2] };
+    [low, high].map(round_for_chart).map(|end| end.is_finite().then_some(end))
 }
 
 /// The rounded ends of an interval, if both are finite.
-pub(in crate::answers) fn finite_interval(interval: Option<Interval>) -> Option<[f64; 2]> {
+pub(super) fn finite_interval(interval: Option<Interval>) -> Option<[f64; 2]> {
     match interval_ends(interval) {
         [Some(low), Some(high)] => Some([low, high]),
         _ => None,
@@ -56,21 +56,20 @@ pub(in crate::answers) fn finite_interval(interval: Option<Interval>) -> Option<
 }
 
 /// Whether no event was seen and only an upper limit is known.
-pub(in crate::answers) fn is_bound(estimate: Estimate) -> bool {
+pub(super) fn is_bound(estimate: Estimate) -> bool {
     estimate.value == 0.0 && estimate.interval.is_some_and(|interval| interval.high > 0.0)
 }
 
 /// The upper end of the interval, or the value if there is none. It compares settings fairly when
 /// some saw no event.
-pub(in crate::answers) fn upper_bound(estimate: Estimate) -> f64 {
-    estimate
-        .interval
-        .map(|interval| interval.high)
-        .filter(|high| high.is_finite())
-        .unwrap_or(estimate.value)
+pub(super) fn upper_bound(estimate: Estimate) -> f64 {
+    match estimate.interval {
+        Some(interval) if interval.high.is_finite() => interval.high,
+        _ => estimate.value,
+    }
 }
 
 /// Whether two values differ by enough to matter: by more than 2 %.
-pub(in crate::answers) fn differ(one: f64, other: f64) -> bool {
+pub(super) fn differ(one: f64, other: f64) -> bool {
     one.max(other) > 1.02 * one.min(other)
 }

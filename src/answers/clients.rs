@@ -1,23 +1,6 @@
-//! Failed requests and their causes in words.
+//! Numbers of requests, and availability, in words.
 
 use hbsim_base::units::{format_number, short_number};
-use hbsim_sim::results::{FailureCause, Metric};
-
-/// A cause of failed requests.
-#[derive(Clone, Copy)]
-pub(super) struct CauseOfFailures {
-    pub name: &'static str,
-    /// The metric that counts them.
-    pub total: Metric,
-}
-
-pub(super) const FAILURE_CAUSES: [CauseOfFailures; FailureCause::ALL.len()] = [
-    CauseOfFailures { name: "crashed or hung nodes", total: Metric::FailedRequestsCrash },
-    CauseOfFailures { name: "pauses and the network", total: Metric::FailedRequestsPause },
-    CauseOfFailures { name: "false positives", total: Metric::FailedRequestsFalsePositive },
-    CauseOfFailures { name: "overload", total: Metric::FailedRequestsOverload },
-    CauseOfFailures { name: "nodes that leave or start", total: Metric::FailedRequestsDeployment },
-];
 
 /// A number of requests: `4800`, `22.2 million`.
 pub(super) fn request_count(count: f64) -> String {

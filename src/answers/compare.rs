@@ -37,8 +37,11 @@ impl Aspect {
 enum Difference {
     /// Such as `11 % (6–16) fewer`.
     Shown(String),
+    /// The interval of the ratio contains 1.
     NotShown,
     TooFewRuns,
+    /// One of the two scenarios has no value.
+    NoValue,
 }
 
 /// The report of at least one scenario. Sentences call them by these `names`.
@@ -47,8 +50,11 @@ pub(crate) fn comparison_report(
     names: &[String],
     chosen: &[Metric],
 ) -> Report {
+    let first = &results[0];
     let mut data = Summary::empty_table(&[], chosen);
-    let (mut all, mut digests, mut digest) = (Vec::new(), Vec::new(), Digest::default());
+    let mut all = Vec::new();
+    let mut digests = Vec::new();
+    let mut digest = Digest::default();
     for CellResult { scenario, records } in results {
         let summary = Summary::of(scenario, records);
         data.push(summary.cells());
@@ -60,9 +66,13 @@ pub(crate) fn comparison_report(
     let keys = vec![Key::new("scenario", 0, &all)];
     let scenarios = Alternatives { noun: "scenario", keys, all, chosen };
     let aspects = aspects_of(&scenarios);
+
     let crashes = remark_on_crashes(results);
-    let mut notes = Vec::from_iter(crashes.is_important.then(|| crashes.text.clone()));
-    if results.iter().any(|one| one.scenario.replications != results[0].scenario.replications) {
+    let mut notes = Vec::new();
+    if crashes.is_important {
+        notes.push(crashes.text.clone());
+    }
+    if results.iter().any(|one| one.scenario.replications != first.scenario.replications) {
         notes.push("A difference only uses as many runs as both scenarios have.".to_owned());
     }
 
@@ -70,17 +80,27 @@ pub(crate) fn comparison_report(
     if results.len() <= MAX_SCENARIOS_IN_SENTENCES {
         let mut lines = Vec::new();
         for (other, name) in results.iter().zip(names).skip(1) {
-            lines.extend(unequal_detections([(&names[0], &results[0]), (name, other)]));
-            let differences = differences(&results[0], other, &aspects);
-            lines.extend(sentences(&names[0], name, &aspects, differences));
+            // Detection times are hard to compare if they cover different shares of the crashes.
+            let first_share = detected_share(first);
+            let other_share = detected_share(other);
+            if (first_share - other_share).abs() > NOTABLE_SHARE {
+                lines.push(format!(
+                    "In these runs, {name} detected {} of the crashes, and {} {}.",
+                    percent(other_share),
+                    names[0],
+                    percent(first_share)
+                ));
+            }
+            lines.extend(sentences(&names[0], name, differences(first, other, &aspects)));
         }
         report = scenarios.report(lines, notes);
     } else {
         report = scenarios.report(Vec::new(), notes);
         report.overview.insert(0, Block::Table(table_of_differences(results, &aspects)));
     }
-    report.details.push(caveats(&results[0].scenario, vec![crashes.text.clone()]));
-    report.overview.extend(conditions_notes(&results[0].scenario));
+
+    report.details.push(caveats(&first.scenario, vec![crashes.text.clone()]));
+    report.overview.extend(conditions_notes(&first.scenario));
     report.details.push(Section::new("Digests", [Block::Facts(digests)]));
     report.remarks.insert(0, crashes);
     Report {
@@ -91,19 +111,9 @@ pub(crate) fn comparison_report(
     }
 }
 
-/// Says so if the detection times of two scenarios are those of different shares of their crashes.
-fn unequal_detections(both: [(&String, &CellResult); 2]) -> Option<String> {
-    let [(first, first_share), (other, other_share)] = both.map(|(name, result)| {
-        let results = Estimates::of(&result.records);
-        (name, results.total(Metric::Detected) / results.total(Metric::Crashes))
-    });
-    ((first_share - other_share).abs() > NOTABLE_SHARE).then(|| {
-        format!(
-            "In these runs, {other} detected {} of the crashes, and {first} {}.",
-            percent(other_share),
-            percent(first_share)
-        )
-    })
+fn detected_share(result: &CellResult) -> f64 {
+    let estimates = Estimates::of(&result.records);
+    estimates.total(Metric::Detected) / estimates.total(Metric::Crashes)
 }
 
 /// What is compared: false positives, and detection times and failed requests if there are any.
@@ -132,32 +142,40 @@ fn aspects_of(scenarios: &Alternatives<'_>) -> Vec<Aspect> {
     aspects
 }
 
-/// How a scenario differs from the first in each aspect; `None` where one of them has no value.
+/// How a scenario differs from the first, with the noun of each aspect.
 fn differences(
     first: &CellResult,
     other: &CellResult,
     aspects: &[Aspect],
-) -> Vec<Option<Difference>> {
-    let runs = first.records.len().min(other.records.len());
-    let both = [first, other].map(|one| {
-        let records = &one.records[..runs];
-        (records, Summary::of(&one.scenario, records))
-    });
+) -> Vec<(&'static str, Difference)> {
+    // The runs are compared in pairs, so both scenarios need equally many.
+    let count = first.records.len().min(other.records.len());
+    let first_runs = &first.records[..count];
+    let other_runs = &other.records[..count];
+    let first_summary = Summary::of(&first.scenario, first_runs);
+    let other_summary = Summary::of(&other.scenario, other_runs);
 
-    let difference = |aspect: &Aspect| {
-        let [first, other] =
-            both.each_ref().map(|(records, summary)| measured(aspect.metric, records, summary));
-        Some(match paired_ratio(&first?, &other?, aspects.len()) {
-            None => Difference::TooFewRuns,
-            Some(ratio) if ratio.high < 1.0 - ROUNDING || ratio.low > 1.0 + ROUNDING => {
-                Difference::Shown(ratio_text(ratio, aspect))
+    let mut differences = Vec::new();
+    for aspect in aspects {
+        let difference = if let Some(first) = measured(aspect.metric, first_runs, &first_summary)
+            && let Some(other) = measured(aspect.metric, other_runs, &other_summary)
+        {
+            match paired_ratio(&first, &other, aspects.len()) {
+                None => Difference::TooFewRuns,
+                Some(ratio) if ratio.high < 1.0 - ROUNDING || ratio.low > 1.0 + ROUNDING => {
+                    Difference::Shown(ratio_text(ratio, aspect))
+                }
+                Some(_) => Difference::NotShown,
             }
-            Some(_) => Difference::NotShown,
-        })
-    };
-    aspects.iter().map(difference).collect()
+        } else {
+            Difference::NoValue
+        };
+        differences.push((aspect.noun, difference));
+    }
+    differences
 }
 
+/// The estimate of a metric, with its numerator and denominator in each run.
 fn measured(metric: Metric, records: &[RunRecord], summary: &Summary) -> Option<Measured> {
     let mut estimate = summary.shown(metric)?;
     let runs = match metric.formula() {
@@ -176,48 +194,47 @@ fn measured(metric: Metric, records: &[RunRecord], summary: &Summary) -> Option<
 
 /// `11 % (6–16) fewer`, or `3.2 (2.5–4) times more`.
 fn ratio_text(Bounds { low, value, high }: Bounds, aspect: &Aspect) -> String {
-    // Three digits tell 99.7 % from all.
-    let number =
-        |value: f64| format_number(round_with(value, if value > 99.0 { 3 } else { 2 }, f64::round));
-    let with_ends = |value: f64, unit: &str, ends: [f64; 2]| match ends.map(number) {
-        [low, high] if low == high => format!("{}{unit}", number(value)),
-        [low, high] => format!("{}{unit} ({low}–{high})", number(value)),
-    };
     let percent = |ratio: f64| 100.0 * (ratio - 1.0).abs();
 
     let Aspect { less, more, .. } = aspect;
     if value < 1.0 {
-        format!("{} {less}", with_ends(percent(value), " %", [high, low].map(percent)))
+        format!("{} {less}", with_ends(percent(value), " %", percent(high), percent(low)))
     } else if value < LARGE_RATIO {
-        format!("{} {more}", with_ends(percent(value), " %", [low, high].map(percent)))
+        format!("{} {more}", with_ends(percent(value), " %", percent(low), percent(high)))
     } else if value.is_finite() {
-        format!("{} times {more}", with_ends(value, "", [low, high]))
+        format!("{} times {more}", with_ends(value, "", low, high))
     } else {
         // The first scenario has none at all.
         (*more).to_owned()
     }
 }
 
+/// `11 % (6–16)`, or `11 %` if both ends are the same after rounding.
+fn with_ends(value: f64, unit: &str, low: f64, high: f64) -> String {
+    let [value, low, high] = [value, low, high].map(|number| {
+        // Three digits tell 99.7 % from 100 %.
+        let digits = if number > 99.0 { 3 } else { 2 };
+        format_number(round_with(number, digits, f64::round))
+    });
+    if low == high { value + unit } else { format!("{value}{unit} ({low}–{high})") }
+}
+
 /// A sentence for each difference, and one for the aspects without any.
-fn sentences(
-    first: &str,
-    other: &str,
-    aspects: &[Aspect],
-    differences: Vec<Option<Difference>>,
-) -> Vec<String> {
+fn sentences(first: &str, other: &str, differences: Vec<(&str, Difference)>) -> Vec<String> {
     let mut sentences = Vec::new();
     let mut alike = Vec::new();
     let mut unknown = Vec::new();
-    for (Aspect { noun, .. }, difference) in aspects.iter().zip(differences) {
+    for (noun, difference) in differences {
         match difference {
-            Some(Difference::Shown(amount)) => {
+            Difference::Shown(amount) => {
                 sentences.push(format!("{other} has {amount} {noun} than {first}."))
             }
-            Some(Difference::NotShown) => alike.push(*noun),
-            Some(Difference::TooFewRuns) => unknown.push(*noun),
-            None => (),
+            Difference::NotShown => alike.push(noun),
+            Difference::TooFewRuns => unknown.push(noun),
+            Difference::NoValue => (),
         }
     }
+
     if !alike.is_empty() {
         let alike = alike.join(" or ");
         sentences
@@ -225,7 +242,8 @@ fn sentences(
     }
     if !unknown.is_empty() {
         sentences.push(format!(
-            "Comparing the {} of {other} and {first} needs values from at least {RUNS_TO_COMPARE} runs.",
+            "Comparing the {} of {other} and {first} needs values from at least \
+             {RUNS_TO_COMPARE} runs.",
             list_text(&unknown)
         ));
     }
@@ -240,14 +258,14 @@ fn table_of_differences(results: &[CellResult], aspects: &[Aspect]) -> ReportTab
     let mut rows = Vec::new();
     for other in &results[1..] {
         let mut row = vec![other.scenario.name.clone()];
-        row.extend(differences(first, other, aspects).into_iter().map(
-            |difference| match difference {
-                Some(Difference::Shown(amount)) => amount,
-                Some(Difference::NotShown) => "no difference shown".to_owned(),
-                Some(Difference::TooFewRuns) => "too few runs".to_owned(),
-                None => String::new(),
-            },
-        ));
+        for (_, difference) in differences(first, other, aspects) {
+            row.push(match difference {
+                Difference::Shown(amount) => amount,
+                Difference::NotShown => "no difference shown".to_owned(),
+                Difference::TooFewRuns => "too few runs".to_owned(),
+                Difference::NoValue => String::new(),
+            });
+        }
         rows.push(row);
     }
     ReportTable { key_columns: 1, ..ReportTable::new(&columns, rows) }
@@ -264,6 +282,7 @@ fn remark_on_crashes(results: &[CellResult]) -> Remark {
     let reference = simulated.next().unwrap_or(&results[0]);
     let first = crashes(reference);
     let different = simulated.find(|other| crashes(other) != first);
+
     let text = match different {
         None if results.len() == 1 => {
             "There is only one scenario, so there is nothing to compare.".to_owned()

@@ -9,8 +9,8 @@ pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Bloc
     notes.iter().cloned().map(Block::Paragraph)
 }
 
-/// The caveats that hold for many results, and so only come with `--all`: these, and those of
-/// the preset and of built-in conditions.
+/// The caveats that hold for many results, and so only come with `--all`: `sentences`, and the
+/// notes of the preset and of built-in conditions.
 pub(crate) fn caveats(scenario: &Scenario, mut sentences: Vec<String>) -> Section {
     sentences
         .extend(scenario.notes_on_omissions().map(|note| format!("In the real system, {note}.")));

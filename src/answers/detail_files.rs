@@ -10,7 +10,7 @@ use hbsim_sim::results::{CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
 use hbsim_sim::run_files::time_cell;
 use hbsim_sim::scenario::Scenario;
 
-use super::metric_columns::{setting_cells, value_cell};
+use super::summary::{setting_cells, value_cell};
 
 /// `runs.csv` always has these, too: the weight of its mean detection time, and what `hbsim why`
 /// can explain.
@@ -43,6 +43,7 @@ impl DetailFiles {
         format: DataFormat,
         with_detections: bool,
     ) -> io::Result<DetailFiles> {
+        // Both tables begin like the summary, up to its first column of results.
         let mut runs = DataTable::default();
         runs.columns.extend(
             summary.columns.iter().take_while(|column| column.name != "replications").cloned(),

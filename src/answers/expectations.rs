@@ -5,7 +5,7 @@ use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
 use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
 use hbsim_sim::results::{CrashOutcome, DetectedBy, Metric, MetricFormula, RunRecord, Statistic};
-use hbsim_sim::scenario::{Affected, Expectation, Omission, Scenario};
+use hbsim_sim::scenario::{Affected, Expectation, Scenario};
 
 use super::Summary;
 use super::findings::Finding;
@@ -59,7 +59,7 @@ pub(super) struct ExpectationResult {
 }
 
 impl ExpectationResult {
-    /// All of it in one line.
+    /// The grade, the goal, the result and the note in one line.
     fn text(&self) -> String {
         let goal = format!("goal {}: {}", self.grade.name(), self.goal);
         let parts = [goal.as_str(), &self.result, &self.note];
@@ -67,7 +67,8 @@ impl ExpectationResult {
     }
 }
 
-/// Adds to a report whether the goals of its scenario are met. `why_command` asks about that scenario.
+/// Adds to a report whether the goals of its scenario are met. `why_command` asks about that
+/// scenario.
 pub(crate) fn add_goals(
     report: &mut Report,
     scenario: &Scenario,
@@ -85,6 +86,7 @@ pub(crate) fn add_goals(
     let sentence = grade_sentence(results, summary.replications);
     report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
 
+    // For each upper limit that is not met, point to an incident that `why` can explain.
     let mut cases = Vec::new();
     for (result, expectation) in results.iter().zip(&scenario.expectations) {
         if result.grade != Grade::Met
@@ -98,10 +100,8 @@ pub(crate) fn add_goals(
     }
 
     if scenario.is_exercise() {
-        let texts = match are_all_met {
-            true => lesson_of(&scenario.name),
-            false => vec![scenario.suggestion.clone()],
-        };
+        let texts =
+            if are_all_met { lesson_of(&scenario.name) } else { vec![scenario.suggestion.clone()] };
         report.grade.extend(texts.into_iter().map(Block::Paragraph));
     }
     report.grade.extend(cases.iter().cloned().map(Block::Lines));
@@ -139,9 +139,7 @@ fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<Stri
         Metric::Unobserved => first_crash(&[Unobserved])?,
         Metric::Unnoticed | Metric::UnnoticedMax => first_crash(&[Unnoticed])?,
         Metric::Undetected | Metric::UndetectedDowntime => first_crash(&[Pending, Unobserved])?,
-        _ if matches!(metric.formula(), MetricFormula::DetectionTime(..)) => {
-            first_crash(&[Pending, Unobserved])?
-        }
+        _ if is_detection_time(metric) => first_crash(&[Pending, Unobserved])?,
         _ => return None,
     };
 
@@ -188,62 +186,55 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
         goal += " in all runs";
     }
 
-    let depends_on =
-        |one: &Omission| one.affects != Affected::Recovery || metric.is_about_clients();
-    if summary.omissions.iter().any(depends_on) {
-        let note = "it depends on something that is not simulated".to_owned();
-        return ExpectationResult {
-            metric,
-            grade: Grade::NotShown,
-            goal,
-            result: String::new(),
-            note,
+    let is_not_simulated = summary
+        .omissions
+        .iter()
+        .any(|omission| omission.affects != Affected::Recovery || metric.is_about_clients());
+    let mut result = String::new();
+    let (grade, note) = if is_not_simulated {
+        (Grade::NotShown, "it depends on something that is not simulated".to_owned())
+    } else if let Some(estimate) = summary.estimate(metric) {
+        result = match estimate.value {
+            f64::INFINITY if is_detection_time(metric) => "never".to_owned(),
+            _ if metric.formula().is_estimate() => with_interval(estimate, format),
+            exact => format(exact),
         };
-    }
-
-    let Some(estimate) = summary.estimate(metric) else {
-        let is_rate =
-            matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
-        let reason = if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
-            "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
-             an expectation for false_positives_per_run"
-        } else if matches!(metric.formula(), MetricFormula::DetectionTime(..))
-            && summary.estimates.total(Metric::AlreadyDead) > 0.0
-            && summary.estimates.total(Metric::Detected) == 0.0
-        {
-            "there is nothing to measure, because each node was marked down before it crashed"
-        } else if matches!(metric.formula(), MetricFormula::DetectionTime(..))
-            && summary.estimates.total(Metric::Unnoticed) > 0.0
-        {
-            "there is nothing to measure, because each node was back before it was noticed"
-        } else {
-            "there is nothing to measure, because it never happened or cannot happen here"
-        };
-        let (grade, note) = match unnoticed_crash(expectation, summary) {
-            Some(note) => (Grade::Missed, note),
-            None => (Grade::NotShown, reason.to_owned()),
-        };
-        return ExpectationResult { metric, grade, goal, result: String::new(), note };
-    };
-
-    let (grade, note) = ExpectationCheck { expectation, estimate, metric, summary }.evaluate();
-    let result = match estimate.value {
-        f64::INFINITY if matches!(metric.formula(), MetricFormula::DetectionTime(..)) => {
-            "never".to_owned()
-        }
-        _ if metric.formula().is_estimate() => with_interval(estimate, format),
-        exact => format(exact),
+        ExpectationCheck { expectation, estimate, metric, summary }.evaluate()
+    } else if let Some(note) = unnoticed_crash(expectation, summary) {
+        (Grade::Missed, note)
+    } else {
+        (Grade::NotShown, why_no_value(metric, summary).to_owned())
     };
     ExpectationResult { metric, grade, goal, result, note }
+}
+
+fn is_detection_time(metric: Metric) -> bool {
+    matches!(metric.formula(), MetricFormula::DetectionTime(..))
+}
+
+/// Explains why the runs give no value for a metric.
+fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
+    let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
+    if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
+        "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
+         an expectation for false_positives_per_run"
+    } else if is_detection_time(metric)
+        && summary.estimates.total(Metric::AlreadyDead) > 0.0
+        && summary.estimates.total(Metric::Detected) == 0.0
+    {
+        "there is nothing to measure, because each node was marked down before it crashed"
+    } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
+        "there is nothing to measure, because each node was back before it was noticed"
+    } else {
+        "there is nothing to measure, because it never happened or cannot happen here"
+    }
 }
 
 /// The detection time leaves out crashes that were over before they were noticed. One that lasted
 /// longer than the limit of a goal should have been detected.
 fn unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
-    let is_about_detection = match expectation.metric.formula() {
-        MetricFormula::DetectionTime(..) => true,
-        _ => [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric),
-    };
+    let is_about_detection = is_detection_time(expectation.metric)
+        || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
     let longest = summary.estimates.value(Metric::UnnoticedMax)?;
     (is_about_detection && longest > expectation.below?.as_number())
         .then(|| format!("a crash lasted {} without being noticed", format_seconds(longest)))
@@ -258,22 +249,29 @@ struct ExpectationCheck<'a> {
 }
 
 impl ExpectationCheck<'_> {
-    /// Returns the grade. If the value alone does not show why the goal is not met, the text says so.
+    /// Returns the grade. If the value alone does not show why the goal is not met, the text says
+    /// so.
     fn evaluate(&self) -> (Grade, String) {
         if self.estimate.value.is_infinite() && self.do_runs_end_too_soon() {
             let note = "the runs end sooner after a crash than the limit: use a longer duration";
             return (Grade::NotShown, note.to_owned());
         }
-        let reason = self.stuck_nodes().or_else(|| self.undetected_crashes());
-        if let Some(reason) = reason.or_else(|| unnoticed_crash(self.expectation, self.summary)) {
+        if let Some(reason) = self
+            .stuck_nodes()
+            .or_else(|| self.undetected_crashes())
+            .or_else(|| unnoticed_crash(self.expectation, self.summary))
+        {
             return (Grade::Missed, reason);
         }
 
+        // An exact value decides by itself.
         let Estimate { value, interval } = self.estimate;
         let is_value_met = self.allows(Interval { low: value, high: value });
-        if !self.metric.formula().is_estimate() || value.is_infinite() && interval.is_none() {
+        if !self.metric.formula().is_estimate() || (value.is_infinite() && interval.is_none()) {
             return (if is_value_met { Grade::Met } else { Grade::Missed }, String::new());
         }
+
+        // An estimate only decides if its whole interval is on one side of the limit.
         let Some(interval) = interval else { return (Grade::NotShown, self.why_no_interval()) };
         if self.allows(interval) {
             return (Grade::Met, String::new());
@@ -285,7 +283,7 @@ impl ExpectationCheck<'_> {
             return (Grade::NotShown, self.why_no_upper_end());
         }
 
-        // More runs would change a total itself.
+        // More runs do not help with a total, because the total grows with them.
         let is_total =
             matches!(self.metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
         let advice =
@@ -314,7 +312,7 @@ impl ExpectationCheck<'_> {
     /// A node that stays marked down has few false positives, but this must not meet a goal about
     /// them.
     fn stuck_nodes(&self) -> Option<String> {
-        let limits_errors = match self.metric.formula() {
+        let limits_false_positives = match self.metric.formula() {
             MetricFormula::Rate(_) => self.expectation.below.is_some(),
             MetricFormula::Recurrence(_) => self.expectation.above.is_some(),
             _ => {
@@ -323,7 +321,7 @@ impl ExpectationCheck<'_> {
             }
         };
         let stuck = self.count(Metric::StuckDown);
-        (limits_errors && stuck > 0.0).then(|| {
+        (limits_false_positives && stuck > 0.0).then(|| {
             format!(
                 "living nodes were marked down most of the time ({} in all runs)",
                 format_number(stuck)
@@ -333,10 +331,9 @@ impl ExpectationCheck<'_> {
 
     /// Whether all undetected crashes could still have been detected within the limit.
     fn do_runs_end_too_soon(&self) -> bool {
-        let is_detection = matches!(self.metric.formula(), MetricFormula::DetectionTime(..));
         match (&self.summary.findings[..], self.expectation.below) {
             ([Finding::Undetected(crashes)], Some(limit)) => {
-                is_detection && crashes.longest.seconds() < limit.as_number()
+                is_detection_time(self.metric) && crashes.longest.seconds() < limit.as_number()
             }
             _ => false,
         }
@@ -353,8 +350,8 @@ impl ExpectationCheck<'_> {
     }
 
     fn undetected_text(&self) -> String {
-        let [undetected, crashes] =
-            [Metric::Undetected, Metric::Crashes].map(|metric| format_number(self.count(metric)));
+        let undetected = format_number(self.count(Metric::Undetected));
+        let crashes = format_number(self.count(Metric::Crashes));
         format!("the cluster never detected {undetected} of {crashes} crashes")
     }
 
@@ -420,7 +417,9 @@ impl ExpectationCheck<'_> {
 fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> String {
     let mut limits = Vec::new();
     for (side, limit) in [("above", expectation.above), ("below", expectation.below)] {
-        limits.extend(limit.map(|limit| format!("{side} {}", format(limit.as_number()))));
+        if let Some(limit) = limit {
+            limits.push(format!("{side} {}", format(limit.as_number())));
+        }
     }
     format!("{} {}", expectation.metric.name(), limits.join(" and "))
 }

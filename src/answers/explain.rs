@@ -37,7 +37,7 @@ struct SimulatedValue {
 enum Agreement {
     Agrees,
     Disagrees,
-    /// The runs cannot decide it, for this reason.
+    /// The runs cannot decide it, for this reason. It is empty if there is nothing to compare.
     CannotTell(String),
 }
 
@@ -66,28 +66,28 @@ impl<'a> Explanation<'a> {
         summary: &Summary,
         records: &[RunRecord],
     ) -> Explanation<'a> {
-        let compare = |claim: TheoryClaim| {
+        let mut claims = Vec::new();
+        for claim in theory_claims(scenario, records) {
             let simulated = SimulatedValue::of(&claim, summary, records);
-            (claim, Some(simulated))
-        };
-        let claims = theory_claims(scenario, records);
-        let claims = claims.into_iter().map(compare).collect();
+            claims.push((claim, Some(simulated)));
+        }
         Explanation { scenario, claims, simulated: true }
     }
 
     /// The number of claims that the runs agree with, and the descriptions of those that they
     /// disagree with.
     pub(crate) fn agreements(&self) -> (usize, Vec<&str>) {
-        let with = |wanted: Agreement| {
-            let claims = self.claims.iter();
-            claims.filter(move |(_, simulated)| {
-                simulated.as_ref().is_some_and(|simulated| simulated.agreement == wanted)
-            })
-        };
-        (
-            with(Agreement::Agrees).count(),
-            with(Agreement::Disagrees).map(|(claim, _)| &claim.description[..]).collect(),
-        )
+        let mut agreeing = 0;
+        let mut disagreeing = Vec::new();
+        for (claim, simulated) in &self.claims {
+            let Some(simulated) = simulated else { continue };
+            match simulated.agreement {
+                Agreement::Agrees => agreeing += 1,
+                Agreement::Disagrees => disagreeing.push(claim.description.as_str()),
+                Agreement::CannotTell(_) => (),
+            }
+        }
+        (agreeing, disagreeing)
     }
 
     /// The report.
@@ -108,30 +108,38 @@ impl<'a> Explanation<'a> {
 
     /// Whether theory and simulation agree, the claims, and their formulas.
     fn blocks(&self) -> Vec<Block> {
-        let mut blocks = vec![Block::Paragraph(self.conclusion())];
-        let (mut rows, mut formulas) = (Vec::new(), Vec::new());
-        let columns = &["", "#theory", "#simulated", ""][..if self.simulated { 4 } else { 2 }];
+        let mut columns = vec!["", "#theory"];
+        if self.simulated {
+            columns.extend(["#simulated", ""]);
+        }
+
+        let mut rows = Vec::new();
+        let mut formulas = Vec::new();
         for topic in ClaimTopic::ALL {
             let claims: Vec<_> =
                 self.claims.iter().filter(|(claim, _)| claim.topic == topic).collect();
             if claims.is_empty() {
                 continue;
             }
-            rows.push(
-                [vec![topic.word().to_owned()], vec![String::new(); columns.len() - 1]].concat(),
-            );
-            rows.extend(
-                claims.iter().map(|(claim, simulated)| claim_row(claim, simulated.as_ref())),
-            );
-            let facts = claims.iter().map(|(claim, simulated)| {
-                (claim.description.clone(), derivation(claim, simulated.as_ref()))
-            });
-            formulas.extend([
-                Block::Paragraph(format!("Formulas for {}:", topic.word())),
-                Block::Facts(facts.collect()),
-            ]);
+
+            let mut heading = vec![String::new(); columns.len()];
+            heading[0] = topic.word().to_owned();
+            rows.push(heading);
+
+            let mut derivations = Vec::new();
+            for (claim, simulated) in claims {
+                rows.push(claim_row(claim, simulated.as_ref()));
+                derivations
+                    .push((claim.description.clone(), derivation(claim, simulated.as_ref())));
+            }
+            formulas.push(Block::Paragraph(format!("Formulas for {}:", topic.word())));
+            formulas.push(Block::Facts(derivations));
         }
-        blocks.push(Block::Table(ReportTable::new(columns, rows)));
+
+        let mut blocks = vec![
+            Block::Paragraph(self.conclusion()),
+            Block::Table(ReportTable::new(&columns, rows)),
+        ];
         blocks.extend(formulas);
         blocks.push(Block::Note(
             "Theory assumes that crashes happen at random times within the interval.".to_owned(),
@@ -147,15 +155,15 @@ impl<'a> Explanation<'a> {
     fn conclusion(&self) -> String {
         let (agreed, disagreeing) = self.agreements();
         let agreed = counted(agreed as f64, "claim");
-        match (self.simulated, disagreeing.is_empty()) {
-            (false, _) => "Add --run to compare theory with the simulation.".to_owned(),
-            (true, true) => format!("The simulation confirms {agreed} and contradicts none."),
-            (true, false) => {
-                format!(
-                    "The simulation confirms {agreed} and contradicts these: {}.",
-                    disagreeing.join("; ")
-                )
-            }
+        if !self.simulated {
+            "Add --run to compare theory with the simulation.".to_owned()
+        } else if disagreeing.is_empty() {
+            format!("The simulation confirms {agreed} and contradicts none.")
+        } else {
+            format!(
+                "The simulation confirms {agreed} and contradicts these: {}.",
+                disagreeing.join("; ")
+            )
         }
     }
 
@@ -176,62 +184,62 @@ impl<'a> Explanation<'a> {
 
 impl SimulatedValue {
     fn of(claim: &TheoryClaim, summary: &Summary, records: &[RunRecord]) -> SimulatedValue {
-        let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
-        let without_value = |agreement| SimulatedValue { value: None, interval: None, agreement };
         let detection_times =
             |class: DetectedBy| records.iter().flat_map(move |run| class.seconds(run));
         let extreme = match claim.observable {
-            None => return without_value(cannot("")),
+            None => return SimulatedValue::missing(""),
             Some(Observable::Metric(metric)) => {
-                return SimulatedValue::from_metric(claim, metric, summary, records);
+                let Some(estimate) = summary.estimate(metric) else {
+                    return SimulatedValue::missing("no such event was seen");
+                };
+                return SimulatedValue {
+                    value: Some(estimate.value),
+                    interval: estimate.interval,
+                    agreement: compare_with_metric(claim, metric, estimate, records),
+                };
             }
             Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
             Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
         };
-        let Some(value) = extreme else { return without_value(cannot("no crash was detected")) };
-        let agreement = match claim.value {
-            PredictedValue::Unknown(_) => cannot(""),
-            _ => agreement_of(claim, Interval { low: value, high: value }),
-        };
+
+        let Some(value) = extreme else { return SimulatedValue::missing("no crash was detected") };
+        let agreement = agreement_of(claim, Interval { low: value, high: value });
         SimulatedValue { value: Some(value), interval: None, agreement }
     }
 
-    /// Compares a claim with a metric of the summary.
-    fn from_metric(
-        claim: &TheoryClaim,
-        metric: Metric,
-        summary: &Summary,
-        records: &[RunRecord],
-    ) -> SimulatedValue {
-        let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
-        let Some(Estimate { value, interval }) = summary.estimates.get(metric) else {
-            return SimulatedValue {
-                value: None,
-                interval: None,
-                agreement: cannot("no such event was seen"),
-            };
-        };
-        let simulated = |agreement| SimulatedValue { value: Some(value), interval, agreement };
-        if claim.value.number().is_none() {
-            return simulated(cannot(""));
+    fn missing(why: &str) -> SimulatedValue {
+        SimulatedValue { value: None, interval: None, agreement: cannot_tell(why) }
+    }
+}
+
+fn cannot_tell(why: &str) -> Agreement {
+    Agreement::CannotTell(why.to_owned())
+}
+
+/// Compares a claim with the estimate of its metric.
+fn compare_with_metric(
+    claim: &TheoryClaim,
+    metric: Metric,
+    estimate: Estimate,
+    records: &[RunRecord],
+) -> Agreement {
+    let Some(theory) = claim.value.number() else { return cannot_tell("") };
+    if let Some(why) = &claim.not_comparable {
+        return cannot_tell(why);
+    }
+    if estimate.value.is_infinite() && matches!(metric.formula(), MetricFormula::DetectionTime(..))
+    {
+        return cannot_tell("some crashes were never detected");
+    }
+    let Some(wide) = wide_interval(metric, estimate.interval, records) else {
+        return cannot_tell("there are too few events for an interval");
+    };
+
+    match agreement_of(claim, wide) {
+        Agreement::Agrees if is_inconclusive(metric, estimate.value, theory, wide, records) => {
+            cannot_tell("there were too few events")
         }
-        if let Some(why) = &claim.not_comparable {
-            return simulated(cannot(why));
-        }
-        if value.is_infinite() && matches!(metric.formula(), MetricFormula::DetectionTime(..)) {
-            return simulated(cannot("some crashes were never detected"));
-        }
-        let Some(wide) = wide_interval(metric, interval, records) else {
-            return simulated(cannot("there are too few events for an interval"));
-        };
-        let theory = claim.value.number().unwrap_or_default();
-        let agreement = match agreement_of(claim, wide) {
-            Agreement::Agrees if is_inconclusive(metric, value, theory, wide, records) => {
-                cannot("there were too few events")
-            }
-            agreement => agreement,
-        };
-        simulated(agreement)
+        agreement => agreement,
     }
 }
 
@@ -244,8 +252,7 @@ fn is_inconclusive(
     wide: Interval,
     records: &[RunRecord],
 ) -> bool {
-    let counts = event_counts(metric.formula(), records);
-    if let Some(counts) = counts {
+    if let Some(counts) = event_counts(metric.formula(), records) {
         let observed: u64 = counts.iter().map(|(count, _)| count).sum();
         let exposure: f64 = counts.iter().map(|(_, exposure)| exposure).sum();
 
@@ -278,11 +285,14 @@ fn wide_interval(
             _ => Interval { low: total.low / exposure, high: total.high / exposure },
         });
     }
+
+    // Other metrics widen their 95 % interval by the ratio of the two quantiles of Student's t.
     let Interval { low, high } = interval?;
     let freedom = records.len() as f64 - 1.0;
     let factor = student_quantile(1.0 - tail, freedom)
         / student_quantile(1.0 - PRINTED_ERROR_PROBABILITY / 2.0, freedom);
-    let (middle, half) = (f64::midpoint(low, high), (high - low) / 2.0 * factor);
+    let middle = f64::midpoint(low, high);
+    let half = (high - low) / 2.0 * factor;
     Some(Interval { low: middle - half, high: middle + half })
 }
 
@@ -309,7 +319,7 @@ fn agreement_of(claim: &TheoryClaim, Interval { low, high }: Interval) -> Agreem
         }
         PredictedValue::AtLeast(value) => high >= value - tolerance(value),
         PredictedValue::AtMost(value) => low <= value + tolerance(value),
-        PredictedValue::Unknown(_) => true,
+        PredictedValue::Unknown(_) => return cannot_tell(""),
     };
     if agrees { Agreement::Agrees } else { Agreement::Disagrees }
 }

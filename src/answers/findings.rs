@@ -1,7 +1,8 @@
 //! What went wrong in the runs of a setting, beyond what its detection time and its false positives
 //! show. `run` and `tune` say each finding in a sentence, and tables mark a row with the first.
 //!
-//! A finding comes only from what the runs have recorded. The settings only say what counts as long.
+//! A finding comes only from what the runs have recorded. The settings only say what counts as
+//! long.
 
 use hbsim_base::units::{Span, counted, format_number, percent, short_duration, short_number};
 use hbsim_sim::results::{CrashOutcome, DetectedBy, Estimates, Metric, RunRecord};
@@ -13,11 +14,11 @@ pub(crate) const TOO_LARGE: &str = "too large";
 /// The mark of a combination whose values contradict each other.
 pub(super) const IMPOSSIBLE: &str = "impossible";
 
-/// A node that is busy without a break for this share of a run cannot work off its backlog. The rest
-/// leaves time for the queue to fill.
+/// A node that is busy without a break for this share of a run cannot work off its backlog. The
+/// rest leaves time for the queue to fill.
 const NEVER_IDLE: f64 = 0.9;
 
-/// A crash is not over in time if it lasts this many times as long as its detection should take.
+/// An unnoticed crash is a finding if it lasts this many times as long as a detection should take.
 const FAR_LONGER: f64 = 2.0;
 
 /// Causes come before their consequences, because a row only names its first finding.
@@ -55,7 +56,7 @@ pub(crate) enum Finding {
     Unobserved(Failures),
     /// These crashes were still undetected when their run ended.
     Undetected(Failures),
-    /// A node came back without having been missed, but not in time.
+    /// A node was down for far longer than the timeout, and came back without being noticed.
     LongUnnoticed {
         seconds: f64,
     },
@@ -203,8 +204,8 @@ impl Finding {
                 percent(share)
             ),
             Finding::SplitBrain { writes_per_run, are_lost: true } => format!(
-                "An old leader accepts {} writes per run that are lost, because its successor lacks \
-                 them.",
+                "An old leader accepts {} writes per run that are lost, because its successor \
+                 lacks them.",
                 request_count(writes_per_run)
             ),
             Finding::SplitBrain { writes_per_run, are_lost: false } => format!(
@@ -273,9 +274,9 @@ pub(crate) fn impossible_text(reason: &str) -> String {
     format!("{IMPOSSIBLE}: {reason}")
 }
 
-/// Most messages have waited in a queue. That is overload if they waited long, and no pause explains
-/// it. Just above its limit, a queue grows too slowly for that, so a node that is never idle counts,
-/// too.
+/// A machine is overloaded if most messages wait in a queue, they wait long, and no pause explains
+/// that. Just above its capacity, the queue grows too slowly for long waits, so a machine that is
+/// never idle counts, too.
 fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], results: &Estimates) -> bool {
     let is_above = |metric, limit: f64| results.value(metric).is_some_and(|value| value > limit);
     if !is_above(Metric::QueuedShare, 0.5) {
@@ -289,5 +290,5 @@ fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], results: &Estimates) -
 
     let is_never_idle =
         |run: &RunRecord| run.waiting().longest_busy.seconds() >= NEVER_IDLE * run.counted_s;
-    has_backlog && !has_pauses || runs.iter().any(is_never_idle)
+    (has_backlog && !has_pauses) || runs.iter().any(is_never_idle)
 }

@@ -18,7 +18,9 @@ pub(crate) fn write_scenario(
 ) -> io::Result<()> {
     let stored = stored_names(files);
     let text = replace_file_names(text, files, &stored).map_err(io::Error::other)?;
-    files.iter().zip(&stored).try_for_each(|(file, stored)| folder.write(stored, &file.text))?;
+    for (file, path) in files.iter().zip(&stored) {
+        folder.write(path, &file.text)?;
+    }
     folder.write(name, &text)
 }
 
@@ -30,23 +32,30 @@ fn stored_names(files: &[InputFile]) -> Vec<String> {
     for file in files {
         let name =
             Path::new(&file.name).file_name().map_or("file".into(), |name| name.to_string_lossy());
-        let numbered = (2..).map(|number| format!("{number}-{name}"));
-        let free = std::iter::once(name.to_string())
-            .chain(numbered)
-            .find(|name| used.insert(name.to_lowercase()));
-        paths.push(format!("files/{}", free.unwrap_or_default()));
+        let mut unique = name.to_string();
+        let mut number = 1;
+        while !used.insert(unique.to_lowercase()) {
+            number += 1;
+            unique = format!("{number}-{name}");
+        }
+        paths.push(format!("files/{unique}"));
     }
     paths
 }
 
-/// Repaths the name of each file in the text of a scenario.
+/// Replaces the name of each file in the text of a scenario by its new path.
 fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Result<String, Error> {
     let mut moved = text.to_owned();
     if files.is_empty() {
         return Ok(moved);
     }
+
+    let mut names = Vec::new();
+    collect_file_names(Document::parse("scenario.toml", text)?.root(), &mut names);
+    names.sort_by_key(|name| name.start);
+
     // Replacing from the end keeps the earlier positions valid.
-    for (name, start, end) in file_names_in(text)?.into_iter().rev() {
+    for FileName { name, start, end } in names.into_iter().rev() {
         if let Some(found) = files.iter().position(|file| file.name == name) {
             moved.replace_range(start..end, &toml::Value::from(paths[found].as_str()).to_string());
         }
@@ -54,30 +63,24 @@ fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Resu
     Ok(moved)
 }
 
-/// The files that a scenario names, with the start and end of each name in the text.
-fn file_names_in(text: &str) -> Result<Vec<(String, usize, usize)>, Error> {
-    let document = Document::parse("scenario.toml", text)?;
-    let mut names = Vec::new();
-    collect_file_names(document.root(), &mut names);
-    names.sort_by_key(|(_, start, _)| *start);
-    Ok(names)
+/// The name of a file, and where it stands in the text of a scenario.
+struct FileName {
+    name: String,
+    start: usize,
+    end: usize,
 }
 
 /// Adds the names of files in `value`: the key `file` of each empirical distribution.
-fn collect_file_names(value: &Value, names: &mut Vec<(String, usize, usize)>) {
+fn collect_file_names(value: &Value, names: &mut Vec<FileName>) {
     match &value.kind {
         ValueKind::Table(entries) => {
-            let text = |key: &str| match entries
-                .get(key)
-                .map(|entry| (&entry.value.kind, &entry.value.origin))
+            if let Some(kind) = entries.get("kind")
+                && matches!(&kind.value.kind, ValueKind::Text(kind) if kind == "empirical")
+                && let Some(file) = entries.get("file")
+                && let ValueKind::Text(name) = &file.value.kind
+                && let SourceLocation::File { start, end, .. } = file.value.origin
             {
-                Some((ValueKind::Text(text), SourceLocation::File { start, end, .. })) => {
-                    Some((text, *start, *end))
-                }
-                _ => None,
-            };
-            if text("kind").is_some_and(|(kind, ..)| kind == "empirical") {
-                names.extend(text("file").map(|(name, start, end)| (name.clone(), start, end)));
+                names.push(FileName { name: name.clone(), start, end });
             }
             entries.values().for_each(|entry| collect_file_names(&entry.value, names));
         }

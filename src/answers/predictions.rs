@@ -34,38 +34,25 @@ impl SystemPrediction {
         }
     }
 
-    /// The predicted values. Some columns are lower or upper bounds by themselves.
-    fn values(&self) -> [(&PredictedValue, BoundDirection); 4] {
-        let Prediction { earliest, mean, latest, messages_per_s, .. } = &self.prediction;
-        [
-            (earliest, BoundDirection::Lower),
-            (mean, BoundDirection::Neither),
-            (latest, BoundDirection::Upper),
-            (messages_per_s, BoundDirection::Neither),
-        ]
-    }
-
+    /// Its row in the table for people.
     fn cells(&self) -> Vec<String> {
         let timeout = self
             .timeout
             .map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
-        let mut cells = vec![
+        let Prediction { earliest, mean, latest, messages_per_s, .. } = &self.prediction;
+        vec![
             self.name.clone(),
             format_number(f64::from(self.nodes)),
             self.interval.to_string(),
             timeout,
-        ];
-        for ((value, side), format) in self.values().into_iter().zip([
-            format_seconds,
-            format_seconds,
-            format_seconds,
-            format_number,
-        ]) {
-            cells.push(format_prediction(value, side, format));
-        }
-        cells
+            format_prediction(earliest, BoundDirection::Lower, format_seconds),
+            format_prediction(mean, BoundDirection::Neither, format_seconds),
+            format_prediction(latest, BoundDirection::Upper, format_seconds),
+            format_prediction(messages_per_s, BoundDirection::Neither, format_number),
+        ]
     }
 
+    /// Its row in CSV and JSON.
     fn row(&self) -> Vec<String> {
         let end =
             |end: Option<Span>| end.map_or_else(String::new, |end| precise_number(end.seconds()));
@@ -76,7 +63,8 @@ impl SystemPrediction {
             end(self.timeout.map(|timeout| timeout.min)),
             end(self.timeout.map(|timeout| timeout.max)),
         ];
-        for (value, _) in self.values() {
+        let Prediction { earliest, mean, latest, messages_per_s, .. } = &self.prediction;
+        for value in [earliest, mean, latest, messages_per_s] {
             row.push(precise_number(value.number().unwrap_or(f64::NAN)));
             row.push(value_kind(value).to_owned());
         }

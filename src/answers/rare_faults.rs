@@ -7,7 +7,8 @@ use hbsim_sim::scenario::Scenario;
 
 use super::setup::list_text;
 
-/// With this many expected occurrences, runs without any are as rare as an interval that is wrong.
+/// If a fault is expected this often, it fails to occur with a chance of 5 %, which is also the
+/// chance that a 95 % interval is wrong.
 const A_FEW_TIMES: f64 = 3.0;
 /// The units of a suggested duration, with their seconds.
 const UNITS: [(&str, f64); 4] = [("d", 86_400.0), ("h", 3600.0), ("m", 60.0), ("s", 1.0)];
@@ -21,9 +22,10 @@ pub(crate) struct RareFault {
 }
 
 impl RareFault {
-    /// Those of this many runs of a scenario.
+    /// The faults of a scenario that are too rare for this many runs.
     pub(crate) fn all_in(scenario: &Scenario, runs: u32) -> Vec<RareFault> {
-        let (cluster, mut rare) = (scenario.cluster(), Vec::new());
+        let cluster = scenario.cluster();
+        let mut rare = Vec::new();
         for (position, fault) in scenario.faults.iter().enumerate() {
             let (per_s, prefix) = match fault {
                 FaultConfig::Replay(log) => (log.rate_of_each_event(&cluster), "each event of "),
@@ -31,7 +33,7 @@ impl RareFault {
             };
             let Some(per_s) = per_s else { continue };
 
-            // All runs have fixed times in common, so each must cover a whole period.
+            // A periodic fault has the same times in all runs, so each must cover a whole period.
             let period = fault.fixed_period().unwrap_or_default().seconds();
             let measured_s = period.max(A_FEW_TIMES / (per_s * f64::from(runs)));
             let needed_s = scenario.warmup.seconds() + measured_s;
@@ -50,21 +52,27 @@ impl RareFault {
 pub(super) fn too_short_sentence<'a>(
     faults: impl IntoIterator<Item = &'a RareFault>,
 ) -> Option<String> {
-    let (mut names, mut needed_s) = (Vec::new(), 0.0_f64);
+    let mut names = Vec::new();
+    let mut needed_s = 0.0_f64;
     for fault in faults {
         if !names.contains(&&fault.name) {
             names.push(&fault.name);
         }
         needed_s = needed_s.max(fault.needed_s);
     }
+    if names.is_empty() {
+        return None;
+    }
 
-    let remedy = match needed_s < Span::LONGEST.seconds() {
-        true => format!("with as many runs, that needs duration={}", round_duration(needed_s)),
-        false => "even the longest duration would need more runs".to_owned(),
+    let remedy = if needed_s < Span::LONGEST.seconds() {
+        format!("with as many runs, that needs duration={}", round_duration(needed_s))
+    } else {
+        "even the longest duration would need more runs".to_owned()
     };
-    (!names.is_empty()).then(|| {
-        format!("The runs are too short for {} to occur a few times; {remedy}.", list_text(&names))
-    })
+    Some(format!(
+        "The runs are too short for {} to occur a few times; {remedy}.",
+        list_text(&names)
+    ))
 }
 
 /// A duration of at least so many seconds, as people would write it.

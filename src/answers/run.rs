@@ -1,26 +1,29 @@
 //! What the runs of one scenario say.
+//!
+//! [`RunReport`] holds the results and puts the report together. `headline` writes its first
+//! sentences, `facts` the table below them, and `charts` and `durations` draw the charts.
 
 pub(super) mod chart_data;
 mod charts;
-mod clients;
 mod distribution;
 mod durations;
 mod facts;
 mod headline;
-mod leaders;
-mod metrics;
-mod regions;
 #[cfg(test)]
 mod tests;
 
 use hbsim_base::config::Assignment;
 use hbsim_base::statistics::Estimate;
-use hbsim_report::{Block, Report, Section};
+use hbsim_base::units::{format_number, format_seconds, percent, short_duration, short_number};
+use hbsim_report::{Block, Report, ReportTable, Section};
+use hbsim_sim::model::{SilentRegion, TopologyConfig};
 use hbsim_sim::results::{Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note, subtitle_text};
+use super::uncertainty::format_estimate;
 use super::{Alternative, ChartData, Summary, Timeline, caveats, conditions_notes};
+use chart_data::DAY;
 
 /// The results of all runs of a scenario.
 pub(crate) struct RunReport<'a> {
@@ -45,7 +48,7 @@ pub(crate) struct RunReport<'a> {
 impl RunReport<'_> {
     /// The report. Its details take time to calculate, so they are optional.
     pub(crate) fn report(&self, timeline: Option<&Timeline<'_>>, with_details: bool) -> Report {
-        let mut overview = vec![Block::Facts(self.facts())];
+        let mut overview = vec![Block::Facts(facts::facts(self))];
         if !self.shown.is_empty() {
             let row = Alternative::new(Vec::new(), self.scenario, self.summary);
             overview.extend(row.alone(self.shown));
@@ -54,15 +57,15 @@ impl RunReport<'_> {
         if !self.scenario.changed_parameters().is_empty() {
             overview.push(Block::Code(self.scenario.lines_to_paste().join("\n")));
         }
-        let chart = self.durations_chart().or_else(|| self.detection_histogram());
+        let chart = durations::durations_chart(self).or_else(|| charts::detection_histogram(self));
         overview.extend(chart.map(Block::Chart));
-        overview.extend(self.longer_timeout_hint().map(Block::Lines));
+        overview.extend(durations::longer_timeout_hint(self).map(Block::Lines));
         overview.extend(few_runs_note(self.summary.replications).map(Block::Note));
 
         Report {
             title: self.scenario.name.clone(),
             question: "How fast, how often wrong, at what cost?".to_owned(),
-            answer: self.answer(),
+            answer: headline::answer(self),
             setup: cluster_text(self.scenario),
             overview,
             chosen_charts: self.shown.len(),
@@ -75,13 +78,13 @@ impl RunReport<'_> {
 
     fn details(&self, timeline: Option<&Timeline<'_>>) -> Vec<Section> {
         let mut charts = Vec::new();
-        // Without false positives, this is the main chart.
+        // Without false positives, the overview already has this histogram.
         if self.total(Metric::FalsePositives) > 0.0 {
-            charts.extend(self.detection_histogram());
+            charts.extend(charts::detection_histogram(self));
         }
-        charts.extend(self.detection_curves());
-        charts.extend(self.wrong_opinions_over_time());
-        charts.extend(self.messages_over_time());
+        charts.extend(charts::detection_curves(self));
+        charts.extend(charts::wrong_opinions_over_time(self));
+        charts.extend(charts::messages_over_time(self));
 
         vec![
             author_notes(self.scenario, self.is_changed),
@@ -93,9 +96,93 @@ impl RunReport<'_> {
         ]
     }
 
-    /// With a single observer, each wrong opinion is a false positive, and needs no second name.
-    fn has_other_wrong_opinions(&self) -> bool {
-        self.total(Metric::WrongOpinions) != self.total(Metric::FalsePositives)
+    /// The metrics of this scenario, with the names that `--show`, goals and the CSV have for them.
+    fn metrics(&self) -> Vec<Block> {
+        let mut rows = Vec::new();
+        for metric in Metric::ALL.iter().copied() {
+            let Some(estimate) = self.summary.shown(metric) else { continue };
+            let format = if metric.is_duration() { format_seconds } else { format_number };
+            let value = match estimate.value {
+                0.0 => continue,
+                f64::INFINITY => "never".to_owned(),
+                _ => format_estimate(estimate, format),
+            };
+            rows.push(vec![metric.name().to_owned(), value]);
+            if metric == Metric::MessagesPerSecond {
+                rows.extend(self.message_kinds());
+            }
+        }
+        vec![
+            Block::Table(ReportTable::new(&["", "#estimate (95 % interval)"], rows)),
+            Block::Note(
+                "Metrics that are 0 are left out. hbsim help NAME explains each.".to_owned(),
+            ),
+        ]
+    }
+
+    /// The messages per second of each kind, if there are several.
+    fn message_kinds(&self) -> Vec<Vec<String>> {
+        let seconds = self.sum_over_runs(|run| run.counted_s);
+        let mut rows = Vec::new();
+        for (kind, name) in self.scenario.topology.message_kinds().iter().enumerate() {
+            let rate = self.sum_over_runs(|run| run.traffic.sent[kind] as f64) / seconds;
+            if rate > 0.0 {
+                rows.push(vec![
+                    format!("  of kind {}", name.replace('_', " ")),
+                    format_number(rate),
+                ]);
+            }
+        }
+        if rows.len() > 1 { rows } else { Vec::new() }
+    }
+
+    /// The time in which false positives could occur.
+    fn node_days(&self) -> String {
+        format!(
+            "{} node-days",
+            short_number(self.sum_over_runs(|run| run.watched_node_s()) / DAY.seconds())
+        )
+    }
+
+    /// What the global monitors have done about silent regions, if there were any.
+    fn reaction_to_silence(&self) -> Option<SilentRegion> {
+        let TopologyConfig::Hierarchical(hierarchy) = &self.scenario.topology else { return None };
+        (self.total(Metric::SilentRegions) > 0.0).then_some(hierarchy.silent_region)
+    }
+
+    /// A total time per partition or crash if nothing else can cause it, and otherwise as a share
+    /// of all time.
+    fn time_per_fault(&self, total: f64) -> String {
+        /// A smaller share has too many zeros to be read.
+        const SMALLEST_SHARE: f64 = 1e-5;
+
+        let crashes = self.total(Metric::Crashes);
+        let share = total / self.sum_over_runs(|run| run.counted_s);
+        let faults = &self.scenario.faults;
+        let has_only_partitions =
+            !faults.is_empty() && faults.iter().all(|fault| fault.kind() == "partition");
+
+        if has_only_partitions
+            && self.partitions() > 0.0
+            && !self.scenario.network.can_lose_messages()
+        {
+            format!("{} per partition", short_duration(total / self.partitions()))
+        } else if self.only_crashes_matter() {
+            format!("{} per crash", short_duration(total / crashes))
+        } else if share < SMALLEST_SHARE {
+            format!("{} per run", short_duration(total / self.runs()))
+        } else {
+            format!("{} of the time", percent(share))
+        }
+    }
+
+    fn only_crashes_matter(&self) -> bool {
+        self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
+    }
+
+    /// The number of partitions that began after the warm-up, in all runs.
+    fn partitions(&self) -> f64 {
+        self.sum_over_runs(|run| run.outcome.partitions as f64)
     }
 
     /// The mean of a count or a sum over the runs.
@@ -114,19 +201,15 @@ impl RunReport<'_> {
     /// False positives per node-day. If nodes stay marked down, a rate would only depend on the
     /// duration of the run.
     fn false_positive_rate(&self) -> Option<Estimate> {
-        self.summary
-            .estimate(Metric::FalsePositivesPerNodeDay)
-            .filter(|_| self.total(Metric::StuckDown) == 0.0)
+        if self.total(Metric::StuckDown) > 0.0 {
+            return None;
+        }
+        self.summary.estimate(Metric::FalsePositivesPerNodeDay)
     }
 
     /// The false positives after those at the start of each run.
     fn recurring_false_positives(&self) -> f64 {
         self.total(Metric::FalsePositives) - self.total(Metric::FalsePositivesAtStart)
-    }
-
-    /// Whether only a sample of the nodes was followed.
-    fn is_sample(&self) -> bool {
-        self.scenario.topology_properties().speed.follows_sample
     }
 
     /// The sum over all runs.

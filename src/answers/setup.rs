@@ -12,6 +12,19 @@ use hbsim_sim::scenario::Scenario;
 
 /// Who sends what to whom, and when a node is declared dead.
 pub(super) fn cluster_text(scenario: &Scenario) -> String {
+    let mut text = traffic_text(scenario);
+    let channels = scenario.network.channels.len();
+    if channels > 1 {
+        text += &format!(", over {channels} channels");
+    }
+    if let Some(places) = places_text(scenario) {
+        text += &format!("; {places}");
+    }
+    format!("{text}. {}.{}", rule_text(scenario), evidence_text(scenario))
+}
+
+/// Who sends what to whom: `12 nodes send a heartbeat every 1 s to one monitor`.
+fn traffic_text(scenario: &Scenario) -> String {
     let cluster = scenario.cluster();
     let nodes = counted(cluster.members.into(), "node");
     let every = format!("every {}", span_text(scenario.heartbeat_timing().interval));
@@ -23,7 +36,8 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
     };
     let (send, are) = if cluster.members == 1 { ("sends", "is") } else { ("send", "are") };
     let heartbeats = format!("{nodes} {send} a heartbeat {every}");
-    let traffic = match (scenario.topology.kind(), model.detection) {
+
+    match (scenario.topology.kind(), model.detection) {
         (kind, _) if scenario.topology.own().is_some() => {
             let run = if cluster.members == 1 { "runs" } else { "run" };
             let with =
@@ -44,30 +58,22 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         ("swim", _) => format!("{nodes} each probe another node {every}"),
         ("lease", _) => format!("One of {nodes} holds a lease, and renews it {every}"),
         ("leader", _) => format!("The leader of {nodes} sends a heartbeat {every}"),
-        (_, DetectionModel::Observers { observers, .. })
-            if scenario.topology_properties().heartbeats.are_replies =>
-        {
-            format!(
-                "{nodes} {are} probed {every} by {} each",
-                counted(observers.into(), "observer")
-            )
-        }
         (_, DetectionModel::Observers { observers, .. }) => {
-            format!("{heartbeats} to {} each", counted(observers.into(), "observer"))
+            let observers = counted(observers.into(), "observer");
+            if scenario.topology_properties().heartbeats.are_replies {
+                format!("{nodes} {are} probed {every} by {observers} each")
+            } else {
+                format!("{heartbeats} to {observers} each")
+            }
         }
         _ => heartbeats,
-    };
-    let channels = match scenario.network.channels.len() {
-        0 | 1 => String::new(),
-        count => format!(", over {count} channels"),
-    };
-    let places = places_text(scenario).map_or(String::new(), |places| format!("; {places}"));
-    format!("{traffic}{channels}{places}. {}.{}", rule_text(scenario), evidence_text(scenario))
+    }
 }
 
-/// Where the monitors are, if there are several regions. A coordinator is always in its own.
+/// Where the monitors are, if there are several regions. A coordinator is always in its own region.
 pub(super) fn places_text(scenario: &Scenario) -> Option<String> {
-    let (cluster, regions) = (scenario.cluster(), &scenario.network.regions);
+    let cluster = scenario.cluster();
+    let regions = &scenario.network.regions;
     let monitors = cluster.all_monitors().chain(cluster.nodes_with_role(NodeRole::Global));
     let mut places = Vec::new();
     for region in regions {
@@ -91,13 +97,13 @@ pub(crate) fn evidence_text(scenario: &Scenario) -> String {
     }
 }
 
+/// When a node is declared dead, as a sentence without its full stop.
 fn rule_text(scenario: &Scenario) -> String {
     if scenario.topology.own().is_some() && scenario.topology_properties().elects_leader {
         return "A leader is declared dead when another node takes its place".to_owned();
     }
 
-    let range =
-        |min: Span, max: Span| range_text([min, max].map(|end| short_duration(end.seconds())));
+    let range = |min: Span, max: Span| range_text(min.seconds(), max.seconds(), short_duration);
     let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
     let by_majority = if is_by_majority { " if most nodes agree" } else { "" };
 
@@ -167,7 +173,8 @@ fn when_suspected(scenario: &Scenario) -> String {
         when += &format!(" and a further {}", span_text(detector.margin));
     }
     let network = scenario.network.to_network();
-    if let channels @ 2.. = u32::from(network.channel_count()) {
+    let channels = u32::from(network.channel_count());
+    if channels > 1 {
         when += &format!(" on {} of {channels} channels", channels + 1 - network.required_channels);
     }
     if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) =
@@ -199,7 +206,7 @@ pub(super) fn subtitle_text(scenario: &Scenario, runs: u32) -> String {
     )
 }
 
-/// The same without the nodes.
+/// `20 runs of 30 min with pauses`
 pub(super) fn runs_text(scenario: &Scenario, runs: u32) -> String {
     let duration = short_duration(scenario.duration.seconds());
     format!("{} of {duration} {}", counted(runs.into(), "run"), conditions_text(scenario, true))
@@ -228,6 +235,7 @@ pub(super) fn fault_names(scenario: &Scenario, with_lengths: bool) -> Vec<String
     if scenario.conditions.is_none() && scenario.network.can_lose_messages() {
         parts.push("packet loss".to_owned());
     }
+
     let length_of = |fault: &FaultConfig| fault.disturbance_timing()?.fixed_length();
     for fault in scenario.own_faults() {
         let mut name = faults_noun(fault).to_owned();
@@ -263,7 +271,11 @@ pub(super) fn conditions_text(scenario: &Scenario, with_lengths: bool) -> String
 
 /// `None` if a message is one packet. Otherwise far more messages can be lost than `loss` suggests.
 pub(crate) fn message_size_text(scenario: &Scenario) -> Option<String> {
-    let (bytes, packets @ 2..) = scenario.message_size() else { return None };
+    let (bytes, packets) = scenario.message_size();
+    if packets < 2 {
+        return None;
+    }
+
     let size = format!("{}, in {packets} packets", format_bytes(bytes as f64));
     Some(match scenario.message_delivery().mean_loss() {
         0.0 => size,
@@ -282,15 +294,22 @@ pub(crate) fn list_text(items: &[impl AsRef<str>]) -> String {
     }
 }
 
+pub(super) fn capitalised(text: &str) -> String {
+    let (first, rest) = text.split_at(1);
+    first.to_uppercase() + rest
+}
+
 /// `a to b`, or `a` if both are the same.
-pub(super) fn range_text([low, high]: [String; 2]) -> String {
+pub(super) fn range_text(low: f64, high: f64, format: impl Fn(f64) -> String) -> String {
+    let low = format(low);
+    let high = format(high);
     if low == high { low } else { format!("{low} to {high}") }
 }
 
 /// What the author of the scenario says about it. After a change it may be wrong, and is left out.
 pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
     let mut notes = vec![("", &scenario.about)];
-    // A task stands beside the grade.
+    // An exercise shows its task beside the grade instead.
     if !scenario.is_exercise() {
         notes.extend([("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)]);
     }
@@ -318,16 +337,21 @@ pub(super) fn few_runs_note(replications: u32) -> Option<String> {
 
 /// All values of the scenario, including the defaults.
 pub(super) fn all_values(scenario: &Scenario) -> Section {
-    let values = toml::Value::try_from(scenario).ok();
-    let keys =
-        ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"];
-    let fact = |key: &str| Some((key.to_owned(), values.as_ref()?.get(key)?.to_string()));
-    let faults = scenario.numbered_faults().into_iter().take(scenario.own_faults().len());
-    let faults = faults.filter_map(|(number, fault)| {
-        Some((format!("faults.{number}"), toml::Value::try_from(fault).ok()?.to_string()))
-    });
-    Section::new(
-        "All values",
-        [Block::Facts(keys.into_iter().filter_map(fact).chain(faults).collect())],
-    )
+    let mut facts = Vec::new();
+    if let Ok(values) = toml::Value::try_from(scenario) {
+        for key in
+            ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"]
+        {
+            if let Some(value) = values.get(key) {
+                facts.push((key.to_owned(), value.to_string()));
+            }
+        }
+    }
+    for (number, fault) in scenario.numbered_faults().into_iter().take(scenario.own_faults().len())
+    {
+        if let Ok(value) = toml::Value::try_from(fault) {
+            facts.push((format!("faults.{number}"), value.to_string()));
+        }
+    }
+    Section::new("All values", [Block::Facts(facts)])
 }

@@ -8,8 +8,8 @@ use hbsim_sim::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
 use hbsim_sim::sweep::SweepAxis;
 
 use super::alternatives::{Alternative, Alternatives, Key};
-use super::metric_columns::SETTING_COLUMNS;
 use super::setup::{author_notes, places_text};
+use super::summary::SETTING_COLUMNS;
 use super::{Summary, caveats, conditions_notes};
 
 /// The keys whose values are in core columns, with the names of these columns.
@@ -22,7 +22,7 @@ const CORE_KEYS: [(&str, &str); 5] = [
 ];
 
 /// The report of a sweep. Its cells have a label for each column of each axis. `first` is the
-/// scenario of the first, and `is_changed` says whether the request has changed the file.
+/// scenario of the first cell, and `is_changed` says whether the request has changed the file.
 pub(crate) fn sweep_report(
     mut cells: Vec<Alternative>,
     chosen: &[Metric],
@@ -42,6 +42,8 @@ pub(crate) fn sweep_report(
         let name = by_kind_of_fault(name, first).unwrap_or(name.to_owned());
         keys.push(Key::new(&name, position, &cells));
     }
+
+    // A key with the same value in all rows gets a note instead of a column.
     let is_constant =
         |key: &Key| key.values.len() == 1 && cells.iter().all(|one| key.applies_to(one));
     let (constant, keys): (Vec<Key>, Vec<Key>) = keys.into_iter().partition(is_constant);
@@ -80,10 +82,14 @@ fn axis_label(axis: &SweepAxis, labels: &mut impl Iterator<Item = String>) -> St
 
 /// `pause.for` for `faults.1.for`, if there is only one pause.
 fn by_kind_of_fault(path: &str, scenario: &Scenario) -> Option<String> {
+    // A fault that was left out has changed the numbers.
+    if !scenario.left_out.is_empty() {
+        return None;
+    }
+
     let (number, key) = path.strip_prefix("faults.")?.split_once('.')?;
     let kinds = Vec::from_iter(scenario.own_faults().iter().map(FaultConfig::kind));
-    // A fault that was left out has changed the numbers.
-    let kind = kinds.get(number.parse::<usize>().ok()?).filter(|_| scenario.left_out.is_empty())?;
+    let kind = kinds.get(number.parse::<usize>().ok()?)?;
     (kinds.iter().filter(|other| *other == kind).count() == 1).then(|| format!("{kind}.{key}"))
 }
 
@@ -114,9 +120,9 @@ impl CellColumns {
         for (key, path) in keys.iter().enumerate() {
             let mut name = column_name(unique_name(path, keys));
             // A real system can mean something else by `timeout`.
-            if CORE_KEYS.iter().all(|(key, _)| key != path)
-                && (taken.contains(&name) || taken.contains(&format!("{name}_s")))
-            {
+            let is_core = CORE_KEYS.iter().any(|(key, _)| key == path);
+            let is_taken = taken.contains(&name) || taken.contains(&format!("{name}_s"));
+            if is_taken && !is_core {
                 name.insert_str(0, "swept_");
             }
             swept.push(SweptColumn { name: name.clone(), key, in_seconds: false });
@@ -124,6 +130,8 @@ impl CellColumns {
                 swept.push(SweptColumn { name: name + "_s", key, in_seconds: true });
             }
         }
+
+        // The core columns are in every table anyway.
         swept.retain(|column| !taken.contains(&column.name));
         CellColumns { keys: keys.to_vec(), swept }
     }
@@ -141,9 +149,9 @@ impl CellColumns {
 
     /// The cells of a row.
     pub(crate) fn cells(&self, labels: &[String]) -> Vec<String> {
-        let swept = self.swept.iter().map(|column| match column.in_seconds {
-            true => seconds(&labels[column.key]).unwrap_or_default(),
-            false => labels[column.key].clone(),
+        let swept = self.swept.iter().map(|column| {
+            let label = &labels[column.key];
+            if column.in_seconds { seconds(label).unwrap_or_default() } else { label.clone() }
         });
         swept.collect()
     }
@@ -182,5 +190,8 @@ fn short_name(path: &str) -> &str {
 
 /// The number of seconds, if the label is a duration with a unit.
 fn seconds(label: &str) -> Option<String> {
-    label.parse().ok().filter(|_| label.ends_with(char::is_alphabetic)).map(exact_seconds)
+    if !label.ends_with(char::is_alphabetic) {
+        return None;
+    }
+    label.parse().ok().map(exact_seconds)
 }

@@ -123,8 +123,10 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
 
 #[test]
 fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
-    let (kinds, losses) = ("topology.kind=pull,gossip", "network.loss=0,0.1");
-    let (intervals, timeouts) = ("topology.interval=500ms,1s", "detector.timeout=3s,9s");
+    let kinds = "topology.kind=pull,gossip";
+    let losses = "network.loss=0,0.1";
+    let intervals = "topology.interval=500ms,1s";
+    let timeouts = "detector.timeout=3s,9s";
     for (axes, lines, last_name, last_panel) in [
         (&[timeouts][..], 1, "centralized", ""),
         (&[intervals, timeouts], 2, "interval 1s", ""),
@@ -158,9 +160,8 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
 
 #[test]
 fn swept_tables_have_the_colour_of_their_kind() {
-    let report = sweep(&[
-        "detector=[{kind='phi',threshold=4},{kind='phi',threshold=8},{kind='timeout',timeout='3s'}]",
-    ]);
+    let report = sweep(&["detector=[{kind='phi',threshold=4},{kind='phi',threshold=8},\
+         {kind='timeout',timeout='3s'}]"]);
     let Drawing::ErrorBars { bars, .. } = chart(&report, "Mean detection") else {
         panic!("no bars")
     };
@@ -199,7 +200,8 @@ fn a_crash_is_shown_close_up_with_its_last_heartbeats() {
     let Drawing::Lanes { lanes, from, until, .. } = chart(&report, "One crash close up") else {
         panic!("no lanes")
     };
-    let (heartbeats, verdict) = (&lanes[0].heartbeats, lanes[0].opinions[0].from);
+    let heartbeats = &lanes[0].heartbeats;
+    let verdict = lanes[0].opinions[0].from;
     assert!(
         heartbeats.len() >= 3 && heartbeats.iter().all(|at| (*from..0.1).contains(at)),
         "{heartbeats:?}"

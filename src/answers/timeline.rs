@@ -25,8 +25,10 @@ pub(crate) use replay::Replay;
 const MAX_OBSERVERS: usize = 4;
 /// The maximum number of periods of each kind per lane.
 const MAX_PER_LANE: usize = 100;
+/// A title counts nodes instead of naming them if there are more than this.
+const MAX_NAMES: usize = 4;
 
-/// It takes the place of an observer where most nodes must agree.
+/// The name that stands in for an observer where most nodes must agree.
 const MAJORITY: &str = "majority";
 
 /// What happened to some nodes in one run.
@@ -63,11 +65,11 @@ impl<'a> Timeline<'a> {
         history: Option<History>,
     ) -> Timeline<'a> {
         let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
-        let end = log
-            .events
-            .last()
-            .filter(|_| log.omitted > 0)
-            .map_or(Time::ZERO + scenario.duration, |last| last.at);
+        // If the log was full, the timeline ends with its last event.
+        let end = match log.events.last() {
+            Some(last) if log.omitted > 0 => last.at,
+            _ => Time::ZERO + scenario.duration,
+        };
         let histories = NodeHistories::of(
             log,
             &nodes.iter().copied().collect(),
@@ -78,7 +80,7 @@ impl<'a> Timeline<'a> {
             run,
             nodes,
             histories,
-            majority: history.filter(|_| is_by_majority),
+            majority: if is_by_majority { history } else { None },
             end: end.since_start().seconds(),
             crash: last_heartbeats(log),
         }
@@ -87,20 +89,23 @@ impl<'a> Timeline<'a> {
     /// The first crash: the last heartbeats of the node, its silence, and the verdict.
     fn crash_close_up(&self) -> Option<Chart> {
         let (node, heartbeats) = self.crash.as_ref()?;
-        let (first, last) = (*heartbeats.first()?, *heartbeats.last()?);
+        let first = *heartbeats.first()?;
+        let last = *heartbeats.last()?;
+
         let later = TimeRange { from: last, until: self.end };
         let crash = self
             .states(*node, later)
             .into_iter()
             .find(|state| state.condition == NodeCondition::Crashed)?
             .from;
-        let verdicts =
-            self.opinions(*node, later).filter(|opinion| opinion.dead && opinion.from >= crash);
+        let verdicts = self
+            .opinions(*node, later)
+            .into_iter()
+            .filter(|opinion| opinion.dead && opinion.from >= crash);
         let verdict = verdicts.map(|opinion| opinion.from).reduce(f64::min)?;
-        let window = TimeRange { from: first, until: verdict };
+
         let margin = (verdict - first) / 10.0;
-        let window =
-            TimeRange { from: window.from - margin, until: (window.until + margin).min(self.end) };
+        let window = TimeRange { from: first - margin, until: (verdict + margin).min(self.end) };
         let lane = Lane { heartbeats: heartbeats.clone(), ..self.lane(*node, window) };
         let title = format!(
             "One crash close up: {} is declared dead {} later, after {} of silence",
@@ -116,7 +121,7 @@ impl<'a> Timeline<'a> {
         let mut lanes = self.lanes(window);
         let names = Vec::from_iter(lanes.iter().map(|lane| lane.name.clone()));
         for (lane, node) in lanes.iter_mut().zip(&self.nodes) {
-            lane.opinions = self.opinions(*node, window).collect();
+            lane.opinions = self.opinions(*node, window);
             lane.opinions.retain(|one| one.observer == MAJORITY || names.contains(&one.observer));
             // The text beside it also says "declares dead" of the opinion of a single observer.
             for opinion in &mut lane.opinions {
@@ -141,45 +146,45 @@ impl<'a> Timeline<'a> {
 
         let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
-        let periods =
+        let period_count =
             |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
         let shown: usize = match close_up.as_ref().map(|chart| &chart.drawing) {
-            Some(Drawing::Lanes { lanes, .. }) => periods(lanes),
+            Some(Drawing::Lanes { lanes, .. }) => period_count(lanes),
             _ => 0,
         };
-        if periods(&lanes) <= shown {
+        if period_count(&lanes) <= shown {
             return Vec::from_iter(close_up.map(Block::Chart));
         }
+
         let count = |is: fn(&OpinionPeriod) -> bool| {
             lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count()
         };
-        let (dead, wrong) =
-            (count(|opinion| opinion.dead), count(|opinion| opinion.dead && opinion.wrong));
+        let dead = count(|opinion| opinion.dead);
+        let wrong = count(|opinion| opinion.dead && opinion.wrong);
         let title =
             format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
         let note = format!(
             "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a verdict, \
              and hbsim run --trace lists all events."
         );
-        let charts = close_up
-            .into_iter()
-            .chain(self.crash_close_up())
-            .chain([self.chart("timeline", title, lanes, window, 0.0)]);
-        charts.map(Block::Chart).chain([Block::Note(note)]).collect()
+        let mut charts = Vec::from_iter(close_up);
+        charts.extend(self.crash_close_up());
+        charts.push(self.chart("timeline", title, lanes, window, 0.0));
+        charts.into_iter().map(Block::Chart).chain([Block::Note(note)]).collect()
     }
 
     /// Who declares whom dead during the first partition.
     fn first_partition(&self) -> Option<Chart> {
-        let is_partition = |fault: &&Lasting<NodeProblem>| {
-            fault.value.condition == NodeCondition::Partitioned
-                && fault.until > Time::ZERO + self.scenario.warmup
-        };
-        let partition = self.histories.problems.iter().find(is_partition)?.seconds();
+        let partition = self
+            .faults_after_warmup()
+            .find(|fault| fault.value.condition == NodeCondition::Partitioned)?
+            .seconds();
 
-        // Subjects with the same accusers share a clause of the title.
+        // Nodes that the same observers declare dead share a clause of the title.
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
-            let verdicts = self.opinions(*node, partition).filter(|opinion| opinion.dead);
+            let verdicts =
+                self.opinions(*node, partition).into_iter().filter(|opinion| opinion.dead);
             let observers: BTreeSet<String> = verdicts.map(|opinion| opinion.observer).collect();
             if !observers.is_empty() {
                 subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
@@ -187,7 +192,11 @@ impl<'a> Timeline<'a> {
         }
 
         let names = |names: Vec<String>, many: &str| {
-            if names.len() > 4 { format!("{} {many}", names.len()) } else { list_text(&names) }
+            if names.len() > MAX_NAMES {
+                format!("{} {many}", names.len())
+            } else {
+                list_text(&names)
+            }
         };
         let clause = |(observers, subjects): (BTreeSet<String>, Vec<String>)| {
             let verb = if observers.len() == 1 { "declares" } else { "declare" };
@@ -221,67 +230,62 @@ impl<'a> Timeline<'a> {
     /// Who leads around the first fault if that brings a new leader, and otherwise in the whole
     /// run.
     fn leaders(&self) -> Chart {
-        let terms = &self.histories.leadership;
-        let takeover = self.first_fault().and_then(|fault| {
-            let old = terms
-                .iter()
-                .rfind(|term| term.from <= fault.from)
-                .filter(|term| term.value == fault.value.node)?;
-            let new =
-                terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
-            Some((fault, old, new))
-        });
-
-        // A fault that has moved the leadership is the story. Without one, the chart shows the
-        // whole run.
-        let (title, window) = match takeover {
-            Some((fault, old, new)) => {
-                let [start, old_end, new_start] =
-                    [fault.from, old.until, new.from].map(Time::seconds);
-                let [old, new] = [old, new].map(|term| self.scenario.node_name(term.value));
-                let happens = match fault.value.condition {
-                    NodeCondition::Crashed => "crashes".to_owned(),
-                    other => format!("is {}", other.name()),
-                };
-                let mut title = format!(
-                    "{new} takes over {} after {old} {happens}",
-                    short_duration(new_start - start)
-                );
-                if old_end > new_start {
-                    title += &format!(
-                        ", but {old} leads for another {}",
-                        short_duration(old_end - new_start)
-                    );
-                }
-                (title, self.around(TimeRange { from: start, until: old_end.max(new_start) }))
-            }
-            None => (
-                format!("These nodes win {} in one run", counted(terms.len() as f64, "election")),
-                TimeRange { from: 0.0, until: self.end },
-            ),
-        };
-
-        let lanes =
-            self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
-        self.chart(
-            "leaders",
-            title,
-            lanes.collect(),
-            window,
-            takeover.map_or(0.0, |(fault, ..)| fault.from.seconds()),
-        )
+        if let Some(chart) = self.takeover() {
+            return chart;
+        }
+        let elections = counted(self.histories.leadership.len() as f64, "election");
+        let title = format!("These nodes win {elections} in one run");
+        self.leaders_chart(title, TimeRange { from: 0.0, until: self.end }, 0.0)
     }
 
-    /// The first crash or partition, or else the first other fault.
-    fn first_fault(&self) -> Option<&Lasting<NodeProblem>> {
-        let faults = self
-            .histories
+    /// The time around the first fault, if that hits the leader and another node takes over.
+    fn takeover(&self) -> Option<Chart> {
+        // The first crash or partition, or else the first other fault.
+        let fault = self.faults_after_warmup().min_by_key(|fault| {
+            !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
+        })?;
+        let terms = &self.histories.leadership;
+        let old_term = terms.iter().rfind(|term| term.from <= fault.from)?;
+        let new_term =
+            terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
+        if old_term.value != fault.value.node {
+            return None;
+        }
+
+        let start = fault.from.seconds();
+        let old_end = old_term.until.seconds();
+        let new_start = new_term.from.seconds();
+
+        let old = self.scenario.node_name(old_term.value);
+        let new = self.scenario.node_name(new_term.value);
+        let happens = match fault.value.condition {
+            NodeCondition::Crashed => "crashes".to_owned(),
+            other => format!("is {}", other.name()),
+        };
+        let mut title =
+            format!("{new} takes over {} after {old} {happens}", short_duration(new_start - start));
+        if old_end > new_start {
+            title +=
+                &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
+        }
+
+        let window = self.around(TimeRange { from: start, until: old_end.max(new_start) });
+        Some(self.leaders_chart(title, window, start))
+    }
+
+    fn leaders_chart(&self, title: String, window: TimeRange, origin: f64) -> Chart {
+        let mut lanes = self.lanes(window);
+        for lane in &mut lanes {
+            lane.opinions.clear();
+        }
+        self.chart("leaders", title, lanes, window, origin)
+    }
+
+    fn faults_after_warmup(&self) -> impl Iterator<Item = &Lasting<NodeProblem>> {
+        self.histories
             .problems
             .iter()
-            .filter(|fault| fault.until > Time::ZERO + self.scenario.warmup);
-        faults.min_by_key(|fault| {
-            !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
-        })
+            .filter(|fault| fault.until > Time::ZERO + self.scenario.warmup)
     }
 
     /// A period with some time before and after it.
@@ -300,18 +304,22 @@ impl<'a> Timeline<'a> {
         window: TimeRange,
         origin: f64,
     ) -> Chart {
-        let (from, mut until) = (window.from - origin, window.until - origin);
+        let from = window.from - origin;
+        let mut until = window.until - origin;
         for lane in &mut lanes {
             lane.count_time_from(origin);
 
-            let states =
-                lane.states.drain(MAX_PER_LANE.min(lane.states.len())..).map(|state| state.from);
-            let opinions = lane
-                .opinions
-                .drain(MAX_PER_LANE.min(lane.opinions.len())..)
-                .map(|opinion| opinion.from);
-            until = states.chain(opinions).fold(until, f64::min);
+            // The periods are sorted, so the chart is complete up to the first that is left out.
+            if let Some(state) = lane.states.get(MAX_PER_LANE) {
+                until = until.min(state.from);
+            }
+            if let Some(opinion) = lane.opinions.get(MAX_PER_LANE) {
+                until = until.min(opinion.from);
+            }
+            lane.states.truncate(MAX_PER_LANE);
+            lane.opinions.truncate(MAX_PER_LANE);
         }
+
         let since = if origin > 0.0 { " since the fault" } else { "" };
         let mut label = format!("time{since} in run {}", self.run);
         let all = self.scenario.cluster().nodes();
@@ -331,92 +339,101 @@ impl<'a> Timeline<'a> {
     }
 
     fn lane(&self, node: NodeId, window: TimeRange) -> Lane {
-        let mut opinions: Vec<OpinionPeriod> = self.opinions(node, window).collect();
+        // Keep the opinions of the first few observers.
+        let mut opinions = self.opinions(node, window);
         let mut observers = BTreeSet::new();
         opinions.retain(|opinion| {
+            if observers.len() < MAX_OBSERVERS {
+                observers.insert(opinion.observer.clone());
+            }
             observers.contains(&opinion.observer)
-                || (observers.len() < MAX_OBSERVERS && observers.insert(opinion.observer.clone()))
         });
         sort_by_number(&mut opinions, |opinion| opinion.from);
-        let (name, states) = (self.scenario.node_name(node), self.states(node, window));
-        Lane { name, states, opinions, ..Lane::default() }
+
+        Lane {
+            name: self.scenario.node_name(node),
+            states: self.states(node, window),
+            opinions,
+            ..Lane::default()
+        }
     }
 
     /// The faults of a node, and its terms as the leader.
     fn states(&self, node: NodeId, window: TimeRange) -> Vec<ConditionPeriod> {
-        let period = |TimeRange { from, until }: TimeRange, problem: &NodeProblem| {
-            let NodeProblem { condition, note, by_action, .. } = problem.clone();
-            ConditionPeriod { from, until, condition, by_action, note }
-        };
-        let faults = self.histories.problems.iter().filter(|fault| fault.value.node == node);
-        let faults = faults.map(|fault| period(fault.seconds(), &fault.value));
-        let leads = NodeProblem {
-            node,
-            condition: NodeCondition::Leader,
-            note: String::new(),
-            by_action: false,
-        };
-        let terms = self.histories.leadership.iter().filter(|term| term.value == node);
-        let terms = terms.map(|term| period(term.seconds(), &leads));
-        let mut states: Vec<_> = faults
-            .chain(terms)
-            .filter(|state| state.from < window.until && state.until > window.from)
-            .collect();
+        let mut states = Vec::new();
+        for fault in self.histories.problems.iter().filter(|fault| fault.value.node == node) {
+            let TimeRange { from, until } = fault.seconds();
+            let NodeProblem { condition, note, by_action, .. } = fault.value.clone();
+            states.push(ConditionPeriod { from, until, condition, by_action, note });
+        }
+        for term in self.histories.leadership.iter().filter(|term| term.value == node) {
+            let TimeRange { from, until } = term.seconds();
+            states.push(ConditionPeriod {
+                from,
+                until,
+                condition: NodeCondition::Leader,
+                by_action: false,
+                note: String::new(),
+            });
+        }
+
+        states.retain(|state| state.from < window.until && state.until > window.from);
         sort_by_number(&mut states, |state| state.from);
         states
     }
 
     /// What observers think of a node. Where a protocol or the majority decides, the opinion of one
     /// observer is only a suspicion.
-    fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
-        let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
-        let each_decides = self.scenario.topology_properties().authority.counts_opinions()
-            && self.majority.is_none();
-        let crashes = problems.iter().filter(|fault| {
-            fault.value.node == node
-                && matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Away)
-        });
-        let crashes: Vec<_> =
-            crashes.map(|crash| (crash.seconds(), crash.value.by_action)).collect();
-        let verdicts = verdicts
-            .iter()
-            .filter(move |_| !each_decides)
-            .map(|range| (range.value, range.seconds(), true));
-        let opinions = opinions.iter().map(move |range| {
-            (
-                range.value.pair,
-                range.seconds(),
-                each_decides && range.value.opinion == Opinion::Dead,
-            )
-        });
-        let of_observers = verdicts
-            .chain(opinions)
-            .filter(move |(pair, ..)| pair.subject == node)
-            .map(|(pair, period, dead)| (self.scenario.node_name(pair.observer), period, dead));
-        let mut of_majority = Vec::new();
+    fn opinions(&self, node: NodeId, window: TimeRange) -> Vec<OpinionPeriod> {
+        // An opinion can begin before the window, so earlier faults matter, too.
+        let mut absences = self.states(node, TimeRange { from: 0.0, ..window });
+        absences.retain(is_absence);
+
+        let mut periods = Vec::new();
+        let mut add = |observer, TimeRange { from, until }, dead| {
+            if from < window.until && until > window.from {
+                let wrong = !is_gone_at(&absences, from);
+                periods.push(OpinionPeriod { observer, from, until, dead, wrong });
+            }
+        };
+
         if let Some(history) = &self.majority {
             for period in history.marked_down(node) {
-                let (from, until) = (period.start.seconds(), period.end.seconds().min(self.end));
-                of_majority.push((MAJORITY.to_owned(), TimeRange { from, until }, true));
+                let from = period.start.seconds();
+                let until = period.end.seconds().min(self.end);
+                add(MAJORITY.to_owned(), TimeRange { from, until }, true);
             }
         }
 
-        let shown = of_majority
-            .into_iter()
-            .chain(of_observers)
-            .filter(move |(_, period, _)| period.from < window.until && period.until > window.from);
-        shown.map(move |(observer, TimeRange { from, until }, dead)| {
-            let wrong =
-                !crashes.iter().any(|(crash, by_action)| justifies(*crash, *by_action, from));
-            OpinionPeriod { observer, from, until, dead, wrong }
-        })
+        let each_decides = self.scenario.topology_properties().authority.counts_opinions()
+            && self.majority.is_none();
+        for verdict in &self.histories.verdicts {
+            if verdict.value.subject == node && !each_decides {
+                add(self.scenario.node_name(verdict.value.observer), verdict.seconds(), true);
+            }
+        }
+        for change in &self.histories.opinions {
+            let pair = change.value.pair;
+            if pair.subject == node {
+                let dead = each_decides && change.value.opinion == Opinion::Dead;
+                add(self.scenario.node_name(pair.observer), change.seconds(), dead);
+            }
+        }
+        periods
     }
 }
 
-/// Whether a time in which a node is gone makes a verdict right. A restart that the verdict itself
-/// has caused does not.
-fn justifies(gone: TimeRange, by_action: bool, verdict: f64) -> bool {
-    (gone.from..gone.until).contains(&verdict) && !(by_action && gone.from == verdict)
+fn is_absence(state: &ConditionPeriod) -> bool {
+    matches!(state.condition, NodeCondition::Crashed | NodeCondition::Away)
+}
+
+/// Whether a node with these states is gone at the time of a verdict, so that the verdict is right.
+/// A restart that the verdict itself has caused does not count.
+fn is_gone_at(states: &[ConditionPeriod], verdict: f64) -> bool {
+    states.iter().any(|state| {
+        let is_caused_by_verdict = state.by_action && state.from == verdict;
+        is_absence(state) && (state.from..state.until).contains(&verdict) && !is_caused_by_verdict
+    })
 }
 
 /// The subject of the recorded heartbeats, and when the first of its observers counted them.

@@ -6,15 +6,15 @@ use hbsim_report::{Block, DataColumn, DataTable, Presence, Report, Section};
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::{Digest, Metric};
 
-use super::alternatives::columns::COSTS;
-use super::alternatives::{Alternative, Alternatives, Key};
+use super::alternatives::columns::{COSTS, main_columns};
+use super::alternatives::{Alternative, Alternatives, Key, bar_charts};
 use super::setup::places_text;
 use super::{Summary, caveats, conditions_notes};
 use crate::analysis::topologies::ComparedTopology;
 
 /// With detection times that differ by more than this share, false positives cannot be compared.
 const TOLERANCE: f64 = 0.1;
-/// They follow the core columns.
+/// In `summary.csv`, these columns follow the core columns.
 const FURTHER_COLUMNS: [&str; 5] =
     ["unmatched", "extra_nodes", "worst_node", "undetected_share_without_worst_node", "command"];
 
@@ -34,6 +34,7 @@ impl TopologiesReport<'_> {
         let summaries = Vec::from_iter(
             self.rows.iter().map(|row| Summary::of(&row.result.scenario, &row.result.records)),
         );
+
         let mut all = Vec::new();
         let mut places = Vec::new();
         let mut commands = String::new();
@@ -45,8 +46,10 @@ impl TopologiesReport<'_> {
             let mut one = Alternative::new(vec![name.to_owned()], &result.scenario, summary);
             one.is_own = variant.is_own();
             all.push(one);
-            places
-                .extend(places_text(&result.scenario).map(|text| format!("With {name}, {text}.")));
+
+            if let Some(text) = places_text(&result.scenario) {
+                places.push(format!("With {name}, {text}."));
+            }
             commands += &((self.command_for)(changes).replace(" --set ", " \\\n  --set ") + "\n");
             digest.add_digest(summary.digest);
         }
@@ -56,8 +59,8 @@ impl TopologiesReport<'_> {
         let own = &self.rows[0].result.scenario;
         let mut overview = self.scorecard(&topologies);
         overview.extend(conditions_notes(own));
-        // At the same detection time, topologies differ most in their load.
-        let mut charts = topologies.bar_charts();
+        // At the same detection time, topologies differ most in their load, so that comes first.
+        let mut charts = bar_charts(&topologies);
         charts.sort_by_key(|chart| (chart.name != "busiest-node", chart.name != "messages"));
         overview.extend(charts.into_iter().map(Block::Chart));
 
@@ -77,8 +80,9 @@ impl TopologiesReport<'_> {
         .with_subtitle(&topologies.setup_sentence())
     }
 
+    /// The detection time at which all topologies aim: that of the scenario itself.
     fn common_time(&self, summaries: &[Summary]) -> Option<f64> {
-        detection_time(&summaries[0]).filter(|_| self.rows[0].variant.is_own())
+        if self.rows[0].variant.is_own() { detection_time(&summaries[0]) } else { None }
     }
 
     /// What was compared, and what limits the comparison.
@@ -113,6 +117,7 @@ impl TopologiesReport<'_> {
                     .push(format!("The messages of {name} are too large for UDP, so it uses TCP."));
             }
         }
+
         if summaries.iter().all(|one| one.estimates.total(Metric::FalsePositives) == 0.0) {
             let needs_faults = "None has a false positive: the scenario needs more faults to tell \
                 topologies apart, such as pauses or packet loss.";
@@ -123,11 +128,12 @@ impl TopologiesReport<'_> {
 
     /// The table and its notes. It has more metrics than topologies, so the metrics are its rows.
     fn scorecard(&self, topologies: &Alternatives<'_>) -> Vec<Block> {
-        let mut columns = topologies.main_columns();
+        let mut columns = main_columns(topologies);
         if self.shown.is_empty() {
             columns.retain(|column| !COSTS.contains(column));
             columns.extend(COSTS);
         }
+
         let mut table = topologies.table_of(&columns);
         let mut add = |name, cell: fn(&ComparedTopology<'_>) -> Option<String>| {
             table.add_column(name, self.rows.iter().map(|row| cell(row).unwrap_or_default()));

@@ -4,11 +4,11 @@
 //! Its upper limit is then given once, below the table.
 
 use hbsim_base::statistics::{self, Bursts, Estimate, Interval};
-use hbsim_base::units::{format_number, round_with};
+use hbsim_base::units::round_with;
 use hbsim_sim::results::{Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Scenario, worst_burst};
 
-use super::charts::{is_bound, upper_bound};
+use super::charts::is_bound;
 
 /// Special cases, such as crashes of nodes that are already marked down, get a sentence or a column
 /// if they are more than this share of all. Fewer hardly change what a result means.
@@ -24,39 +24,37 @@ pub(super) fn burst_sentence(
     results: &Estimates,
 ) -> Option<String> {
     let counts = Vec::from_iter(runs.iter().map(|run| run.outcome.false_positives));
-    let as_seen = statistics::count(&counts, Bursts::NONE).interval?;
-    if results.get(Metric::FalsePositives)?.interval?.high < NOTABLY_HIGHER * as_seen.high {
+    let without_bursts = statistics::count(&counts, Bursts::NONE).interval?;
+    if results.get(Metric::FalsePositives)?.interval?.high < NOTABLY_HIGHER * without_bursts.high {
         return None;
     }
 
     let (fault, nodes) = worst_burst(scenario)?;
     Some(format!(
-        "The upper limit of false positives is high, because {fault} can evict {nodes} nodes at once."
+        "The upper limit of false positives is high, because {fault} can evict {nodes} nodes \
+         at once."
     ))
 }
 
 /// `12.6 s (12.5–12.7)`, or only the value if the interval says nothing more.
 pub(crate) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
-    match is_bound(estimate) {
-        true => format(estimate.value),
-        false => with_interval(estimate, format),
-    }
+    if is_bound(estimate) { format(estimate.value) } else { with_interval(estimate, format) }
 }
 
-/// The same, but a count of zero has its interval, too.
+/// Like [`format_estimate`], but a count of zero has its interval, too.
 pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
     let value = format(estimate.value);
     let Some(Interval { low, high }) = estimate.interval else { return value };
+
     // Nothing limits a maximum from above, and it is its own lower limit.
     let is_open = high.is_infinite() && (low == estimate.value || low.is_infinite());
-    let mut ends = [low.max(0.0), high].map(|end| match end.is_finite() {
-        true => format(end),
-        false => "∞".to_owned(),
-    });
+    let mut ends =
+        [low.max(0.0), high].map(|end| if end.is_finite() { format(end) } else { "∞".to_owned() });
     if is_open || ends[0] == ends[1] {
         return value;
     }
 
+    // A unit that all three numbers share is only written once.
     if let Some(unit) = value.rfind(' ').map(|start| &value[start..])
         && ends.iter().all(|end| end.ends_with(unit))
     {
@@ -65,7 +63,7 @@ pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) 
     format!("{value} ({})", ends.join("–"))
 }
 
-/// The same estimate with two digits at the ends of a wide interval, because a third would be noise.
+/// Rounds the ends of a wide interval to two digits, because a third would be noise.
 pub(super) fn with_rounded_ends(estimate: Estimate) -> Estimate {
     /// Rounding outwards adds little to an interval whose ends differ by this factor.
     const WIDE: f64 = 2.0;
@@ -77,13 +75,6 @@ pub(super) fn with_rounded_ends(estimate: Estimate) -> Estimate {
         }
         _ => estimate,
     }
-}
-
-/// The highest upper limit among the counts of zero, rounded up; `None` if there are none.
-pub(super) fn limit_of_zeros(estimates: impl Iterator<Item = Estimate>) -> Option<String> {
-    let limit =
-        estimates.filter(|estimate| is_bound(*estimate)).map(upper_bound).reduce(f64::max)?;
-    Some(format_number(round_with(limit, 2, f64::ceil)))
 }
 
 #[cfg(test)]

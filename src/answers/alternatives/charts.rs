@@ -1,8 +1,9 @@
 //! The charts of alternatives follow one rule: a number is the x axis, a kind is the colour, and
-//! further keys make panels. The trade-off differs: there each design is a curve along its timeouts.
+//! further keys make panels. The trade-off differs: there each design is a curve along its
+//! timeouts.
 
 use hbsim_base::statistics::Estimate;
-use hbsim_base::units::{short_duration, sort_by_number};
+use hbsim_base::units::sort_by_number;
 use hbsim_report::chart::{
     CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
 };
@@ -37,13 +38,110 @@ pub(super) const COLUMNS: [(&str, Column); 6] = [
     ("busiest-node", BUSIEST),
 ];
 
+/// A chart for each chosen metric. Without a choice: the trade-off, clients, false positives,
+/// detection time and messages. A heat map follows if two numbers were swept.
+pub(super) fn all(table: &Alternatives<'_>) -> Vec<Chart> {
+    let mut charts = Vec::new();
+    let has_detections = table.all.iter().any(|one| one.drawn(DETECTION).is_some());
+    if table.chosen.is_empty() && has_detections && table.has_any(FALSE_POSITIVES.metric) {
+        let mut layout = Layout::new(table, Key::is_timeout);
+        // Designs are compared best in one picture.
+        if layout.lines.len() <= MAX_GROUPS {
+            layout.colour.append(&mut layout.panels);
+        }
+        charts.push(layout.trade_off());
+    }
+    charts.extend(Layout::new(table, |_| false).charts());
+    charts.extend(heat_map(table));
+    charts
+}
+
+/// The charts of single metrics, with a bar for each alternative.
+pub(in crate::answers) fn bar_charts(table: &Alternatives<'_>) -> Vec<Chart> {
+    Layout { x: None, ..Layout::new(table, |_| false) }.charts()
+}
+
+/// The false positives or the first chosen metric over two numbers, such as interval and
+/// timeout.
+fn heat_map(table: &Alternatives<'_>) -> Option<Chart> {
+    let [down, across] = &table.keys[..] else { return None };
+    if !table.keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES) {
+        return None;
+    }
+
+    let shown = table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
+    if !table.has_any(shown.metric) {
+        return None;
+    }
+
+    let mut cells = Vec::new();
+    for one in &table.all {
+        if let Some(estimate) = one.drawn(shown)
+            && let Some(row) = down.index_of(one)
+            && let Some(column) = across.index_of(one)
+        {
+            let text = shown.format(estimate.value);
+            cells.push(HeatmapCell {
+                row,
+                column,
+                value: round_for_chart(estimate.value),
+                text: if one.finding.is_some() { text + "*" } else { text },
+                tooltip: tooltip(table, one, &[DETECTION, shown]),
+            });
+        }
+    }
+
+    let [y, x] = [down, across]
+        .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
+    let marks = Vec::from_iter(table.findings().iter().map(|finding| finding.mark()));
+    let mut colour = axis(table, shown);
+    if !marks.is_empty() {
+        colour.label += &format!("; * means {}", marks.join(" or "));
+    }
+    Some(Chart::new(
+        "heat-map",
+        format!("{} by {} and {}", shown.title(), y.label, x.label),
+        summary(table, shown),
+        Drawing::Heatmap { x, y, colour, cells },
+    ))
+}
+
+/// The axis of a metric. It is logarithmic if the values need that.
+fn axis(table: &Alternatives<'_>, column: Column) -> NumberAxis {
+    let axis = if column.metric.is_duration() {
+        time_axis(column.label())
+    } else {
+        number_axis(column.label())
+    };
+    axis.fitted_to(table.all.iter().filter_map(|one| one.drawn(column)).map(|one| one.value))
+}
+
+/// The text alternative of a chart: the lowest and the highest value.
+fn summary(table: &Alternatives<'_>, column: Column) -> String {
+    let mut values = Vec::from_iter(table.all.iter().filter_map(|one| one.value(column.metric)));
+    sort_by_number(&mut values, |value| *value);
+    let range = match values.first().zip(values.last()) {
+        Some((low, high)) => range_text(*low, *high, |value| column.format(value)),
+        None => "see the table".to_owned(),
+    };
+    format!("{}: {range}.", column.title())
+}
+
+fn tooltip(table: &Alternatives<'_>, one: &Alternative, columns: &[Column]) -> String {
+    let mut text = name_of(&table.keys, one);
+    for column in columns {
+        text += &format!("\n{}: {}", column.label(), one.cell(*column));
+    }
+    text
+}
+
 /// What each key becomes in a chart.
 struct Layout<'a> {
-    of: &'a Alternatives<'a>,
+    table: &'a Alternatives<'a>,
     /// The numbers that change along the lines. No alternative has more than one of them, as with
     /// the timeout of one detector and the threshold of another.
-    knobs: Vec<&'a Key>,
-    /// The knob that all alternatives have. Without one, each alternative is a bar.
+    varied_keys: Vec<&'a Key>,
+    /// The key in `varied_keys` that all alternatives have. Without one, each is a bar.
     x: Option<&'a Key>,
     /// The keys that tell the lines of a panel apart.
     colour: Vec<&'a Key>,
@@ -52,142 +150,37 @@ struct Layout<'a> {
     lines: Vec<Vec<&'a Alternative>>,
 }
 
-impl Alternatives<'_> {
-    /// A chart for each chosen metric. Otherwise the trade-off, clients, false positives, detection
-    /// time and messages.
-    pub(super) fn charts(&self) -> Vec<Chart> {
-        let trade_off = self.trade_off(DETECTION).filter(|_| self.chosen.is_empty());
-        trade_off.into_iter().chain(Layout::new(self, knobs(self, |_| false)).charts()).collect()
-    }
-
-    /// The same without the trade-off, and with a bar for each alternative.
-    pub(in crate::answers) fn bar_charts(&self) -> Vec<Chart> {
-        Layout { x: None, ..Layout::new(self, knobs(self, |_| false)) }.charts()
-    }
-
-    /// False positives against detection time, if there are both.
-    pub(in crate::answers) fn trade_off(&self, detection: Column) -> Option<Chart> {
-        let has_detections = self.all.iter().any(|one| one.drawn(detection).is_some());
-        if !has_detections || !self.has_any(FALSE_POSITIVES.metric) {
-            return None;
-        }
-        let mut layout = Layout::new(self, knobs(self, Key::is_timeout));
-        // Designs are compared best in one picture.
-        if layout.lines.len() <= MAX_GROUPS {
-            layout.colour.append(&mut layout.panels);
-        }
-        Some(layout.trade_off(detection))
-    }
-
-    /// The false positives or the first chosen metric over two numbers, such as interval and
-    /// timeout.
-    pub(super) fn grid(&self) -> Option<Chart> {
-        let [down, across] = &self.keys[..] else { return None };
-        if !self.keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES) {
-            return None;
-        }
-
-        let shown =
-            self.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
-        if !self.has_any(shown.metric) {
-            return None;
-        }
-        let cell = |one: &Alternative| {
-            let estimate = one.drawn(shown)?;
-            let [row, column] = [down, across]
-                .map(|key| key.values.iter().position(|value| value == key.label(one)));
-            let text = shown.format(estimate.value);
-            Some(HeatmapCell {
-                row: row?,
-                column: column?,
-                value: round_for_chart(estimate.value),
-                text: if one.finding.is_some() { text + "*" } else { text },
-                tooltip: self.tooltip(one, &[DETECTION, shown]),
-            })
-        };
-        let cells = Vec::from_iter(self.all.iter().filter_map(cell));
-        let [y, x] = [down, across]
-            .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
-        let marks = Vec::from_iter(self.findings().iter().map(|finding| finding.mark()));
-        let mut colour = self.axis(shown);
-        if !marks.is_empty() {
-            colour.label += &format!("; * means {}", marks.join(" or "));
-        }
-        Some(Chart::new(
-            "heat-map",
-            format!("{} by {} and {}", shown.title(), y.label, x.label),
-            self.summary(shown),
-            Drawing::Heatmap { x, y, colour, cells },
-        ))
-    }
-
-    /// It is logarithmic if the values need that.
-    fn axis(&self, column: Column) -> NumberAxis {
-        let axis = if column.metric.is_duration() {
-            time_axis(column.label())
-        } else {
-            number_axis(column.label())
-        };
-        axis.fitted_to(self.all.iter().filter_map(|one| one.drawn(column)).map(|one| one.value))
-    }
-
-    /// The text alternative of a chart: the lowest and the highest value.
-    fn summary(&self, column: Column) -> String {
-        let mut values = Vec::from_iter(self.all.iter().filter_map(|one| one.value(column.metric)));
-        sort_by_number(&mut values, |value| *value);
-        let range = match values.first().zip(values.last()) {
-            Some((low, high)) => range_text([low, high].map(|value| column.format(*value))),
-            None => "see the table".to_owned(),
-        };
-        format!("{}: {range}.", column.title())
-    }
-
-    fn tooltip(&self, one: &Alternative, columns: &[Column]) -> String {
-        let mut text = name_of(&self.keys, one);
-        for column in columns {
-            text += &format!("\n{}: {}", column.label(), one.cell(*column));
-        }
-        text
-    }
-}
-
-impl Alternative {
-    /// For a comparison in which the timeout is no key.
-    fn timeout_text(&self) -> String {
-        match self.timeout {
-            Some(timeout) => format!("timeout {}", short_duration(timeout.seconds())),
-            None => "learned timeout".to_owned(),
-        }
-    }
-
-    fn drawn(&self, column: Column) -> Option<Estimate> {
-        self.estimate(column.metric).filter(|estimate| estimate.value.is_finite())
-    }
-}
-
 impl<'a> Layout<'a> {
-    fn new(of: &'a Alternatives<'a>, knobs: Vec<&'a Key>) -> Layout<'a> {
-        let x = knobs.first().copied().filter(|x| of.simulated().all(|one| x.applies_to(one)));
-        let is_knob = |key: &Key| knobs.iter().any(|knob| knob.name == key.name);
-        let mut panels = Vec::from_iter(of.keys.iter().filter(|key| !is_knob(key)));
+    /// `is_preferred` says which keys should vary along the lines, if there is a choice.
+    fn new(table: &'a Alternatives<'a>, is_preferred: fn(&Key) -> bool) -> Layout<'a> {
+        let varied_keys = varied_keys(table, is_preferred);
+        let x =
+            varied_keys.first().copied().filter(|x| table.simulated().all(|one| x.applies_to(one)));
+
+        // One of the other keys becomes the colour: a word rather than a number, at best the
+        // topology, and otherwise the key with most values. The rest make panels.
+        let is_varied = |key: &Key| varied_keys.iter().any(|varied| varied.name == key.name);
+        let mut panels = Vec::from_iter(table.keys.iter().filter(|key| !is_varied(key)));
         panels.sort_by_key(|key| {
             (key.is_numeric, key.name != "topology", std::cmp::Reverse(key.values.len()))
         });
         let colour = Vec::from_iter(panels.drain(..panels.len().min(1)));
 
         let mut lines = Vec::new();
-        let max_lines = if knobs.is_empty() { MAX_POINTS } else { MAX_GROUPS };
-        for panel in spread(grouped(of.simulated(), &panels), MAX_GROUPS) {
-            lines.extend(spread(grouped(panel, &colour), max_lines));
+        let max_lines = if varied_keys.is_empty() { MAX_POINTS } else { MAX_GROUPS };
+        for panel in evenly_spaced(grouped(table.simulated(), &panels), MAX_GROUPS) {
+            lines.extend(evenly_spaced(grouped(panel, &colour), max_lines));
         }
+
+        // Sort each line, and thin it out if there are too many points in all.
         let stride = lines.iter().map(Vec::len).sum::<usize>().div_ceil(MAX_POINTS);
         for line in &mut lines {
-            if let Some(knob) = knobs.iter().find(|knob| knob.applies_to(line[0])) {
-                sort_by_number(line, |one| knob.number(one));
+            if let Some(varied) = varied_keys.iter().find(|varied| varied.applies_to(line[0])) {
+                sort_by_number(line, |one| varied.number(one));
                 *line = line.iter().copied().step_by(stride).collect();
             }
         }
-        Layout { of, knobs, x, colour, panels, lines }
+        Layout { table, varied_keys, x, colour, panels, lines }
     }
 
     /// The name of a line. Where it is the only one, that is its topology.
@@ -198,10 +191,11 @@ impl<'a> Layout<'a> {
         }
     }
 
-    /// The name of the colour of a bar. Bars have names of their own, so those of one kind share it.
+    /// The group that gives a bar its colour. Bars have labels, so those of one kind can share it.
     fn group(&self, one: &Alternative) -> String {
         match self.colour.first().map(|key| key.name.as_str()) {
-            Some(_) if !self.knobs.is_empty() => self.design(one),
+            Some(_) if !self.varied_keys.is_empty() => self.design(one),
+            // The first word of a swept table is its kind, as in `phi threshold=8`.
             Some("detector" | "latency") => self.design(one).split(' ').take(1).collect(),
             _ => one.topology.to_owned(),
         }
@@ -212,31 +206,39 @@ impl<'a> Layout<'a> {
     }
 
     fn charts(&self) -> Vec<Chart> {
-        let of = self.of;
-        if !of.chosen.is_empty() {
-            return of.chosen.iter().map(|metric| self.chart(Column::for_chart(*metric))).collect();
+        let table = self.table;
+        if !table.chosen.is_empty() {
+            return table
+                .chosen
+                .iter()
+                .map(|metric| self.chart(Column::for_chart(*metric)))
+                .collect();
         }
-        let columns = of.common(&FAILED_REQUESTS).into_iter();
-        let mut charts = Vec::from_iter(
-            columns.chain([FALSE_POSITIVES, DETECTION, MESSAGES]).map(|column| self.chart(column)),
-        );
+
+        let mut columns = Vec::from_iter(table.first_in_all_rows(&FAILED_REQUESTS));
+        columns.extend([FALSE_POSITIVES, DETECTION, MESSAGES]);
         let is_spread = |one: &Alternative| {
             one.value(BUSIEST.metric) < one.value(MESSAGES.metric).map(|all| NEARLY_ALL * all)
         };
-        if of.all.iter().any(is_spread) {
-            charts.push(self.chart(BUSIEST));
+        if table.all.iter().any(is_spread) {
+            columns.push(BUSIEST);
         }
-        charts
+        columns.into_iter().map(|column| self.chart(column)).collect()
     }
 
+    /// The chart of one metric.
     fn chart(&self, column: Column) -> Chart {
-        let usual = COLUMNS.iter().find(|(_, usual)| *usual == column && self.of.chosen.is_empty());
+        let usual =
+            COLUMNS.iter().find(|(_, usual)| *usual == column && self.table.chosen.is_empty());
         let name = usual.map_or(column.metric.name(), |(name, _)| name);
         let title = column.title();
-        let values = Vec::from_iter(self.of.all.iter().filter_map(|one| one.drawn(column)));
+
+        // If there is nothing to see, a sentence takes the place of the chart.
+        let values = Vec::from_iter(self.table.all.iter().filter_map(|one| one.drawn(column)));
         if values.is_empty() {
             return Chart::sentence(name, format!("{title}: no value."));
-        } else if values.iter().all(|estimate| estimate.value == 0.0) {
+        }
+        if values.iter().all(|estimate| estimate.value == 0.0) {
             let limit = match values.into_iter().map(upper_bound).fold(0.0, f64::max) {
                 0.0 => String::new(),
                 limit => format!(", with a 95 % upper limit of {}", column.format(limit)),
@@ -244,7 +246,7 @@ impl<'a> Layout<'a> {
             return Chart::sentence(name, format!("{title}: always zero{limit}."));
         }
 
-        let axis = self.of.axis(column);
+        let axis = axis(self.table, column);
         let drawing = match self.x {
             Some(x) => Drawing::Curves {
                 x: x.axis(),
@@ -261,11 +263,14 @@ impl<'a> Layout<'a> {
     }
 
     fn curve(&self, line: &[&Alternative], x: &Key, column: Column) -> Curve {
-        let (mut marks, mut band) = (Vec::new(), Vec::new());
+        let mut marks = Vec::new();
+        let mut band = Vec::new();
         for one in line {
             let Some(y) = one.drawn(column) else { continue };
             let mark = self.mark(one, x.number(one), y, &[column]);
-            band.extend(finite_interval(y.interval).map(|[low, high]| [mark.x, low, high]));
+            if let Some([low, high]) = mark.y_range {
+                band.push([mark.x, low, high]);
+            }
             // The band shows the intervals.
             marks.push(Mark { y_range: None, ..mark });
         }
@@ -277,9 +282,8 @@ impl<'a> Layout<'a> {
             x: round_for_chart(x),
             y: round_for_chart(y.value),
             y_range: finite_interval(y.interval),
-
             finding: one.finding.map(|finding| finding.mark().to_owned()),
-            tooltip: self.of.tooltip(one, columns),
+            tooltip: tooltip(self.table, one, columns),
             ..Mark::default()
         }
     }
@@ -297,7 +301,7 @@ impl<'a> Layout<'a> {
 
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
         let mark = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
-        let name = name_of(self.colour.iter().chain(&self.knobs).copied(), one);
+        let name = name_of(self.colour.iter().chain(&self.varied_keys).copied(), one);
         let estimate = one.drawn(column)?;
         let [low, high] = interval_ends(estimate.interval);
         Some(ErrorBar {
@@ -310,89 +314,94 @@ impl<'a> Layout<'a> {
         })
     }
 
-    fn trade_off(&self, detection: Column) -> Chart {
-        let wrong = FALSE_POSITIVES;
+    /// False positives against detection time.
+    fn trade_off(&self) -> Chart {
+        let columns = [DETECTION, FALSE_POSITIVES];
+
         // A single point among curves, such as the scenario's own setting, takes little room.
         let curve_count =
-            self.lines.iter().filter(|line| line.len() > 1 || self.knobs.is_empty()).count();
+            self.lines.iter().filter(|line| line.len() > 1 || self.varied_keys.is_empty()).count();
         let is_crowded = curve_count > MAX_LABELLED_CURVES;
-        let label = |one: &Alternative| match &self.knobs[..] {
+        let label = |one: &Alternative| match &self.varied_keys[..] {
             // Many single points are told apart faster by their names than by a legend.
             [] if is_crowded => self.design(one),
             [] => one.timeout_text(),
             _ if is_crowded => String::new(),
-            // The axis names it.
-            [knob] if knob.is_timeout() => knob.label(one).to_owned(),
-            knobs => name_of(knobs.iter().copied(), one),
+            // The label of the axis names the key.
+            [varied] if varied.is_timeout() => varied.label(one).to_owned(),
+            varied_keys => name_of(varied_keys.iter().copied(), one),
         };
 
         let mut curves = Vec::new();
         for line in &self.lines {
             let mut marks = Vec::new();
             for one in line {
-                if let (Some(x), Some(y)) = (one.drawn(detection), one.drawn(wrong)) {
-                    let mut mark = self.mark(one, x.value, y, &[detection, wrong]);
-                    if self.knobs.is_empty() {
-                        mark.tooltip += &format!("\n{}", one.timeout_text());
-                    }
-                    marks.push(Mark {
-                        x_range: finite_interval(x.interval),
-                        label: label(one),
-                        ..mark
-                    });
+                let Some(x) = one.drawn(DETECTION) else { continue };
+                let Some(y) = one.drawn(FALSE_POSITIVES) else { continue };
+                let mut mark = self.mark(one, x.value, y, &columns);
+                mark.x_range = finite_interval(x.interval);
+                mark.label = label(one);
+                if self.varied_keys.is_empty() {
+                    mark.tooltip += &format!("\n{}", one.timeout_text());
                 }
+                marks.push(mark);
             }
             if !marks.is_empty() {
                 curves.push(self.curve_through(line[0], marks));
             }
         }
 
-        let [mut x, y] = [detection, wrong].map(|column| self.of.axis(column));
-        if let [knob] = &self.knobs[..]
-            && knob.is_timeout()
+        let mut x = axis(self.table, DETECTION);
+        let y = axis(self.table, FALSE_POSITIVES);
+        if let [varied] = &self.varied_keys[..]
+            && varied.is_timeout()
         {
-            x.label += &format!(", with a point for each {}", knob.name);
+            x.label += &format!(", with a point for each {}", varied.name);
         }
         self.titled(
             "trade-off",
             "False positives against detection time".to_owned(),
-            &[detection, wrong],
+            &columns,
             Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
         )
     }
 
     /// The title says if something is left out, because it lacks a value or there is no room.
     fn titled(&self, name: &str, mut title: String, columns: &[Column], drawing: Drawing) -> Chart {
-        let has_values = |one: &&&Alternative| columns.iter().all(|all| one.drawn(*all).is_some());
-        let drawn = self.lines.iter().flatten().filter(has_values).count();
-        let all = self.of.simulated().count();
+        let drawn = self
+            .lines
+            .iter()
+            .flatten()
+            .filter(|one| columns.iter().all(|column| one.drawn(*column).is_some()))
+            .count();
+        let all = self.table.simulated().count();
         let mut subtitle = String::new();
         if drawn < all {
-            title += &format!(" ({drawn} of {all} {}s)", self.of.noun);
+            title += &format!(" ({drawn} of {all} {}s)", self.table.noun);
             // The user may replace the title.
-            subtitle = format!("Not all {}s are drawn.", self.of.noun);
+            subtitle = format!("Not all {}s are drawn.", self.table.noun);
         }
-        let summaries = Vec::from_iter(columns.iter().map(|column| self.of.summary(*column)));
+        let summaries = Vec::from_iter(columns.iter().map(|column| summary(self.table, *column)));
         Chart { subtitle, ..Chart::new(name, title, summaries.join(" "), drawing) }
     }
 }
 
 /// The number that suits the x axis best, and those that take its place where it does not apply.
-fn knobs<'a>(of: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) -> Vec<&'a Key> {
-    let mut numbers = Vec::from_iter(of.keys.iter().filter(|key| key.is_numeric));
-    // The interval is read best as a line for each value.
+fn varied_keys<'a>(table: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) -> Vec<&'a Key> {
+    let mut numbers = Vec::from_iter(table.keys.iter().filter(|key| key.is_numeric));
+    // The best key comes last. The interval is read best as a line for each value.
     numbers.sort_by_key(|key| {
         (is_preferred(key), key.name != "interval", key.values.len(), key.name == "timeout")
     });
 
-    let mut knobs: Vec<&Key> = Vec::new();
+    let mut varied_keys: Vec<&Key> = Vec::new();
     for key in numbers.into_iter().rev() {
-        let mut rows = of.all.iter().filter(|one| key.applies_to(one));
-        if !rows.any(|one| knobs.iter().any(|knob| knob.applies_to(one))) {
-            knobs.push(key);
+        let mut rows = table.all.iter().filter(|one| key.applies_to(one));
+        if !rows.any(|one| varied_keys.iter().any(|varied| varied.applies_to(one))) {
+            varied_keys.push(key);
         }
     }
-    knobs
+    varied_keys
 }
 
 /// The rows with the same values of these keys, in the order of their first rows.
@@ -414,7 +423,7 @@ fn grouped<'a>(
 }
 
 /// At most `count` of these groups, evenly spaced from the first to the last.
-fn spread<T: Clone>(groups: Vec<T>, count: usize) -> Vec<T> {
+fn evenly_spaced<T: Clone>(groups: Vec<T>, count: usize) -> Vec<T> {
     if groups.len() <= count {
         return groups;
     }

@@ -1,10 +1,17 @@
-//! The metrics that tables and charts show of each alternative.
+//! The metrics that tables and charts show of each alternative, and the rules that choose them.
 
 use hbsim_base::units::{byte_rate, short_duration};
 use hbsim_sim::results::Metric;
 
-use super::capitalised;
+use super::{Alternative, Alternatives};
 use crate::answers::clients::{availability_text, request_count};
+use crate::answers::setup::capitalised;
+use crate::answers::uncertainty::NOTABLE_SHARE;
+
+/// Detection times that are all known to this share get one note instead of their intervals.
+const PRECISE: f64 = 0.15;
+/// Downtime and elections get a column if one row has this many times as much as another.
+const FAR_MORE: f64 = 2.0;
 
 /// A metric with its heading.
 #[derive(Clone, Copy, PartialEq)]
@@ -69,11 +76,11 @@ impl Column {
     }
 }
 
-/// One undetected crash would make the mean of all infinite, so this is that of the others.
+/// One undetected crash would make the mean of all infinite, so this leaves those crashes out.
 pub(super) const DETECTION: Column =
     Column::with_interval(Metric::DetectedMean, "mean detection time");
 /// A table has room for one detection time: the first of these that has a goal, or else the mean.
-pub(super) const DETECTION_TIMES: [Column; 5] = [
+const DETECTION_TIMES: [Column; 5] = [
     Column::with_interval(Metric::DetectedMean, "mean\ndetection"),
     Column::with_interval(Metric::DetectionP50, "median\ndetection"),
     Column::with_interval(Metric::DetectionP90, "p90 of\ndetection"),
@@ -90,14 +97,13 @@ pub(super) const FALSE_POSITIVES: Column =
     Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
 pub(super) const FALSE_POSITIVE_RATE: Column =
     Column::with_interval(Metric::FalsePositivesPerNodeDay, "false positives\nper node-day");
-pub(super) const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
-pub(super) const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
-pub(super) const PER_NODE_DAY: Column =
-    Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
-pub(super) const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
-pub(super) const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime, "false\ndowntime");
-pub(super) const ELECTIONS: Column = Column::plain(Metric::Elections, "elections");
-pub(super) const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
+const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
+const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
+const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
+const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
+const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime, "false\ndowntime");
+const ELECTIONS: Column = Column::plain(Metric::Elections, "elections");
+const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
 
 /// The best unit comes first. A fault that happens only once gives no rate.
 pub(super) const FAILED_REQUESTS: [Column; 2] = [
@@ -117,10 +123,161 @@ pub(in crate::answers) const COSTS: [Column; 4] = [
 ];
 
 /// What deployments and failures mean for clients, beside their failed requests.
-pub(super) const CONSEQUENCES: [Column; 5] = [
+const CONSEQUENCES: [Column; 5] = [
     Column::plain(Metric::LeaveMean, "leave\nknown\nafter"),
     Column::plain(Metric::JoinMean, "join\nknown\nafter"),
     Column::plain(Metric::FailoverMean, "mean\nfailover\ntime"),
     Column::plain(Metric::UnfinishedFailovers, "unfinished\nfailovers"),
     Column::plain(Metric::ConflictingWrites, "conflicting\nwrites"),
 ];
+
+/// The chosen columns, or else those for how fast, how often wrong, and at what cost.
+pub(in crate::answers) fn main_columns(table: &Alternatives<'_>) -> Vec<Column> {
+    if !table.chosen.is_empty() {
+        return table.chosen.iter().copied().map(Column::of).collect();
+    }
+    let mut columns =
+        [detection_columns(table), false_positive_columns(table), client_columns(table)].concat();
+
+    // Each goal gets a column, before the costs.
+    let costs = cost_columns(table);
+    for goal in table.rows().flat_map(|one| &one.goals) {
+        // The mean detection time is in the first column, unless crashes were undetected.
+        if goal.metric != Metric::DetectionMean
+            && columns.iter().chain(&costs).all(|column| column.metric != goal.metric)
+        {
+            columns.push(Column::of(goal.metric));
+        }
+    }
+    columns.extend(costs);
+    columns
+}
+
+/// The detection time, and the crashes that it leaves out.
+fn detection_columns(table: &Alternatives<'_>) -> Vec<Column> {
+    let mut time = DETECTION_TIMES
+        .into_iter()
+        .find(|time| has_goal(table, *time))
+        .unwrap_or(DETECTION_TIMES[0]);
+    time.has_interval = table.largest_error(time) > PRECISE;
+
+    let mut columns = vec![time];
+    columns.extend([UNDETECTED, UNNOTICED].iter().filter(|column| table.has_any(column.metric)));
+    if is_notable(table, ALREADY_DOWN, CRASHES) {
+        columns.push(ALREADY_DOWN);
+    }
+    // These counts are parts of all crashes. If the rows agree on that number, a note gives it.
+    if columns.len() > 1 && table.shared(|one| one.value(CRASHES.metric)).is_none() {
+        columns.insert(1, CRASHES);
+    }
+    columns
+}
+
+/// The false positives, and what they alone would hide.
+fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
+    let any_two = |test: fn(&Alternative, &Alternative) -> bool| {
+        table.rows().any(|one| table.rows().any(|other| test(one, other)))
+    };
+    let all_have_rate = table.first_in_all_rows(&[PER_NODE_DAY]).is_some();
+    let as_rate = all_have_rate && has_goal(table, PER_NODE_DAY);
+    let mut columns = vec![if as_rate { FALSE_POSITIVE_RATE } else { FALSE_POSITIVES }];
+
+    // Where nodes come back soon, a longer timeout turns detections into false positives before
+    // it avoids them. Only their sum shows which setting is quiet.
+    if is_notable(table, UNNOTICED, CRASHES) {
+        columns.push(VERDICTS);
+    }
+
+    // A longer run would not have more of the false positives at its start.
+    if is_notable(table, AT_START, FALSE_POSITIVES) {
+        columns.push(AT_START);
+    }
+
+    // A larger cluster or a longer run has more false positives, with the same settings.
+    if all_have_rate && !as_rate && any_two(|a, b| a.node_seconds != b.node_seconds) {
+        columns.push(PER_NODE_DAY);
+    }
+
+    // A longer partition has no more false positives than a shorter one, but longer ones.
+    let differ_only_in_downtime = any_two(|a, b| {
+        a.has(FALSE_POSITIVES.metric)
+            && a.value(FALSE_POSITIVES.metric) == b.value(FALSE_POSITIVES.metric)
+            && a.value(Metric::FalseDowntime)
+                > b.value(Metric::FalseDowntime).map(|time| FAR_MORE * time)
+    });
+    if differ_only_in_downtime {
+        columns.push(FALSE_DOWNTIME);
+    }
+
+    // Single nodes may act on their opinions, although only the opinion of the majority counts.
+    if table.rows().any(|one| one.is_by_majority && one.has(Metric::WrongOpinions)) {
+        columns.push(WRONG_OPINIONS);
+    }
+
+    // Leaders that keep deposing each other stay marked down, and so are counted only once.
+    let differ_in_elections = any_two(|a, b| {
+        b.value(ELECTIONS.metric)
+            .is_some_and(|few| a.value(ELECTIONS.metric) > Some(FAR_MORE * few))
+    });
+    if differ_in_elections {
+        columns.push(ELECTIONS);
+    }
+
+    // Flaps that are not due to crashes only repeat the false positives.
+    let flaps_by_crashes = table.rows().any(|one| {
+        one.value(Metric::Flaps) > one.value(Metric::WrongOpinions) && !one.has(Metric::Elections)
+    });
+    if flaps_by_crashes {
+        columns.push(FLAPS);
+    }
+    columns
+}
+
+/// Failed requests and other consequences, if there are any.
+fn client_columns(table: &Alternatives<'_>) -> Vec<Column> {
+    let [_, per_run] = FAILED_REQUESTS;
+    let mut columns = vec![table.first_in_all_rows(&FAILED_REQUESTS).unwrap_or(per_run)];
+    for column in CONSEQUENCES {
+        // Where the election is the verdict, the failover time only repeats the detection time.
+        let is_new = table.rows().any(|one| {
+            let detection = one.value(DETECTION.metric).map(short_duration);
+            one.has(column.metric) && detection != Some(one.cell(column))
+        });
+        if is_new {
+            columns.push(column);
+        }
+    }
+    columns
+}
+
+/// The messages unless all rows have the same, and the costs that are not proportional to them.
+pub(super) fn cost_columns(table: &Alternatives<'_>) -> Vec<Column> {
+    let mut columns = Vec::new();
+    for column in COSTS {
+        let per_message = table
+            .rows()
+            .filter_map(|one| Some(one.value(column.metric)? / one.value(MESSAGES.metric)?));
+        let lowest = per_message.clone().fold(f64::INFINITY, f64::min);
+        let highest = per_message.fold(0.0, f64::max);
+        if highest > (1.0 + NOTABLE_SHARE) * lowest {
+            columns.push(column);
+        }
+    }
+
+    let lacks_rows = table.all.iter().any(|one| one.runs == 0);
+    if lacks_rows || !columns.is_empty() || table.shared(|one| one.cell(MESSAGES)).is_none() {
+        columns.insert(0, MESSAGES);
+    }
+    columns
+}
+
+fn has_goal(table: &Alternatives<'_>, column: Column) -> bool {
+    table.rows().flat_map(|one| &one.goals).any(|goal| goal.metric == column.metric)
+}
+
+/// Whether a part is a notable share of the whole in any row.
+fn is_notable(table: &Alternatives<'_>, part: Column, whole: Column) -> bool {
+    table
+        .rows()
+        .any(|one| one.value(part.metric) > one.value(whole.metric).map(|all| NOTABLE_SHARE * all))
+}

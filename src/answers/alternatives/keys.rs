@@ -36,7 +36,7 @@ impl Key {
         Key { name: name.to_owned(), position, is_numeric, values }
     }
 
-    /// Whether it makes a detector more or less patient. Presets have names such as
+    /// Whether it sets how long a detector waits. Presets have names such as
     /// `session.timeout.ms`.
     pub(super) fn is_timeout(&self) -> bool {
         ["timeout", "threshold", "misses", "suspicion_mult"]
@@ -44,6 +44,7 @@ impl Key {
             .any(|word| self.name.contains(word))
     }
 
+    /// Its value in a row; empty if the key does not apply there.
     pub(super) fn label<'a>(&self, row: &'a Alternative) -> &'a str {
         &row.labels[self.position]
     }
@@ -55,6 +56,11 @@ impl Key {
     /// Its value in a row, if it is numeric.
     pub(super) fn number(&self, row: &Alternative) -> f64 {
         number(self.label(row))
+    }
+
+    /// The position of a row's value in `values`.
+    pub(super) fn index_of(&self, row: &Alternative) -> Option<usize> {
+        self.values.iter().position(|value| value == self.label(row))
     }
 
     /// Its axis, if it is numeric.
@@ -77,9 +83,11 @@ fn number(label: &str) -> f64 {
 
 /// The values of some keys in a row: `gossip, timeout 10s`. A word speaks for itself.
 pub(super) fn name_of<'a>(keys: impl IntoIterator<Item = &'a Key>, row: &Alternative) -> String {
-    let value = |key: &Key| match key.label(row) {
-        label if key.is_numeric || label.parse::<bool>().is_ok() => format!("{} {label}", key.name),
-        word => word.to_owned(),
-    };
-    Vec::from_iter(keys.into_iter().filter(|key| key.applies_to(row)).map(value)).join(", ")
+    let mut parts = Vec::new();
+    for key in keys.into_iter().filter(|key| key.applies_to(row)) {
+        let label = key.label(row);
+        let needs_name = key.is_numeric || label.parse::<bool>().is_ok();
+        parts.push(if needs_name { format!("{} {label}", key.name) } else { label.to_owned() });
+    }
+    parts.join(", ")
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use hbsim_base::config::Document;
 use hbsim_base::units::{Span, Time};
+use hbsim_sim::model::NodeId;
 use hbsim_sim::results::{
     Cause, CrashRecord, Digest, Estimates, MessageCounts, Outcome, PossibleEvents, RunRecord,
     WaitTimes,
@@ -23,11 +24,14 @@ impl ExpectationResult {
 
 /// A run of one hour with ten observed nodes and no events.
 fn quiet_run() -> RunRecord {
-    let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
     RunRecord {
         clients: None,
         number: 0,
-        outcome: Outcome { pair_nanos, node_nanos, ..Outcome::default() },
+        outcome: Outcome {
+            pair_nanos: nanos(10 * HOUR),
+            node_nanos: nanos(10 * HOUR),
+            ..Outcome::default()
+        },
         traffic: MessageCounts::new(&["heartbeat"], 0),
         counted_s: HOUR as f64,
         nodes: 11.0,
@@ -44,10 +48,10 @@ fn nanos(seconds: u64) -> u128 {
 fn run_with_wrong_opinions(wrong_opinions: u64) -> RunRecord {
     let mut run = quiet_run();
     run.outcome.wrong_opinions_by_cause[Cause::Loss as usize] = wrong_opinions;
-    (run.outcome.wrong_opinions_ended, run.outcome.wrong_opinion_ends) =
-        (wrong_opinions, wrong_opinions);
-    (run.outcome.ended_wrong_opinion_nanos, run.outcome.wrong_opinion_nanos) =
-        (nanos(10 * wrong_opinions), nanos(10 * wrong_opinions));
+    run.outcome.wrong_opinions_ended = wrong_opinions;
+    run.outcome.wrong_opinion_ends = wrong_opinions;
+    run.outcome.ended_wrong_opinion_nanos = nanos(10 * wrong_opinions);
+    run.outcome.wrong_opinion_nanos = nanos(10 * wrong_opinions);
     run.outcome.false_positives = wrong_opinions;
     run.outcome.false_downtime_nanos = nanos(10 * wrong_opinions);
     run
@@ -58,19 +62,16 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
     let mut run = quiet_run();
     let crash = |seconds: u64| {
         let declared = Some(Time::ZERO + Span::from_secs(seconds));
-        let (first, majority, all, acting) = (declared, declared, declared, declared);
-        let (node, at, restarted, already_declared) =
-            (hbsim_sim::model::NodeId(0), Time::ZERO, None, false);
         CrashRecord {
-            node,
-            at,
-            restarted,
-            already_declared,
+            node: NodeId(0),
+            at: Time::ZERO,
+            restarted: None,
+            already_declared: false,
             was_unobserved: false,
-            first_detected: first,
-            majority_detected: majority,
-            all_detected: all,
-            declared: acting,
+            first_detected: declared,
+            majority_detected: declared,
+            all_detected: declared,
+            declared,
         }
     };
     run.outcome.crashes = detection_s.into_iter().map(crash).collect();
@@ -110,6 +111,15 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
 /// worse end of the interval, so it is not met. The second lies beyond that end, so it is met.
 #[test]
 fn expectations_use_the_less_favourable_interval_end() {
+    struct Case<'a> {
+        metric: &'a str,
+        unmet: &'a str,
+        met: &'a str,
+        /// Both results must contain these words.
+        words: &'a str,
+        records: &'a [RunRecord],
+    }
+
     let runs_with_wrong_opinions =
         [run_with_wrong_opinions(4), run_with_wrong_opinions(6), run_with_wrong_opinions(5)];
     let runs_with_crashes =
@@ -124,92 +134,142 @@ fn expectations_use_the_less_favourable_interval_end() {
             total_nanos: nanos(waited),
             longest,
         });
-        (run.traffic.busiest_node_messages, run.traffic.handled_messages) = (waited, 1000);
+        run.traffic.busiest_node_messages = waited;
+        run.traffic.handled_messages = 1000;
     }
+
     let mut wrong = Vec::new();
-    for (metric, unmet, met, words, records) in [
-        (
-            "wrong_opinions",
-            "below = 16",
-            "below = 25",
-            "15 (8.395–24.74)",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "wrong_opinions",
-            "above = 14",
-            "above = 8",
-            "15 (8.395–24.74)",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "wrong_opinions_per_pair_day",
-            "below = 13",
-            "below = 20",
-            "12 (6.716–19.79)",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "false_positives_per_node_day",
-            "above = 11",
-            "above = 6",
-            "12 (6.716–19.79)",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "wrong_opinion_recurrence_s_mean",
-            "below = \"2h 1m\"",
-            "below = \"4h\"",
-            "7200 s (",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "wrong_opinion_recurrence_s_mean",
-            "above = \"1h 59m\"",
-            "above = \"1h\"",
-            "7200 s (",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "good_period_s_mean",
-            "above = \"1h 59m\"",
-            "above = \"1h\"",
-            "7190 s (4359–",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "query_accuracy",
-            "above = 0.9985",
-            "above = 0.997",
-            "(0.9979–0.9993)",
-            &runs_with_wrong_opinions,
-        ),
-        (
-            "query_accuracy",
-            "below = 0.9987",
-            "below = 0.9995",
-            "(0.9979–0.9993)",
-            &runs_with_wrong_opinions,
-        ),
-        ("false_downtime_s", "below = 151", "below = 230", "–224.5)", &runs_with_wrong_opinions),
-        ("detection_s_mean", "below = \"20s\"", "below = \"23s\"", "–22.46)", &runs_with_crashes),
-        (
-            "detection_s_mean",
-            "above = \"19s\"",
-            "above = \"16s\"",
-            "19.84 s (17.",
-            &runs_with_crashes,
-        ),
-        ("detection_s_p50", "below = \"21s\"", "below = \"26s\"", "–23)", &runs_with_crashes),
-        ("detection_s_p90", "above = \"27s\"", "above = \"20s\"", "28 s (26", &runs_with_crashes),
-        ("queued_share", "below = 0.121", "below = 0.2", "–0.1697)", &waiting),
-        ("queue_wait_s_mean", "below = \"121ms\"", "below = \"200ms\"", "–169.7)", &waiting),
-        ("load_imbalance", "above = 1.3", "above = 0.5", "1.32 (0.7735–", &waiting),
-        ("queue_wait_s_max", "above = \"1s\"", "above = \"900ms\"", "; 1 s", &waiting),
+    for Case { metric, unmet, met, words, records } in [
+        Case {
+            metric: "wrong_opinions",
+            unmet: "below = 16",
+            met: "below = 25",
+            words: "15 (8.395–24.74)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "wrong_opinions",
+            unmet: "above = 14",
+            met: "above = 8",
+            words: "15 (8.395–24.74)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "wrong_opinions_per_pair_day",
+            unmet: "below = 13",
+            met: "below = 20",
+            words: "12 (6.716–19.79)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "false_positives_per_node_day",
+            unmet: "above = 11",
+            met: "above = 6",
+            words: "12 (6.716–19.79)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "wrong_opinion_recurrence_s_mean",
+            unmet: "below = \"2h 1m\"",
+            met: "below = \"4h\"",
+            words: "7200 s (",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "wrong_opinion_recurrence_s_mean",
+            unmet: "above = \"1h 59m\"",
+            met: "above = \"1h\"",
+            words: "7200 s (",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "good_period_s_mean",
+            unmet: "above = \"1h 59m\"",
+            met: "above = \"1h\"",
+            words: "7190 s (4359–",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "query_accuracy",
+            unmet: "above = 0.9985",
+            met: "above = 0.997",
+            words: "(0.9979–0.9993)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "query_accuracy",
+            unmet: "below = 0.9987",
+            met: "below = 0.9995",
+            words: "(0.9979–0.9993)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "false_downtime_s",
+            unmet: "below = 151",
+            met: "below = 230",
+            words: "–224.5)",
+            records: &runs_with_wrong_opinions,
+        },
+        Case {
+            metric: "detection_s_mean",
+            unmet: "below = \"20s\"",
+            met: "below = \"23s\"",
+            words: "–22.46)",
+            records: &runs_with_crashes,
+        },
+        Case {
+            metric: "detection_s_mean",
+            unmet: "above = \"19s\"",
+            met: "above = \"16s\"",
+            words: "19.84 s (17.",
+            records: &runs_with_crashes,
+        },
+        Case {
+            metric: "detection_s_p50",
+            unmet: "below = \"21s\"",
+            met: "below = \"26s\"",
+            words: "–23)",
+            records: &runs_with_crashes,
+        },
+        Case {
+            metric: "detection_s_p90",
+            unmet: "above = \"27s\"",
+            met: "above = \"20s\"",
+            words: "28 s (26",
+            records: &runs_with_crashes,
+        },
+        Case {
+            metric: "queued_share",
+            unmet: "below = 0.121",
+            met: "below = 0.2",
+            words: "–0.1697)",
+            records: &waiting,
+        },
+        Case {
+            metric: "queue_wait_s_mean",
+            unmet: "below = \"121ms\"",
+            met: "below = \"200ms\"",
+            words: "–169.7)",
+            records: &waiting,
+        },
+        Case {
+            metric: "load_imbalance",
+            unmet: "above = 1.3",
+            met: "above = 0.5",
+            words: "1.32 (0.7735–",
+            records: &waiting,
+        },
+        Case {
+            metric: "queue_wait_s_max",
+            unmet: "above = \"1s\"",
+            met: "above = \"900ms\"",
+            words: "; 1 s",
+            records: &waiting,
+        },
     ] {
-        let (no, yes) = (check(metric, unmet, records), check(metric, met, records));
-        let says =
-            |expectation_result: &ExpectationResult| expectation_result.text().contains(words);
+        let no = check(metric, unmet, records);
+        let yes = check(metric, met, records);
+        let says = |result: &ExpectationResult| result.text().contains(words);
         if no.is_met() || !yes.is_met() || !says(&no) || !says(&yes) {
             wrong.push(format!("{words}\n  {}\n  {}", no.text(), yes.text()));
         }
@@ -222,9 +282,9 @@ fn totals_are_compared_without_an_interval() {
     let run = [run_with_detections([1, 2, 3])];
     for (bound, met) in [("below = 4", true), ("below = 3", false), ("above = 2, below = 4", true)]
     {
-        let expectation_result = check("crashes", bound, &run);
-        assert_eq!(expectation_result.is_met(), met, "{}", expectation_result.text());
-        assert!(expectation_result.text().ends_with("; 3"), "{}", expectation_result.text());
+        let result = check("crashes", bound, &run);
+        assert_eq!(result.is_met(), met, "{}", result.text());
+        assert!(result.text().ends_with("; 3"), "{}", result.text());
     }
 }
 
@@ -277,13 +337,9 @@ fn expectations_with_two_bounds_use_both_interval_ends() {
         ("above = \"16s\", below = \"20s\"", false),
         ("above = \"19s\", below = \"23s\"", false),
     ] {
-        let expectation_result = check("detection_s_mean", bound, &runs_with_crashes);
-        assert_eq!(expectation_result.is_met(), met, "{}", expectation_result.text());
-        assert!(
-            expectation_result.result.starts_with("19.84 s (17."),
-            "{}",
-            expectation_result.text()
-        );
+        let result = check("detection_s_mean", bound, &runs_with_crashes);
+        assert_eq!(result.is_met(), met, "{}", result.text());
+        assert!(result.result.starts_with("19.84 s (17."), "{}", result.text());
     }
 }
 
@@ -328,9 +384,9 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
             "there is nothing to measure, because it never happened or cannot",
         ),
     ] {
-        let expectation_result = check(metric, bound, &quiet_run);
-        assert_eq!(expectation_result.is_met(), met, "{}", expectation_result.text());
-        assert!(expectation_result.text().contains(words), "{}", expectation_result.text());
+        let result = check(metric, bound, &quiet_run);
+        assert_eq!(result.is_met(), met, "{}", result.text());
+        assert!(result.text().contains(words), "{}", result.text());
     }
 }
 
@@ -390,12 +446,8 @@ fn missing_interval_ends_fail_with_advice() {
         ("false_downtime_s", "below = 1000", "one run gives no interval", &single_run),
         ("messages_per_s", "below = 1000", "one run gives no interval", &single_run),
     ] {
-        let expectation_result = check(metric, bound, records);
-        assert!(
-            !expectation_result.is_met() && expectation_result.text().contains(words),
-            "{}",
-            expectation_result.text()
-        );
+        let result = check(metric, bound, records);
+        assert!(!result.is_met() && result.text().contains(words), "{}", result.text());
     }
     assert!(
         check("wrong_opinions", "below = 12", &single_run).is_met(),

@@ -4,22 +4,22 @@
 use std::io;
 
 use hbsim_base::units::{Span, TimeRange};
-use hbsim_sim::results::{Cause, RunRecord, RunSink, WrongOpinion};
+use hbsim_sim::results::{Cause, RunRecord, RunSink};
 use hbsim_sim::scenario::Scenario;
 
 /// Wrong opinions and messages of several runs per time bin.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ChartData {
     /// The length of a bin.
-    pub(in crate::answers) bin_width: Span,
+    pub(super) bin_width: Span,
     /// The end of the warm-up.
     from: Span,
     /// The duration of a run.
     duration: Span,
     /// The number of wrong opinions that began in each bin, by cause.
-    pub(in crate::answers) wrong_opinions: Vec<[u64; Cause::ALL.len()]>,
+    pub(super) wrong_opinions: Vec<[u64; Cause::ALL.len()]>,
     /// The messages of all runs by bin and kind; zero if they were not counted per second.
-    pub(in crate::answers) messages: Vec<Vec<u64>>,
+    pub(super) messages: Vec<Vec<u64>>,
 }
 
 /// The maximum number of bins.
@@ -44,46 +44,32 @@ impl ChartData {
             from: scenario.warmup,
             duration,
             wrong_opinions: vec![[0; Cause::ALL.len()]; bins],
-
             messages: vec![vec![0; scenario.topology.message_kinds().len()]; bins],
         }
     }
 
-    fn add_wrong_opinion(&mut self, &WrongOpinion { start, cause, .. }: &WrongOpinion) {
-        let last = self.wrong_opinions.len() - 1;
-        let bin = (start.since_start().nanos() / self.bin_width.nanos()) as usize;
-        self.wrong_opinions[bin.min(last)][cause as usize] += 1;
+    /// The bin of a time since the start of the run.
+    fn bin_at(&self, time: Span) -> usize {
+        let bin = (time.nanos() / self.bin_width.nanos()) as usize;
+        bin.min(self.wrong_opinions.len() - 1)
     }
 
-    /// Adds the messages of a run, which were counted for each second.
-    fn add_messages(&mut self, by_second: &[Vec<u64>]) {
-        let bins = self.wrong_opinions.len();
-        for (second, counts) in (0..).zip(by_second) {
-            let bin = (second * Span::SECOND.nanos() / self.bin_width.nanos()) as usize;
-            self.messages[bin.min(bins - 1)]
-                .iter_mut()
-                .zip(counts)
-                .for_each(|(sum, count)| *sum += count);
-        }
-    }
-
-    /// The bins that count, with their numbers, and with their start and end in seconds.
-    pub(in crate::answers) fn bins(&self) -> impl Iterator<Item = (usize, TimeRange)> {
-        let ends = |number: usize| {
-            let begin = self.bin_width.times(number as u64);
-            TimeRange {
-                from: begin.max(self.from),
-                until: (begin + self.bin_width).min(self.duration),
+    /// The bins after the warm-up, with their numbers, and with their start and end in seconds.
+    pub(super) fn bins(&self) -> Vec<(usize, TimeRange)> {
+        let mut bins = Vec::new();
+        for number in 0..self.wrong_opinions.len() {
+            let start = self.bin_width.times(number as u64);
+            let from = start.max(self.from);
+            let until = (start + self.bin_width).min(self.duration);
+            if from < until {
+                bins.push((number, TimeRange { from: from.seconds(), until: until.seconds() }));
             }
-        };
-        let all = (0..self.wrong_opinions.len()).map(move |number| (number, ends(number)));
-        all.filter(|(_, bin)| bin.from < bin.until).map(|(number, bin)| {
-            (number, TimeRange { from: bin.from.seconds(), until: bin.until.seconds() })
-        })
+        }
+        bins
     }
 
     /// The number of wrong opinions whose start is known.
-    pub(in crate::answers) fn wrong_opinion_count(&self) -> u64 {
+    pub(super) fn wrong_opinion_count(&self) -> u64 {
         self.wrong_opinions.iter().flatten().sum()
     }
 }
@@ -91,23 +77,31 @@ impl ChartData {
 impl RunSink for ChartData {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
         for wrong_opinion in &record.outcome.wrong_opinions {
-            self.add_wrong_opinion(wrong_opinion);
+            let bin = self.bin_at(wrong_opinion.start.since_start());
+            self.wrong_opinions[bin][wrong_opinion.cause as usize] += 1;
         }
 
-        self.add_messages(&record.traffic.by_second);
-
+        for (second, counts) in (0..).zip(&record.traffic.by_second) {
+            let bin = self.bin_at(Span::from_secs(second));
+            for (sum, count) in self.messages[bin].iter_mut().zip(counts) {
+                *sum += count;
+            }
+        }
         Ok(())
     }
 }
 
-const DAY: Span = Span::from_secs(86_400);
+pub(super) const DAY: Span = Span::from_secs(86_400);
 
 /// The shortest round bin width that divides `duration` into at most `max_bins` bins.
-pub(in crate::answers) fn round_bin_width(duration: Span, max_bins: u64) -> Span {
+fn round_bin_width(duration: Span, max_bins: u64) -> Span {
     let min_nanos = duration.nanos().div_ceil(max_bins);
-    let round = BIN_WIDTHS_MS.into_iter().map(|ms| Span::from_nanos(ms * 1_000_000));
-    let days = |nanos: u64| DAY.times(nanos.div_ceil(DAY.nanos()));
-    round.into_iter().find(|width| width.nanos() >= min_nanos).unwrap_or_else(|| days(min_nanos))
+    let whole_days = DAY.times(min_nanos.div_ceil(DAY.nanos()));
+    BIN_WIDTHS_MS
+        .into_iter()
+        .map(Span::from_millis)
+        .find(|width| width.nanos() >= min_nanos)
+        .unwrap_or(whole_days)
 }
 
 #[cfg(test)]

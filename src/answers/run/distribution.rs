@@ -1,6 +1,6 @@
 //! Converts samples to a histogram or a cumulative distribution.
 
-use hbsim_base::statistics::{Interval, PooledSamples};
+use hbsim_base::statistics::PooledSamples;
 use hbsim_report::chart::StackedBar;
 
 use crate::answers::charts::round_for_chart;
@@ -9,78 +9,92 @@ use crate::answers::charts::round_for_chart;
 const RESOLUTION: f64 = 400.0;
 /// The number of quantiles from which the confidence band is made.
 const QUANTILE_COUNT: u32 = 60;
+/// The limits for the number of bars in a histogram.
+const MIN_BARS: usize = 7;
+const MAX_BARS: usize = 28;
 
 /// The cumulative distribution of `sorted` values as a step curve. Steps that are too small to be
 /// seen are merged, so the curve has at most about 2 × [`RESOLUTION`] points.
 /// If some values are infinite, the curve ends below 1.
-pub(in crate::answers) fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
+pub(super) fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
     let total = sorted.len();
     let sorted = &sorted[..sorted.partition_point(|value| value.is_finite())];
     let (Some(first), Some(last)) = (sorted.first(), sorted.last()) else {
         return Vec::new();
     };
+
     let width = (last - first) / RESOLUTION;
     let mut points = vec![[round_for_chart(*first), 0.0]];
     let mut count = 0;
-    let mut values = sorted.iter().peekable();
-    while let Some(value) = values.next() {
-        count += 1;
-        // Equal values become one step.
-        if values.peek() == Some(&value) {
-            continue;
-        }
+    for equal_values in sorted.chunk_by(f64::eq) {
+        let value = equal_values[0];
+        count += equal_values.len();
         let share = count as f64 / total as f64;
-        let [x, y] = points[points.len() - 1];
-        let is_seen = value - x >= width || share - y >= 1.0 / RESOLUTION;
-        if is_seen || values.peek().is_none() || points.len() == 1 {
-            points.push([round_for_chart(*value), round_for_chart(share)]);
+
+        let [last_x, last_y] = points[points.len() - 1];
+        let is_visible = value - last_x >= width || share - last_y >= 1.0 / RESOLUTION;
+        let is_first_or_last = points.len() == 1 || count == sorted.len();
+        if is_visible || is_first_or_last {
+            points.push([round_for_chart(value), round_for_chart(share)]);
         }
     }
     points
 }
 
 /// The histogram of `sorted` values, which must not all be equal. More values get more bars.
-pub(in crate::answers) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
+pub(super) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
     let (Some(min), Some(max)) = (sorted.first(), sorted.last()) else { return Vec::new() };
-    let count = (sorted.len().isqrt() / 2).clamp(7, 28);
+    let count = (sorted.len().isqrt() / 2).clamp(MIN_BARS, MAX_BARS);
     let width = (max - min) / count as f64;
+
     let edge = |number: usize| round_for_chart(min + width * number as f64);
     let mut bars: Vec<StackedBar> = (0..count)
         .map(|bar| StackedBar { from: edge(bar), until: edge(bar + 1), heights: vec![0.0] })
         .collect();
     for value in sorted {
-        bars[(((value - min) / width) as usize).min(count - 1)].heights[0] += 1.0;
+        let bar = ((value - min) / width) as usize;
+        bars[bar.min(count - 1)].heights[0] += 1.0;
     }
     bars
 }
 
 /// The 95 % confidence band of the distribution. It comes from the intervals of the quantiles,
-/// which account for differences between runs.
-pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<[f64; 3]> {
-    let levels = (1..QUANTILE_COUNT).map(|number| f64::from(number) / f64::from(QUANTILE_COUNT));
-    let known: Vec<(f64, Interval)> =
-        levels.filter_map(|level| Some((level, pooled.quantile(level)?.interval?))).collect();
-    let mut points: Vec<f64> = known.iter().flat_map(|(_, ends)| [ends.low, ends.high]).collect();
-    points.retain(|position| position.is_finite());
+/// which account for differences between runs. Each point is `[value, low share, high share]`.
+pub(super) fn confidence_band(pooled: &PooledSamples) -> Vec<[f64; 3]> {
+    // The band has a step at both ends of the interval of each quantile.
+    let mut intervals = Vec::new();
+    let mut steps = Vec::new();
+    for number in 1..QUANTILE_COUNT {
+        let level = f64::from(number) / f64::from(QUANTILE_COUNT);
+        if let Some(quantile) = pooled.quantile(level)
+            && let Some(interval) = quantile.interval
+        {
+            intervals.push((level, interval));
+            steps.extend([interval.low, interval.high]);
+        }
+    }
+    steps.retain(|step| step.is_finite());
+
     // The curve ends at the first and the last value, and so does the band.
     if let (Some(first), Some(last)) = (pooled.quantile(0.0), pooled.quantile(1.0)) {
-        points.iter_mut().for_each(|position| *position = position.clamp(first.value, last.value));
+        for step in &mut steps {
+            *step = step.clamp(first.value, last.value);
+        }
     }
-    points.sort_unstable_by(f64::total_cmp);
-    points.dedup();
-    let at = |position: f64| {
-        let low = known
-            .iter()
-            .rev()
-            .find(|(_, ends)| ends.high <= position)
-            .map_or(0.0, |(level, _)| *level);
-        // The band holds up to the next position, so an interval that ends here no longer limits
-        // it.
-        let high =
-            known.iter().find(|(_, ends)| ends.low > position).map_or(1.0, |(level, _)| *level);
-        [position, low, high].map(round_for_chart)
-    };
-    points.into_iter().map(at).collect()
+    steps.sort_unstable_by(f64::total_cmp);
+    steps.dedup();
+
+    // From one step to the next, the share lies between the levels of two quantiles: the last
+    // that is surely below, and the first that is surely above.
+    let mut band = Vec::new();
+    for step in steps {
+        let below = intervals.iter().rfind(|(_, interval)| interval.high <= step);
+        let above = intervals.iter().find(|(_, interval)| interval.low > step);
+        let low = below.map_or(0.0, |(level, _)| *level);
+        let high = above.map_or(1.0, |(level, _)| *level);
+        band.push([step, low, high].map(round_for_chart));
+    }
+    band
 }
 
 #[cfg(test)]
@@ -132,7 +146,8 @@ mod tests {
         };
         let widest =
             |band: &[[f64; 3]]| band.iter().map(|[_, low, high]| high - low).fold(0.0, f64::max);
-        let (few, many) = (confidence_band(&uniform(10)), confidence_band(&uniform(1000)));
+        let few = confidence_band(&uniform(10));
+        let many = confidence_band(&uniform(1000));
         assert!(widest(&many) < widest(&few) / 3.0, "{} {}", widest(&many), widest(&few));
         // The band must contain the shares just below and just above each value.
         for (count, band) in [(10, few), (1000, many)] {

@@ -17,86 +17,86 @@ const MAX_BARS: usize = 6;
 /// A timeout that grows by at most this share is only slightly longer.
 const SLIGHTLY: f64 = 0.1;
 
-impl RunReport<'_> {
-    /// The false positives of all runs, the shortest first.
-    fn false_positives_by_duration(&self) -> Vec<((DurationClass, Option<Cause>), u64)> {
-        let mut counts = BTreeMap::new();
-        for run in self.records {
-            for (&(duration, cause), count) in &run.outcome.false_positives_by_duration {
-                let cause = self.scenario.knows_causes().then_some(cause);
-                *counts.entry((duration, cause)).or_default() += count;
-            }
+/// Counts the false positives of all runs by their duration and, if it is known, their cause.
+fn false_positives_by_duration(
+    report: &RunReport<'_>,
+) -> BTreeMap<(DurationClass, Option<Cause>), u64> {
+    let mut counts = BTreeMap::new();
+    for run in report.records {
+        for (&(duration, cause), count) in &run.outcome.false_positives_by_duration {
+            let cause = report.scenario.knows_causes().then_some(cause);
+            *counts.entry((duration, cause)).or_default() += count;
         }
-        Vec::from_iter(counts)
+    }
+    counts
+}
+
+/// A bar for each duration and cause, if there are false positives. The rarest share a bar.
+pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
+    let mut counts = Vec::from_iter(false_positives_by_duration(report));
+    let all: f64 = counts.iter().map(|(_, count)| *count as f64).sum();
+    let mut others = 0;
+    if counts.len() > MAX_BARS {
+        counts.sort_by_key(|(_, count)| Reverse(*count));
+        others = counts.drain(MAX_BARS - 1..).map(|(_, count)| count).sum();
+        counts.sort();
     }
 
-    /// A bar for each duration and cause, if there are false positives. The rarest share a bar.
-    pub(super) fn durations_chart(&self) -> Option<Chart> {
-        let mut counts = self.false_positives_by_duration();
-        let all: f64 = counts.iter().map(|(_, count)| *count as f64).sum();
-        let mut others = 0;
-        if counts.len() > MAX_BARS {
-            counts.sort_by_key(|(_, count)| Reverse(*count));
-            others = counts.drain(MAX_BARS - 1..).map(|(_, count)| count).sum();
-            counts.sort();
-        }
-
-        let bar = |name: String, group: &str, count: u64| ErrorBar {
-            name,
-            group: group.to_owned(),
-            value: round_for_chart(count as f64 / all),
-            ..ErrorBar::default()
-        };
-        let mut bars = Vec::new();
-        for ((duration, cause), count) in counts {
-            let duration = duration_text(duration);
-            bars.push(match cause.map(|cause| CAUSES[cause as usize]) {
-                Some((cause, ..)) => bar(format!("{duration} ({cause})"), cause, count),
-                None => bar(duration, "", count),
-            });
-        }
-        if others > 0 {
-            bars.push(bar("all others".to_owned(), "others", others));
-        }
-
-        let largest = bars.iter().max_by(|one, other| one.value.total_cmp(&other.value))?;
-        let and_why = if self.scenario.knows_causes() { ", and why" } else { "" };
-        Some(Chart::new(
-            "durations",
-            format!("How long were living nodes marked down{and_why}?"),
-            format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
-            Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
-        ))
+    let bar = |name: String, group: &str, count: u64| ErrorBar {
+        name,
+        group: group.to_owned(),
+        value: round_for_chart(count as f64 / all),
+        ..ErrorBar::default()
+    };
+    let mut bars = Vec::new();
+    for ((duration, cause), count) in counts {
+        let duration = duration_text(duration);
+        bars.push(match cause.map(|cause| CAUSES[cause as usize].name) {
+            Some(cause) => bar(format!("{duration} ({cause})"), cause, count),
+            None => bar(duration, "", count),
+        });
+    }
+    if others > 0 {
+        bars.push(bar("all others".to_owned(), "others", others));
     }
 
-    /// Says so if the heartbeat that would have prevented most false positives only just came late.
-    pub(super) fn longer_timeout_hint(&self) -> Option<String> {
-        let scenario = self.scenario;
-        let brief = DurationClass::UpTo(scenario.timeout().shortest()?.scaled(SLIGHTLY));
-        let mut near_misses = 0.0;
-        for ((duration, cause), count) in self.false_positives_by_duration() {
-            // After its own pause, an observer corrects itself at once, however late it is.
-            if duration <= brief && cause != Some(Cause::ObserverPause) {
-                near_misses += count as f64;
-            }
-        }
-        // A student is to find that without help.
-        if 2.0 * near_misses <= self.total(Metric::FalsePositives)
-            || scenario.is_exercise()
-            || !scenario.knows_causes()
-        {
-            return None;
-        }
+    let largest = bars.iter().max_by(|one, other| one.value.total_cmp(&other.value))?;
+    let and_why = if report.scenario.knows_causes() { ", and why" } else { "" };
+    Some(Chart::new(
+        "durations",
+        format!("How long were living nodes marked down{and_why}?"),
+        format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
+        Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
+    ))
+}
 
-        let of_system =
-            scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
-        let key = of_system.map_or(scenario.timeout_key().0, |parameter| &parameter.name);
-        Some(format!(
-            "Most were very brief, so a slightly longer timeout may avoid them.\n\
-             Raise {key}, or try other values with:\n{}",
-            self.sweep_command
-        ))
+/// Says so if the heartbeat that would have prevented most false positives only just came late.
+pub(super) fn longer_timeout_hint(report: &RunReport<'_>) -> Option<String> {
+    let scenario = report.scenario;
+    // In an exercise, the student is to find the remedy without help.
+    if scenario.is_exercise() || !scenario.knows_causes() {
+        return None;
     }
+
+    let brief = DurationClass::UpTo(scenario.timeout().shortest()?.scaled(SLIGHTLY));
+    let mut near_misses = 0.0;
+    for ((duration, cause), count) in false_positives_by_duration(report) {
+        // After its own pause, an observer corrects itself at once, however late it is.
+        if duration <= brief && cause != Some(Cause::ObserverPause) {
+            near_misses += count as f64;
+        }
+    }
+    if 2.0 * near_misses <= report.total(Metric::FalsePositives) {
+        return None;
+    }
+
+    let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
+    let key = parameter.map_or(scenario.timeout_key().0, |parameter| &parameter.name);
+    Some(format!(
+        "Most were very brief, so a slightly longer timeout may avoid them.\n\
+         Raise {key}, or try other values with:\n{}",
+        report.sweep_command
+    ))
 }
 
 /// `10 ms to 100 ms`

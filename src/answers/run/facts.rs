@@ -3,247 +3,391 @@
 use hbsim_base::units::{
     byte_rate, counted, format_number, how_often_at_most, percent, short_duration, short_number,
 };
+use hbsim_sim::model::SilentRegion;
 use hbsim_sim::results::{FLAP_WITHIN, Metric};
 
 use super::RunReport;
+use crate::answers::causes::FAILURE_CAUSES;
 use crate::answers::charts::{differ, upper_bound};
+use crate::answers::clients::{availability_text, request_count};
 use crate::answers::setup::{message_size_text, runs_text};
 use crate::answers::uncertainty::format_estimate;
 
-impl RunReport<'_> {
-    /// The figures that apply to this scenario, with their names.
-    pub(super) fn facts(&self) -> Vec<(String, String)> {
-        let scenario = self.scenario;
-        let if_any = |metric| Some(self.total(metric)).filter(|total| *total > 0.0);
-        let per_run = |metric| if_any(metric).map(|total| short_number(total / self.runs()));
-        let dropped = if_any(Metric::MessagesDropped)
-            .map(|total| percent(total / self.total(Metric::MessagesSent)));
+/// The figures that apply to this scenario, with their names.
+pub(super) fn facts(report: &RunReport<'_>) -> Vec<(String, String)> {
+    let scenario = report.scenario;
+    let facts = [
+        ("detection time", Some(detection_fact(report))),
+        ("observers", observers_fact(report)),
+        ("already down", already_down_fact(report)),
+        ("false positives", Some(false_positive_fact(report))),
+        ("wrong opinions", wrong_opinions_fact(report)),
+        ("false downtime", false_downtime_fact(report)),
+        ("split brain", split_brain_fact(report)),
+        ("leader", leaders_fact(report)),
+        ("elections", elections_fact(report)),
+        ("leaves", leaves_fact(report)),
+        ("joins", membership_fact(report, Metric::Joins, Metric::JoinMean)),
+        ("restarts", restarts_fact(report)),
+        ("failover time", failover_fact(report)),
+        ("failed requests", failed_requests_fact(report)),
+        ("writes", writes_fact(report)),
+        ("collapse", collapse_fact(report)),
+        ("unmonitored", unmonitored_fact(report)),
+        ("silent regions", silence_fact(report)),
+        ("flaps", flaps_fact(report)),
+        ("overload", overload_fact(report)),
+        ("cost", cost_fact(report)),
+        ("message size", message_size_text(scenario)),
+        ("between regions", regions_fact(report)),
+        ("simulated", Some(runs_text(scenario, report.summary.replications))),
+        ("followed", followed_fact(report)),
+        ("changed", changes(report)),
+    ];
+    facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
+}
 
-        // Without a false positive, a living node is only marked down between its restart and its
-        // first heartbeat.
-        let has_restarts =
-            self.total(Metric::Crashes) + self.total(Metric::Leaves) + self.total(Metric::Joins)
-                > 0.0;
-        let reason = if self.total(Metric::FalsePositives) == 0.0 && has_restarts {
-            ", until restarted nodes are marked up"
+/// The mean of a metric over the runs as text, unless it is zero.
+fn per_run_if_any(report: &RunReport<'_>, metric: Metric) -> Option<String> {
+    let mean = report.per_run(metric);
+    (mean > 0.0).then(|| short_number(mean))
+}
+
+fn detection_fact(report: &RunReport<'_>) -> String {
+    let Some(mean) = report.summary.estimate(Metric::DetectionMean) else {
+        let reason = if report.total(Metric::Unnoticed) > 0.0 {
+            "none, because no crash was noticed"
+        } else if report.total(Metric::AlreadyDead) > 0.0 {
+            "none, because no node that crashed was still trusted"
         } else {
-            ""
+            "no crash to detect"
         };
+        return reason.to_owned();
+    };
 
-        // With elections, another row tells of two leaders.
-        let split_brain =
-            if_any(Metric::SplitBrain).filter(|_| !scenario.topology_properties().elects_leader);
-        let at_least = if self.is_sample() { "at least " } else { "" };
-
-        let facts = [
-            ("detection time", Some(self.detection_fact())),
-            ("observers", self.observers_fact()),
-            (
-                "already down",
-                if_any(Metric::AlreadyDead).map(|count| {
-                    format!("{} of a node that was marked down before", counted(count, "crash"))
-                }),
-            ),
-            ("false positives", Some(self.false_positive_fact())),
-            ("wrong opinions", self.wrong_opinions_fact()),
-            (
-                "false downtime",
-                per_run(Metric::FalseDowntime)
-                    .map(|time| format!("{time} node-seconds per run{reason}")),
-            ),
-            (
-                "split brain",
-                split_brain.map(|total| format!("{at_least}{}", self.time_per_fault(total))),
-            ),
-            ("leader", self.leaders_fact()),
-            ("elections", self.elections_fact()),
-            ("leaves", self.leaves_fact()),
-            ("joins", self.membership_fact(Metric::Joins, Metric::JoinMean)),
-            ("restarts", self.restarts_fact()),
-            ("failover time", self.failover_fact()),
-            ("failed requests", self.failed_requests_fact()),
-            ("writes", self.writes_fact()),
-            ("collapse", self.collapse_fact()),
-            (
-                "unmonitored",
-                per_run(Metric::Unmonitored)
-                    .map(|time| format!("{time} node-seconds per run without an observer")),
-            ),
-            ("silent regions", self.silence_fact()),
-            ("flaps", self.flaps_fact()),
-            ("overload", dropped.map(|share| format!("full queues drop {share} of the messages"))),
-            ("cost", self.cost_fact()),
-            ("message size", message_size_text(scenario)),
-            ("between regions", self.regions_fact()),
-            ("simulated", Some(runs_text(scenario, self.summary.replications))),
-            ("followed", self.followed_fact()),
-            ("changed", self.changes()),
-        ];
-        facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
+    if report.total(Metric::Pending) == report.total(Metric::Crashes) {
+        return "unknown, because each run ends before a detection".to_owned();
     }
 
-    fn detection_fact(&self) -> String {
-        let Some(mean) = self.summary.estimate(Metric::DetectionMean) else {
-            let reason = if self.total(Metric::Unnoticed) > 0.0 {
-                "none, because no crash was noticed"
-            } else if self.total(Metric::AlreadyDead) > 0.0 {
-                "none, because no node that crashed was still trusted"
-            } else {
-                "no crash to detect"
-            };
-            return reason.to_owned();
-        };
-
-        if self.total(Metric::Pending) == self.total(Metric::Crashes) {
-            return "unknown, because each run ends before a detection".to_owned();
-        }
-
-        let mut parts = Vec::new();
-        if mean.value.is_finite() {
-            parts.push(format!("mean {}", format_estimate(mean, short_duration)));
-        }
-        for (quantile, metric) in [
-            ("p50", Metric::DetectionP50),
-            ("p99", Metric::DetectionP99),
-            ("max", Metric::DetectionMax),
-        ] {
-            parts.extend(
-                self.value(metric).map(|time| format!("{quantile} {}", short_duration(time))),
-            );
-        }
-        parts.join(", ")
+    let mut parts = Vec::new();
+    if mean.value.is_finite() {
+        parts.push(format!("mean {}", format_estimate(mean, short_duration)));
     }
+    for (quantile, metric) in [
+        ("p50", Metric::DetectionP50),
+        ("p99", Metric::DetectionP99),
+        ("max", Metric::DetectionMax),
+    ] {
+        if let Some(time) = report.value(metric) {
+            parts.push(format!("{quantile} {}", short_duration(time)));
+        }
+    }
+    parts.join(", ")
+}
 
-    fn false_positive_fact(&self) -> String {
-        let count = self.total(Metric::FalsePositives);
-        let (runs, rate) = (counted(self.runs(), "run"), self.false_positive_rate());
-        let Some(per_run) =
-            self.summary.shown(Metric::FalsePositivesPerRun).filter(|_| count > 0.0)
-        else {
-            return rate.map_or(format!("0 in {runs}"), |rate| {
-                let limit = how_often_at_most(upper_bound(rate));
-                format!("0 in {}: {limit} per node", self.node_days())
-            });
-        };
-        let per_run = match per_run.interval {
-            None => format!("{} in every run", format_number(per_run.value)),
-            Some(_) if self.records.len() == 1 => {
-                format!("{} in 1 run", format_estimate(per_run, format_number))
-            }
-            Some(_) => format!("{} per run", format_estimate(per_run, short_number)),
-        };
-        let (at_start, count) =
-            (self.total(Metric::FalsePositivesAtStart), self.recurring_false_positives());
-        let per_run = match at_start {
-            0.0 => per_run,
-            _ if count == 0.0 => return format!("{per_run}, all at the start"),
-            _ => format!(
-                "{per_run}, {} of them at the start",
-                percent(at_start / (at_start + count))
-            ),
-        };
-        let Some(rate) = rate else { return per_run };
+fn false_positive_fact(report: &RunReport<'_>) -> String {
+    let rate = report.false_positive_rate();
+    let per_run = match report.summary.shown(Metric::FalsePositivesPerRun) {
+        Some(per_run) if report.total(Metric::FalsePositives) > 0.0 => per_run,
+        _ => {
+            let Some(rate) = rate else { return format!("0 in {}", counted(report.runs(), "run")) };
+            let limit = how_often_at_most(upper_bound(rate));
+            return format!("0 in {}: {limit} per node", report.node_days());
+        }
+    };
+
+    let mut text = match per_run.interval {
+        None => format!("{} in every run", format_number(per_run.value)),
+        Some(_) if report.records.len() == 1 => {
+            format!("{} in 1 run", format_estimate(per_run, format_number))
+        }
+        Some(_) => format!("{} per run", format_estimate(per_run, short_number)),
+    };
+
+    // False positives at the start of a run are no part of the rate.
+    let at_start = report.total(Metric::FalsePositivesAtStart);
+    if at_start > 0.0 {
+        let later = report.recurring_false_positives();
+        if later == 0.0 {
+            return text + ", all at the start";
+        }
+        text += &format!(", {} of them at the start", percent(at_start / (at_start + later)));
+    }
+    if let Some(rate) = rate {
         let others = if at_start > 0.0 { "the others " } else { "" };
-        format!("{per_run}, {others}{} per node-day", short_number(rate.value))
+        text += &format!(", {others}{} per node-day", short_number(rate.value));
+    }
+    text
+}
+
+/// When the first and the last observer know of a crash, if these times differ.
+fn observers_fact(report: &RunReport<'_>) -> Option<String> {
+    let first = report.value(Metric::DetectionFirstMean)?;
+    let all = report.value(Metric::DetectionAllMean)?;
+    if !differ(first, all) || report.scenario.topology_properties().elects_leader {
+        return None;
+    }
+    let last = match all {
+        f64::INFINITY => "some crashes never become known to all".to_owned(),
+        _ => format!("the last after {}", short_duration(all)),
+    };
+    Some(format!("the first knows after {} on average, {last}", short_duration(first)))
+}
+
+fn already_down_fact(report: &RunReport<'_>) -> Option<String> {
+    let count = report.total(Metric::AlreadyDead);
+    (count > 0.0)
+        .then(|| format!("{} of a node that was marked down before", counted(count, "crash")))
+}
+
+fn false_downtime_fact(report: &RunReport<'_>) -> Option<String> {
+    let mut text = per_run_if_any(report, Metric::FalseDowntime)? + " node-seconds per run";
+
+    // Without a false positive, a living node is only marked down between its restart and its
+    // first heartbeat.
+    let restarts =
+        report.total(Metric::Crashes) + report.total(Metric::Leaves) + report.total(Metric::Joins);
+    if restarts > 0.0 && report.total(Metric::FalsePositives) == 0.0 {
+        text += ", until restarted nodes are marked up";
+    }
+    Some(text)
+}
+
+fn split_brain_fact(report: &RunReport<'_>) -> Option<String> {
+    let total = report.total(Metric::SplitBrain);
+    let properties = report.scenario.topology_properties();
+    // With elections, another row tells of two leaders.
+    if total == 0.0 || properties.elects_leader {
+        return None;
+    }
+    let at_least = if properties.speed.follows_sample { "at least " } else { "" };
+    Some(format!("{at_least}{}", report.time_per_fault(total)))
+}
+
+fn unmonitored_fact(report: &RunReport<'_>) -> Option<String> {
+    Some(per_run_if_any(report, Metric::Unmonitored)? + " node-seconds per run without an observer")
+}
+
+fn overload_fact(report: &RunReport<'_>) -> Option<String> {
+    let share = report.total(Metric::MessagesDropped) / report.total(Metric::MessagesSent);
+    (share > 0.0).then(|| format!("full queues drop {} of the messages", percent(share)))
+}
+
+fn leaves_fact(report: &RunReport<'_>) -> Option<String> {
+    let mut text = membership_fact(report, Metric::Leaves, Metric::LeaveMean)?;
+    if let Some(unnoticed) = per_run_if_any(report, Metric::UnnoticedLeaves) {
+        text += &format!("; the cluster does not notice {unnoticed} of them");
+    }
+    Some(text)
+}
+
+/// How many leaves or joins a run has, and how soon the cluster knows of one.
+fn membership_fact(report: &RunReport<'_>, count: Metric, time: Metric) -> Option<String> {
+    let mut text = per_run_if_any(report, count)? + " per run";
+    if let Some(time) = report.summary.estimate(time) {
+        text += &format!(", known after {}", format_estimate(time, short_duration));
+    }
+    Some(text)
+}
+
+/// Single observers may act on their opinions, even if the cluster does not.
+fn wrong_opinions_fact(report: &RunReport<'_>) -> Option<String> {
+    let per_run = report.per_run(Metric::WrongOpinions);
+    (per_run > report.per_run(Metric::FalsePositives)).then(|| {
+        format!("{} per run: one observer considers a living node dead", short_number(per_run))
+    })
+}
+
+/// How many nodes stood for all, if the tables only had a sample.
+fn followed_fact(report: &RunReport<'_>) -> Option<String> {
+    let nodes = report.summary.estimate(Metric::FollowedNodes)?.value.round();
+    Some(format!(
+        "{nodes} of {} nodes per run: all that crash, and a sample for the false positives; \
+         --set topology.follow=all follows all",
+        report.scenario.cluster().members
+    ))
+}
+
+/// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
+fn flaps_fact(report: &RunReport<'_>) -> Option<String> {
+    if report.total(Metric::Flaps) <= report.total(Metric::WrongOpinions)
+        || report.total(Metric::Elections) > 0.0
+    {
+        return None;
+    }
+    Some(format!(
+        "{} per run: an observer marks a node down again within {}",
+        short_number(report.per_run(Metric::Flaps)),
+        short_duration(FLAP_WITHIN.seconds())
+    ))
+}
+
+fn elections_fact(report: &RunReport<'_>) -> Option<String> {
+    let elections = report.value(Metric::Elections).filter(|count| *count > 0.0)?;
+    let unnecessary = match report.total(Metric::UnnecessaryElections) {
+        0.0 => "none".to_owned(),
+        count => percent(count / elections),
+    };
+    let per_run = short_number(elections / report.runs());
+    Some(format!("{per_run} per run, {unnecessary} of them while the leader is alive"))
+}
+
+/// How long the cluster has no leader, and how long it has two.
+fn leaders_fact(report: &RunReport<'_>) -> Option<String> {
+    let two = match report.value(Metric::TwoLeaders)? {
+        0.0 => "never two at once".to_owned(),
+        total => format!("two at once for {}", report.time_per_fault(total)),
+    };
+    Some(match leaderless_by_faults(report) {
+        0.0 => two,
+        total => format!("missing for {}; {two}", report.time_per_fault(total)),
+    })
+}
+
+/// The time without a leader. If only crashes can cause it, the first election is left out,
+/// because no crash has caused that election.
+fn leaderless_by_faults(report: &RunReport<'_>) -> f64 {
+    report.sum_over_runs(|run| {
+        let leadership = run.leadership();
+        let at_start =
+            if report.only_crashes_matter() { leadership.first_election_nanos } else { 0 };
+        leadership.leaderless_nanos.saturating_sub(at_start) as f64 / 1e9
+    })
+}
+
+fn collapse_fact(report: &RunReport<'_>) -> Option<String> {
+    // Where a backlog could make the cluster collapse, it is news that it does not.
+    if report.value(Metric::CollapsedRuns)? == 0.0 {
+        return Some("in no run".to_owned());
     }
 
-    /// When the first and the last observer know of a crash, if these times differ.
-    fn observers_fact(&self) -> Option<String> {
-        let first = self.value(Metric::DetectionFirstMean)?;
-        let all = self.value(Metric::DetectionAllMean)?;
-        if !differ(first, all) || self.scenario.topology_properties().elects_leader {
-            return None;
+    let start =
+        format_estimate(report.summary.estimate(Metric::CollapseStartMean)?, short_duration);
+    let length =
+        short_duration(report.total(Metric::Collapsed) / report.total(Metric::CollapsedRuns));
+    let at_least = if report.total(Metric::UnrecoveredRuns) > 0.0 { "at least " } else { "" };
+    let retries =
+        if report.scenario.clients?.retries > 0 { "; retries add to the load" } else { "" };
+    Some(format!(
+        "most requests fail from {start} on; it lasts {at_least}{length} on average{retries}"
+    ))
+}
+
+/// What became of the writes of an old leader, where it can have any. Conflicts are a finding.
+fn writes_fact(report: &RunReport<'_>) -> Option<String> {
+    if report.total(Metric::ConflictingWrites) > 0.0 {
+        return None;
+    }
+    let can_conflict =
+        report.scenario.clients?.need_leader() && report.total(Metric::FalsePositives) > 0.0;
+    match report.per_run(Metric::RejectedWrites) {
+        0.0 => can_conflict.then(|| "none conflict".to_owned()),
+        rejected => Some(format!(
+            "none conflict; fencing tokens reject {} late writes per run",
+            request_count(rejected)
+        )),
+    }
+}
+
+fn failover_fact(report: &RunReport<'_>) -> Option<String> {
+    let mut parts = Vec::new();
+    if let Some(mean) = report.summary.estimate(Metric::FailoverMean) {
+        let max = short_duration(report.value(Metric::FailoverMax)?);
+        parts.push(format!("mean {}, max {max}", format_estimate(mean, short_duration)));
+        if report.scenario.clients?.local_share > 0.0 {
+            parts.push("local clients stay with the old leader".to_owned());
         }
-        let last = match all {
-            f64::INFINITY => "some crashes never become known to all".to_owned(),
-            _ => format!("the last after {}", short_duration(all)),
-        };
-        Some(format!("the first knows after {} on average, {last}", short_duration(first)))
+    }
+    let unfinished = report.total(Metric::UnfinishedFailovers);
+    if unfinished > 0.0 {
+        let faults = counted(unfinished, "fault");
+        parts.push(format!("after {faults}, requests fail until the run ends"));
+    }
+    (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+fn failed_requests_fact(report: &RunReport<'_>) -> Option<String> {
+    let rate = report.scenario.clients?.rate;
+    let failed = report.summary.estimate(Metric::FailedRequests)?;
+    let retried = match report.total(Metric::RetriedRequests) {
+        0.0 => String::new(),
+        retried => format!("; {} per run need a retry", request_count(retried / report.runs())),
+    };
+    if failed.value == 0.0 {
+        return Some(format!("none at {rate}{retried}"));
     }
 
-    fn leaves_fact(&self) -> Option<String> {
-        let mut text = self.membership_fact(Metric::Leaves, Metric::LeaveMean)?;
-        let unnoticed = self.per_run(Metric::UnnoticedLeaves);
-        if unnoticed > 0.0 {
-            text += &format!("; the cluster does not notice {} of them", short_number(unnoticed));
+    let (estimate, period) = match report.summary.estimate(Metric::FailedRequestsPerMonth) {
+        Some(per_month) => (per_month, "month"),
+        None => (failed.scaled(1.0 / report.runs()), "run"),
+    };
+    let mut causes = String::new();
+    for cause in FAILURE_CAUSES {
+        let share = report.total(cause.metric) / failed.value;
+        // A smaller share would be written as 0 %.
+        if share >= 0.005 {
+            causes += &format!("; {:.0} % from {}", 100.0 * share, cause.name);
         }
-        Some(text)
     }
+    let availability = availability_text(report.value(Metric::Availability)?);
+    Some(format!(
+        "{} per {period} at {rate}, availability {availability}{causes}{retried}",
+        format_estimate(estimate, request_count)
+    ))
+}
 
-    /// How many leaves or joins a run has, and how soon the cluster knows of one.
-    fn membership_fact(&self, count: Metric, time: Metric) -> Option<String> {
-        let mut text = format!("{} per run", short_number(self.per_run(count)));
-        if let Some(time) = self.summary.estimate(time) {
-            text += &format!(", known after {}", format_estimate(time, short_duration));
+fn restarts_fact(report: &RunReport<'_>) -> Option<String> {
+    let all = per_run_if_any(report, Metric::Restarts)?;
+    let unnecessary = short_number(report.per_run(Metric::UnnecessaryRestarts));
+    let downtime = short_number(report.per_run(Metric::RestartDowntime));
+    Some(format!(
+        "{all} per run, {unnecessary} of working nodes; {downtime} node-seconds of downtime"
+    ))
+}
+
+fn regions_fact(report: &RunReport<'_>) -> Option<String> {
+    let messages = short_number(report.value(Metric::MessagesBetweenRegionsPerSecond)?);
+    let bytes = byte_rate(report.value(Metric::BytesBetweenRegionsPerSecond)?);
+    Some(format!("{messages} messages/s, {bytes}"))
+}
+
+fn silence_fact(report: &RunReport<'_>) -> Option<String> {
+    let other_policy = match report.reaction_to_silence()? {
+        SilentRegion::Keep => {
+            "dead detects the crash of a region, but also evicts one that is cut off"
         }
-        (self.total(count) > 0.0).then_some(text)
+        SilentRegion::Dead => "keep spares a region that is cut off, but misses its crash",
+    };
+    let per_run = short_number(report.per_run(Metric::SilentRegions));
+    // A student is to find that key without help.
+    if report.scenario.is_exercise() {
+        return Some(format!("{per_run} per run"));
     }
+    Some(format!("{per_run} per run; --set silent_region={other_policy}"))
+}
 
-    /// Single observers may act on their opinions, even if the cluster does not.
-    fn wrong_opinions_fact(&self) -> Option<String> {
-        let per_run = self.per_run(Metric::WrongOpinions);
-        (per_run > self.per_run(Metric::FalsePositives)).then(|| {
-            format!("{} per run: one observer considers a living node dead", short_number(per_run))
-        })
-    }
+fn cost_fact(report: &RunReport<'_>) -> Option<String> {
+    let messages = report.value(Metric::MessagesPerSecond)?;
+    let busiest = report.value(Metric::BusiestNodeMessagesPerSecond)?;
+    let busiest = match report.scenario.cluster().monitors {
+        1 => "all through one monitor".to_owned(),
+        _ => format!("busiest node {} messages/s", short_number(busiest)),
+    };
+    Some(format!(
+        "{} messages/s, {}, {busiest}",
+        short_number(messages),
+        byte_rate(report.value(Metric::BytesPerSecond)?)
+    ))
+}
 
-    /// The time in which false positives could occur.
-    pub(super) fn node_days(&self) -> String {
-        format!(
-            "{} node-days",
-            short_number(self.sum_over_runs(|run| run.watched_node_s()) / 86_400.0)
-        )
+fn changes(report: &RunReport<'_>) -> Option<String> {
+    let mut changes = report.scenario.changed_parameters();
+    for assignment in report.assignments {
+        // Parameters are already in the list, and the number of runs has a row of its own.
+        let is_parameter = report.scenario.parameters.iter().any(|one| one.name == assignment.key);
+        if !is_parameter && assignment.key != "replications" {
+            changes.push(assignment.to_string());
+        }
     }
-
-    /// How many nodes stood for all, if the tables only had a sample.
-    fn followed_fact(&self) -> Option<String> {
-        let nodes = self.summary.estimate(Metric::FollowedNodes)?.value.round();
-        Some(format!(
-            "{nodes} of {} nodes per run: all that crash, and a sample for the false positives; \
-             --set topology.follow=all follows all",
-            self.scenario.cluster().members
-        ))
-    }
-
-    /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
-    fn flaps_fact(&self) -> Option<String> {
-        let (flaps, within) = (self.total(Metric::Flaps), short_duration(FLAP_WITHIN.seconds()));
-        (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(
-            || {
-                format!(
-                    "{} per run: an observer marks a node down again within {within}",
-                    short_number(flaps / self.runs())
-                )
-            },
-        )
-    }
-
-    fn cost_fact(&self) -> Option<String> {
-        let messages = self.value(Metric::MessagesPerSecond)?;
-        let busiest = self.value(Metric::BusiestNodeMessagesPerSecond)?;
-        let busiest = match self.scenario.cluster().monitors {
-            1 => "all through one monitor".to_owned(),
-            _ => format!("busiest node {} messages/s", short_number(busiest)),
-        };
-        Some(format!(
-            "{} messages/s, {}, {busiest}",
-            short_number(messages),
-            byte_rate(self.value(Metric::BytesPerSecond)?)
-        ))
-    }
-
-    fn changes(&self) -> Option<String> {
-        let is_shown_elsewhere = |key: &str| {
-            key == "replications"
-                || self.scenario.parameters.iter().any(|parameter| parameter.name == key)
-        };
-        let mut changes = self.scenario.changed_parameters();
-        changes.extend(
-            self.assignments
-                .iter()
-                .filter(|set| !is_shown_elsewhere(&set.key))
-                .map(ToString::to_string),
-        );
-        (!changes.is_empty()).then(|| changes.join(", "))
-    }
+    (!changes.is_empty()).then(|| changes.join(", "))
 }

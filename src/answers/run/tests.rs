@@ -12,7 +12,9 @@ fn shipped(name: &str) -> &'static str {
 
 #[test]
 fn findings_come_first_then_the_detection_time_and_then_the_false_positives() {
-    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},{kind='crash',nodes='n1',at='40s'}]";
+    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},\
+        {kind='crash',nodes='m0',at='30s'},\
+        {kind='crash',nodes='n1',at='40s'}]";
     let overload =
         ["cluster.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
     for (scenario, changes, start) in [
@@ -49,85 +51,157 @@ fn findings_come_first_then_the_detection_time_and_then_the_false_positives() {
 
 #[test]
 fn sentences_say_only_what_the_numbers_show() {
+    struct Case<'a> {
+        scenario: &'a str,
+        changes: &'a [&'a str],
+        present: &'a str,
+        absent: &'a str,
+    }
+
     let long_tail = "network.latency={kind='exponential',mean='10ms'}";
-    for (scenario, changes, present, absent) in [
-        (SMALL, &[][..], "node-days: less than ", "false downtime"),
-        (SMALL, &[], "B/s, all through one monitor", "busiest"),
-        (
-            SMALL,
-            &[
+    for Case { scenario, changes, present, absent } in [
+        Case {
+            scenario: SMALL,
+            changes: &[],
+            present: "node-days: less than ",
+            absent: "false downtime",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &[],
+            present: "B/s, all through one monitor",
+            absent: "busiest",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &[
                 "cluster.capacity={per_message='100ms',queue=2}",
                 "topology.phase=aligned",
                 "faults=[]",
             ],
-            "times per run",
-            "a day",
-        ),
-        (
-            SMALL,
-            &["detector={kind='misses',count_by='ticks'}"],
-            "3 watchdog ticks without a heartbeat",
-            "missed",
-        ),
-        (shipped("isolated-leader"), &["duration=1m"], "Two nodes lead", "always has a leader"),
-        (shipped("isolated-leader"), &["duration=1m"], "false positives", "in the whole cluster"),
-        (
-            shipped("split-brain"),
-            &["topology.quorum=4"],
-            "wrong opinions 12 per run",
-            "marked down",
-        ),
-        (
-            SMALL,
-            &["topology.kind=gossip", "detector.timeout=9s"],
-            "the first knows after",
-            "wrong opinion",
-        ),
-        (SMALL, &["network.loss=0.2"], "(packet loss)", "wrong opinion"),
-        (SMALL, &[long_tail], "the slowest took", "at most"),
-        (SMALL, &["network.loss=0.2"], "per node, because of packet loss.", "No false"),
-        (SMALL, &["faults.0.for=2s"], "leaves out 2 of 9 crashes", "were detected after"),
-        (
-            SMALL,
-            &["topology.monitors=2", "topology.redundancy=standby"],
-            "to the active one of 2 monitors",
-            "to 2 monitors",
-        ),
-        (
-            SMALL,
-            &["topology.kind=peers", "topology.direction=pull"],
-            "12 nodes are probed every 1 s",
-            "send",
-        ),
-        (SMALL, &["detector.check={every='5s'}"], "of silence (checked every 5 s)", "silence."),
-        (
-            SMALL,
-            &["faults.0.for=20s"],
-            "until restarted nodes are marked up",
-            "A false positive occurs",
-        ),
-        (shipped("leader"), &["duration=3m"], "per crash; never two at once", "of the time"),
-        (
-            SMALL,
-            &["detector={kind='misses',margin='9s'}"],
-            "3 missed heartbeats and a further 9 s.",
-            "heartbeats.",
-        ),
-        (SMALL, &["network.loss=0.03"], " occurred in 0.04", "A false positive occurs"),
-        (
-            shipped("kubernetes-readiness"),
-            &[],
-            "node-days on a quiet network.",
-            "No false positives.",
-        ),
-        (SMALL, &["detector.timeout=7s"], "declared dead after 7 s of silence", "2.5 s"),
-        (shipped("split-brain"), &[], "5 times per run", "day"),
-        (
-            shipped("split-brain"),
-            &["topology.quorum=3"],
-            "10 s to 60 s (partitions)",
-            "a split brain",
-        ),
+            present: "times per run",
+            absent: "a day",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["detector={kind='misses',count_by='ticks'}"],
+            present: "3 watchdog ticks without a heartbeat",
+            absent: "missed",
+        },
+        Case {
+            scenario: shipped("isolated-leader"),
+            changes: &["duration=1m"],
+            present: "Two nodes lead",
+            absent: "always has a leader",
+        },
+        Case {
+            scenario: shipped("isolated-leader"),
+            changes: &["duration=1m"],
+            present: "false positives",
+            absent: "in the whole cluster",
+        },
+        Case {
+            scenario: shipped("split-brain"),
+            changes: &["topology.quorum=4"],
+            present: "wrong opinions 12 per run",
+            absent: "marked down",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["topology.kind=gossip", "detector.timeout=9s"],
+            present: "the first knows after",
+            absent: "wrong opinion",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["network.loss=0.2"],
+            present: "(packet loss)",
+            absent: "wrong opinion",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &[long_tail],
+            present: "the slowest took",
+            absent: "at most",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["network.loss=0.2"],
+            present: "per node, because of packet loss.",
+            absent: "No false",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["faults.0.for=2s"],
+            present: "leaves out 2 of 9 crashes",
+            absent: "were detected after",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["topology.monitors=2", "topology.redundancy=standby"],
+            present: "to the active one of 2 monitors",
+            absent: "to 2 monitors",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["topology.kind=peers", "topology.direction=pull"],
+            present: "12 nodes are probed every 1 s",
+            absent: "send",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["detector.check={every='5s'}"],
+            present: "of silence (checked every 5 s)",
+            absent: "silence.",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["faults.0.for=20s"],
+            present: "until restarted nodes are marked up",
+            absent: "A false positive occurs",
+        },
+        Case {
+            scenario: shipped("leader"),
+            changes: &["duration=3m"],
+            present: "per crash; never two at once",
+            absent: "of the time",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["detector={kind='misses',margin='9s'}"],
+            present: "3 missed heartbeats and a further 9 s.",
+            absent: "heartbeats.",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["network.loss=0.03"],
+            present: " occurred in 0.04",
+            absent: "A false positive occurs",
+        },
+        Case {
+            scenario: shipped("kubernetes-readiness"),
+            changes: &[],
+            present: "node-days on a quiet network.",
+            absent: "No false positives.",
+        },
+        Case {
+            scenario: SMALL,
+            changes: &["detector.timeout=7s"],
+            present: "declared dead after 7 s of silence",
+            absent: "2.5 s",
+        },
+        Case {
+            scenario: shipped("split-brain"),
+            changes: &[],
+            present: "5 times per run",
+            absent: "day",
+        },
+        Case {
+            scenario: shipped("split-brain"),
+            changes: &["topology.quorum=3"],
+            present: "10 s to 60 s (partitions)",
+            absent: "a split brain",
+        },
     ] {
         let text = words(&run_report(scenario, changes).to_text(false));
         assert!(text.contains(present) && !text.contains(absent), "{changes:?}: {text}");

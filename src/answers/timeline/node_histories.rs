@@ -13,9 +13,9 @@ use hbsim_sim::model::{
 /// A period of time in which a value applied.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::answers) struct Lasting<X> {
-    pub(in crate::answers) from: Time,
-    pub(in crate::answers) until: Time,
-    pub(in crate::answers) value: X,
+    pub from: Time,
+    pub until: Time,
+    pub value: X,
 }
 
 impl<X> Lasting<X> {
@@ -28,23 +28,24 @@ impl<X> Lasting<X> {
 /// A problem of a node.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::answers) struct NodeProblem {
-    pub(in crate::answers) node: NodeId,
-    pub(in crate::answers) condition: NodeCondition,
-    pub(in crate::answers) note: String,
-    pub(in crate::answers) by_action: bool,
+    pub node: NodeId,
+    pub condition: NodeCondition,
+    pub note: String,
+    /// Whether an action of the cluster has caused it, such as a restart after a verdict.
+    pub by_action: bool,
 }
 
 /// The problems, opinions and leaders of a run, ordered by their beginning.
 #[derive(Debug, Default)]
 pub(in crate::answers) struct NodeHistories {
     /// The problems of the requested nodes.
-    pub(in crate::answers) problems: Vec<Lasting<NodeProblem>>,
+    pub problems: Vec<Lasting<NodeProblem>>,
     /// The opinions that a node is suspected or dead.
-    pub(in crate::answers) opinions: Vec<Lasting<OpinionChange>>,
+    pub opinions: Vec<Lasting<OpinionChange>>,
     /// The periods in which an observer had declared a subject dead for the cluster.
-    pub(super) verdicts: Vec<Lasting<Pair>>,
+    pub verdicts: Vec<Lasting<Pair>>,
     /// The periods in which a node was the leader.
-    pub(in crate::answers) leadership: Vec<Lasting<NodeId>>,
+    pub leadership: Vec<Lasting<NodeId>>,
 }
 
 impl NodeHistories {
@@ -58,7 +59,7 @@ impl NodeHistories {
         for Period { event, from, until } in event_log.periods(window.until) {
             let from = from.max(window.from);
             match event {
-                // It is part of an absence, which is shown.
+                // A planned stop is part of an absence, which has a period of its own.
                 Event::FaultStarted(ActiveFault {
                     as_planned: true,
                     effect: FaultEffect::Crash { .. },
@@ -167,6 +168,7 @@ fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> 
             .filter(|node| nodes.contains(node))
             .collect();
     }
+
     let contains =
         |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
     let is_affected = |node: &NodeId| match &fault.effect {

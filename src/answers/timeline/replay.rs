@@ -6,21 +6,25 @@ use std::collections::BTreeMap;
 
 use hbsim_base::units::{Time, TimeRange, counted, short_duration};
 use hbsim_report::Report;
-use hbsim_report::chart::{ConditionPeriod, NodeCondition, OpinionPeriod};
+use hbsim_report::chart::{ConditionPeriod, OpinionPeriod};
 use hbsim_sim::events::{Event, EventFilter, RecordedEvents, TimedEvent};
 use hbsim_sim::model::{NodeId, NodeRole, Opinion, Routing, Watches};
 use hbsim_sim::results::{History, Load, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 
-use super::{NodeHistories, Timeline, justifies};
+use super::{NodeHistories, Timeline, is_gone_at};
 use crate::answers::Summary;
+use crate::answers::setup::capitalised;
 use selection::{Fate, Selection, fate};
 
 /// A run up to this length is shown as a whole.
 const MAX_WHOLE_S: f64 = 300.0;
-/// With short intervals, that length is less.
+/// A run that is shown as a whole also has at most this many heartbeat intervals.
 const MAX_WHOLE_INTERVALS: f64 = 2000.0;
+/// Of a longer run, this many intervals before the first incident and after its verdict are shown.
+const INTERVALS_BEFORE: f64 = 12.0;
+const INTERVALS_AFTER: f64 = 90.0;
 /// The backlogs are read this often. That is about one value for each position of the slider for
 /// the time.
 const BACKLOG_READINGS: u64 = 500;
@@ -149,24 +153,30 @@ impl<'a> Replay<'a> {
         let summary = Summary::of(scenario, std::slice::from_ref(&self.record));
 
         // If the log was full, the recording ends with its last event.
-        let last_event = log.events.last().filter(|_| log.omitted > 0);
-        let until = last_event.map_or(self.selection.window.until, |last| last.at);
-        let window = TimeRange { until, ..self.selection.window };
-        let metric = |metric: &Metric| {
-            Some((
-                metric.name(),
-                summary.estimates.value(*metric).filter(|value| value.is_finite())?,
-            ))
-        };
+        let mut window = self.selection.window;
+        if log.omitted > 0
+            && let Some(last) = log.events.last()
+        {
+            window.until = last.at;
+        }
+
+        let mut metrics = BTreeMap::new();
+        for &metric in Metric::ALL {
+            if let Some(value) = summary.estimates.value(metric)
+                && value.is_finite()
+            {
+                metrics.insert(metric.name(), value);
+            }
+        }
 
         let mut recording = Recording {
             seed: scenario.seed,
             digest: summary.digest.to_string(),
             from: window.from.seconds(),
-            until: until.seconds(),
-            is_whole_run: until - window.from >= scenario.duration,
+            until: window.until.seconds(),
+            is_whole_run: window.until - window.from >= scenario.duration,
             interval: scenario.heartbeat_timing().interval.seconds(),
-            metrics: Metric::ALL.iter().filter_map(metric).collect(),
+            metrics,
             busiest_node: self.record.traffic.busiest_node.map(|node| scenario.node_name(node)),
             has_fixed_links: !matches!(
                 scenario.topology_properties().watches,
@@ -190,51 +200,45 @@ impl<'a> Replay<'a> {
     }
 
     fn nodes(&self, log: &RecordedEvents, history: &History, window: TimeRange<Time>) -> Vec<Node> {
-        let (scenario, Selection { listed, detailed, .. }) = (self.scenario, &self.selection);
+        let scenario = self.scenario;
+        let Selection { listed, detailed, .. } = &self.selection;
         let histories = NodeHistories::of(log, listed, window);
         let seconds = TimeRange { from: window.from.seconds(), until: window.until.seconds() };
-        let (run, end) = (self.record.number, seconds.until);
         let timeline = Timeline {
             scenario,
-            run,
+            run: self.record.number,
             nodes: Vec::new(),
             histories,
             majority: None,
-            end,
+            end: seconds.until,
             crash: None,
         };
         let mut waits = self.waits(history, window);
 
-        // The metrics count a verdict for all members that a followed one stands for. So does this.
+        // As in the metrics, a verdict on a followed node counts for all that it stands for.
         let mut stand_ins = BTreeMap::new();
         for (followed, _) in history.nodes() {
             let others = history.followed.group_of(followed).skip(1);
             stand_ins.extend(others.map(|member| (member, followed)));
         }
 
-        let node = |&node: &NodeId| {
-            let (states, is_detailed) = (timeline.states(node, seconds), detailed.contains(&node));
-            Node {
+        let mut nodes = Vec::new();
+        for &node in listed {
+            let states = timeline.states(node, seconds);
+            let is_detailed = detailed.contains(&node);
+            let followed = *stand_ins.get(&node).unwrap_or(&node);
+            nodes.push(Node {
                 name: scenario.node_name(node),
                 role: scenario.cluster().role(node),
                 region: scenario.group_of(node).map(str::to_owned),
                 is_detailed,
-                verdicts: verdicts(
-                    history,
-                    *stand_ins.get(&node).unwrap_or(&node),
-                    &states,
-                    seconds,
-                ),
+                verdicts: verdicts(history, followed, &states, seconds),
                 states,
-                opinions: if is_detailed {
-                    timeline.opinions(node, seconds).collect()
-                } else {
-                    Vec::new()
-                },
+                opinions: if is_detailed { timeline.opinions(node, seconds) } else { Vec::new() },
                 waits: waits.remove(&node).unwrap_or_default(),
-            }
-        };
-        listed.iter().map(node).collect()
+            });
+        }
+        nodes
     }
 
     /// The waits in the backlogs of the detailed members, if there are backlogs.
@@ -243,6 +247,7 @@ impl<'a> Replay<'a> {
         if self.scenario.clients.is_none_or(|clients| clients.backlog.is_none()) {
             return waits;
         }
+
         let mut backlogs = self.scenario.empty_backlogs();
         let members =
             self.selection.detailed.iter().filter(|node| self.scenario.cluster().is_member(**node));
@@ -277,55 +282,51 @@ fn verdicts(
     states: &[ConditionPeriod],
     window: TimeRange,
 ) -> Vec<Verdict> {
-    let is_gone_at = |time: f64| {
-        states.iter().any(|&ConditionPeriod { from, until, condition, by_action, .. }| {
-            matches!(condition, NodeCondition::Crashed | NodeCondition::Away)
-                && justifies(TimeRange { from, until }, by_action, time)
-        })
-    };
-    history
-        .marked_down(node)
-        .filter_map(|period| {
-            let from = period.start.seconds().max(window.from);
-            let until = period.end.seconds().min(window.until);
+    let mut verdicts = Vec::new();
+    for period in history.marked_down(node) {
+        let from = period.start.seconds().max(window.from);
+        let until = period.end.seconds().min(window.until);
+        if from < until {
             let is_flicker = history.flickers.contains(&(node, period.start));
-            (from < until).then(|| Verdict { from, until, wrong: !is_gone_at(from), is_flicker })
-        })
-        .collect()
+            verdicts.push(Verdict { from, until, wrong: !is_gone_at(states, from), is_flicker });
+        }
+    }
+    verdicts
 }
 
 impl Recording {
     /// Adds an event that takes no time.
-    fn add(&mut self, TimedEvent { at, event }: &TimedEvent, scenario: &Scenario) {
-        let (at, name) = (*at, |node| scenario.node_name(node));
-        match *event {
+    fn add(&mut self, logged: &TimedEvent, scenario: &Scenario) {
+        let at = logged.at;
+        let name = |node| scenario.node_name(node);
+        match logged.event {
             Event::Message { message, step, .. } => {
-                self.messages.extend(fate(step).map(|fate| Message {
+                let Some(fate) = fate(step) else { return };
+                self.messages.push(Message {
                     from: name(message.from),
                     to: name(message.to),
                     kind: message.kind,
                     sent: message.sent,
                     at,
                     is_lost: fate == Fate::Lost,
-                }))
+                });
             }
             Event::DeadlineSet { pair, silence } => {
-                let (observer, subject) = (name(pair.observer), name(pair.subject));
                 self.heartbeats.push(Heartbeat {
-                    observer,
-                    subject,
+                    observer: name(pair.observer),
+                    subject: name(pair.subject),
                     at,
                     deadline: silence.deadline,
                 });
             }
             Event::OpinionChanged(change) if change.opinion == Opinion::Dead => {
-                let (to, subject) = (name(change.pair.observer), name(change.pair.subject));
-                self.rumours.extend(change.reported_by.map(|from| Rumour {
+                let Some(from) = change.reported_by else { return };
+                self.rumours.push(Rumour {
                     from: name(from),
-                    to,
-                    subject,
+                    to: name(change.pair.observer),
+                    subject: name(change.pair.subject),
                     at,
-                }));
+                });
             }
             _ => (),
         }
@@ -335,29 +336,37 @@ impl Recording {
 /// A short run as a whole. Otherwise, the time around the first crash, or else the first wrong
 /// opinion.
 fn around_first_incident(scenario: &Scenario, RunRecord { outcome, .. }: &RunRecord) -> TimeRange {
-    let (duration, interval) =
-        (scenario.duration.seconds(), scenario.heartbeat_timing().interval.seconds());
+    let duration = scenario.duration.seconds();
+    let interval = scenario.heartbeat_timing().interval.seconds();
     if duration <= MAX_WHOLE_S.min(MAX_WHOLE_INTERVALS * interval) {
         return TimeRange { from: 0.0, until: duration };
     }
-    let crash = outcome.crashes.first().map(|crash| (crash.at, crash.declared.unwrap_or(crash.at)));
-    let wrong = outcome.wrong_opinions.first();
-    let wrong = wrong.map(|wrong| (wrong.last_heartbeat.unwrap_or(wrong.start), wrong.start));
-    let (start, verdict) =
-        crash.or(wrong).map_or((0.0, 0.0), |(start, verdict)| (start.seconds(), verdict.seconds()));
-    let from = (start - 12.0 * interval).max(0.0).floor();
-    TimeRange { from, until: (verdict + 90.0 * interval).ceil().min(duration) }
+
+    let (start, verdict) = if let Some(crash) = outcome.crashes.first() {
+        (crash.at, crash.declared.unwrap_or(crash.at))
+    } else if let Some(wrong) = outcome.wrong_opinions.first() {
+        (wrong.last_heartbeat.unwrap_or(wrong.start), wrong.start)
+    } else {
+        (Time::ZERO, Time::ZERO)
+    };
+    TimeRange {
+        from: (start.seconds() - INTERVALS_BEFORE * interval).max(0.0).floor(),
+        until: (verdict.seconds() + INTERVALS_AFTER * interval).ceil().min(duration),
+    }
 }
 
 /// The results of one run: `Detection after 1.9 s, 3 false positives.`
 fn results_text(Summary { estimates, .. }: &Summary) -> String {
     let count = |metric, noun: &str| {
-        Some(estimates.total(metric)).filter(|n| *n > 0.0).map(|n| counted(n.round(), noun))
+        let total = estimates.total(metric);
+        (total > 0.0).then(|| counted(total.round(), noun))
     };
     let time =
         |metric| estimates.value(metric).filter(|seconds| seconds.is_normal()).map(short_duration);
+
     let average = if estimates.total(Metric::Detected) > 1.0 { " on average" } else { "" };
-    let (detection, by_all) = (time(Metric::DetectedMean), time(Metric::DetectionAllMean));
+    let detection = time(Metric::DetectedMean);
+    let by_all = time(Metric::DetectionAllMean);
     let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());
     let parts = [
         detection.map(|time| format!("detection after {time}{average}")),
@@ -371,5 +380,5 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
         count(Metric::ConflictingWrites, "conflicting write"),
     ];
     let text = parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
-    format!("{}{}.", text[..1].to_uppercase(), &text[1..])
+    capitalised(&text) + "."
 }

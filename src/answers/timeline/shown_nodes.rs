@@ -15,12 +15,15 @@ pub(super) const MAX_LANES: usize = 10;
 const MAX_OBSERVERS: usize = 3;
 /// The maximum number of recorded events.
 const MAX_EVENTS: usize = 200_000;
+/// Heartbeats are recorded from this many intervals before the first crash.
+const LAST_HEARTBEATS: u64 = 4;
 
 /// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were
-/// wrongly considered dead. Of a sample, only its members are known to be marked down or not.
+/// wrongly considered dead. Other nodes fill the remaining lanes.
 pub(super) fn choose(scenario: &Scenario, outcome: &Outcome, at_most: usize) -> Vec<NodeId> {
     let cluster = scenario.cluster();
     let observers = (cluster.members..cluster.nodes()).map(NodeId).take(MAX_OBSERVERS);
+    // If only a sample was followed, it is unknown whether the other nodes were marked down.
     let others = match outcome.sample {
         Some(_) => outcome.first_followed.clone(),
         None => distinct((0..cluster.nodes()).map(NodeId)),
@@ -30,9 +33,15 @@ pub(super) fn choose(scenario: &Scenario, outcome: &Outcome, at_most: usize) -> 
         outcome.first_disturbed.clone(),
         most_often_wrongly_suspected(outcome),
     ];
-    let in_turn = (0..MAX_LANES)
-        .flat_map(|position| lists.iter().filter_map(move |nodes| nodes.get(position).copied()));
-    let mut nodes = distinct(observers.chain(in_turn).chain(others));
+
+    let mut candidates = Vec::from_iter(observers);
+    for position in 0..MAX_LANES {
+        for list in &lists {
+            candidates.extend(list.get(position));
+        }
+    }
+
+    let mut nodes = distinct(candidates.into_iter().chain(others));
     nodes.truncate(at_most);
     nodes.sort_by_key(|node| (cluster.is_member(*node), *node));
     nodes
@@ -46,8 +55,9 @@ pub(super) fn event_filter(
     outcome: &Outcome,
 ) -> EventFilter {
     let nodes = nodes.to_vec();
-    let (crash, before) =
-        (outcome.crashes.first().copied(), scenario.heartbeat_timing().interval.times(4));
+    let crash = outcome.crashes.first().copied();
+    let before = scenario.heartbeat_timing().interval.times(LAST_HEARTBEATS);
+
     let selects = move |event: &Event| match event {
         Event::DeadlineSet { pair, silence } => crash.is_some_and(|crash| {
             pair.subject == crash.node
@@ -74,7 +84,7 @@ pub(super) fn event_filter(
     }
 }
 
-/// The nodes without repetitions, in the order in which they first occur.
+/// The first [`MAX_LANES`] different nodes, in their order.
 fn distinct(nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
     let mut known = BTreeSet::new();
     nodes.filter(|node| known.insert(*node)).take(MAX_LANES).collect()
@@ -83,10 +93,9 @@ fn distinct(nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
 /// The nodes that were most often wrongly considered dead.
 fn most_often_wrongly_suspected(outcome: &Outcome) -> Vec<NodeId> {
     let mut counts: BTreeMap<NodeId, u64> = BTreeMap::new();
-    outcome
-        .wrong_opinions
-        .iter()
-        .for_each(|wrong_opinion| *counts.entry(wrong_opinion.pair.subject).or_default() += 1);
+    for wrong_opinion in &outcome.wrong_opinions {
+        *counts.entry(wrong_opinion.pair.subject).or_default() += 1;
+    }
     let mut counts: Vec<(NodeId, u64)> = counts.into_iter().collect();
     counts.sort_by_key(|(node, count)| (std::cmp::Reverse(*count), *node));
     counts.into_iter().map(|(node, _)| node).take(MAX_LANES).collect()

@@ -83,7 +83,8 @@ fn timeline_ends_faults_correctly() {
         [[faults]]\nkind = \"clock\"\nnodes = \"n1\"\nat = \"40s\"\ndrift = 100
         [[faults]]\nkind = \"degrade\"\nnodes = \"n2\"\nat = \"5s\"\nfor = \"5s\"\nloss = 0.5";
     let lanes = lanes_of(&central(3, faults));
-    let (paused, crashed) = (NodeCondition::Paused, NodeCondition::Crashed);
+    let paused = NodeCondition::Paused;
+    let crashed = NodeCondition::Crashed;
     assert_eq!(states(lane(&lanes, "n0")), [(paused, 10.0, 15.0), (crashed, 15.0, 16.0)]);
     assert_eq!(states(lane(&lanes, "n1")), [(NodeCondition::Degraded, 40.0, 60.0)]);
     assert_eq!(lane(&lanes, "n1").states[0].note, "its clock runs 100 ppm fast");
@@ -145,7 +146,8 @@ fn filtered_log_has_the_same_opinions() {
         for = "40s"
         "#,
     );
-    let (from, until) = (Time::ZERO, Time::ZERO + scenario.duration);
+    let from = Time::ZERO;
+    let until = Time::ZERO + scenario.duration;
     let opinions = |selects: EventSelector| -> Vec<Lasting<OpinionChange>> {
         let event_filter = Some(EventFilter { from, until, max_events: usize::MAX, selects });
         let event_log = run_in_detail(&scenario, 0, event_filter, &RunControl::default())

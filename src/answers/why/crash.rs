@@ -19,26 +19,24 @@ use crate::answers::findings::NO_LIVING_OBSERVER;
 /// The observer that first detected the crash. If none did, the node that received most messages
 /// from it before.
 pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) -> Option<NodeId> {
-    let first = event_log.events.iter().find_map(|logged| match logged.event {
-        Event::OpinionChanged(change) if change.opinion == Opinion::Dead => {
-            Some(change.pair.observer).filter(|_| Some(logged.at) == crash.first_detected)
+    for logged in &event_log.events {
+        if let Event::OpinionChanged(change) = logged.event
+            && change.opinion == Opinion::Dead
+            && Some(logged.at) == crash.first_detected
+        {
+            return Some(change.pair.observer);
         }
-        _ => None,
-    });
-    first.or_else(|| {
-        let mut received: BTreeMap<NodeId, usize> = BTreeMap::new();
-        for logged in &event_log.events {
-            if let Event::Message { message, step: MessageStep::Received, .. } = logged.event
-                && message.from == crash.node
-            {
-                *received.entry(message.to).or_default() += 1;
-            }
+    }
+
+    let mut received: BTreeMap<NodeId, usize> = BTreeMap::new();
+    for logged in &event_log.events {
+        if let Event::Message { message, step: MessageStep::Received, .. } = logged.event
+            && message.from == crash.node
+        {
+            *received.entry(message.to).or_default() += 1;
         }
-        received
-            .into_iter()
-            .max_by_key(|(node, times)| (*times, Reverse(*node)))
-            .map(|(node, _)| node)
-    })
+    }
+    received.into_iter().max_by_key(|(node, times)| (*times, Reverse(*node))).map(|(node, _)| node)
 }
 
 /// The last monitor or coordinator that crashed. It may be the reason why no node received any
@@ -68,7 +66,6 @@ pub(super) fn explain_crash(
         title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
         explanation: CrashExplanation { crash, context }.conclusion(),
-
         reference: Some(("crash", crash.at)),
         ..IncidentReport::default()
     }
@@ -122,12 +119,15 @@ struct DetectionStep {
 }
 
 impl DetectionSteps {
-    /// Adds a step that ends at `until`.
+    /// Adds a step from the end of the last one to `until`. Steps with the same name are added up.
     fn add(&mut self, until: Time, name: &str, advice: &str) {
-        let duration = until.max(self.until) - self.until;
-        self.until = self.until.max(until);
+        if until <= self.until {
+            return;
+        }
+        let duration = until - self.until;
+        self.until = until;
+
         match self.steps.iter_mut().find(|step| step.name == name) {
-            _ if duration == Span::ZERO => (),
             Some(step) => step.duration += duration,
             None => {
                 self.steps.push(DetectionStep {
@@ -142,12 +142,12 @@ impl DetectionSteps {
     /// Adds a step that needs an action of the observer. Pauses of the observer become a step of
     /// their own.
     fn add_with_pauses(&mut self, until: Time, name: &str, advice: &str) {
-        for TimeRange { from: start, until: end } in self.pauses.clone() {
-            if end > self.until && start < until {
-                self.add(start, name, advice);
+        for pause in self.pauses.clone() {
+            if pause.until > self.until && pause.from < until {
+                self.add(pause.from, name, advice);
                 let observer = self.observer.clone();
                 self.add(
-                    end.min(until),
+                    pause.until.min(until),
                     &format!("while {observer} was paused"),
                     &format!(
                         "Most of it was a pause of {observer}. Only a shorter pause would help."
@@ -166,6 +166,7 @@ impl CrashExplanation<'_, '_> {
         let Some(declared) = declared.filter(|declared| *declared > at) else {
             return vec![self.undetected_text()];
         };
+
         let first = self.crash.first_detected.unwrap_or(declared);
         let mut conclusion = Vec::new();
         if first <= at {
@@ -174,15 +175,18 @@ impl CrashExplanation<'_, '_> {
                  the cluster did not."
             ));
         }
+
         let steps = self.steps(first).steps;
-        let mut verb = "passed ";
-        let texts = steps.iter().map(|step| {
-            format!("{} {}{}", format_duration(step.duration), std::mem::take(&mut verb), step.name)
-        });
-        let texts: Vec<String> = texts.collect();
+        let mut texts = Vec::new();
+        for step in &steps {
+            let verb = if texts.is_empty() { "passed " } else { "" };
+            texts.push(format!("{} {verb}{}", format_duration(step.duration), step.name));
+        }
         conclusion.push(format!("After the crash, {}.", texts.join(", then ")));
-        conclusion
-            .extend(steps.into_iter().max_by_key(|step| step.duration).map(|step| step.advice));
+
+        if let Some(longest) = steps.into_iter().max_by_key(|step| step.duration) {
+            conclusion.push(longest.advice);
+        }
         conclusion
     }
 
@@ -193,8 +197,8 @@ impl CrashExplanation<'_, '_> {
         let reason = match crash.outcome() {
             CrashOutcome::Detected | CrashOutcome::AlreadyDead => {
                 return format!(
-                    "The cluster had not trusted {subject} again since an earlier verdict, so there \
-                     was nothing to detect. Such a crash has no detection time."
+                    "The cluster had not trusted {subject} again since an earlier verdict, so \
+                     there was nothing to detect. Such a crash has no detection time."
                 );
             }
             CrashOutcome::Unobserved => {
@@ -246,12 +250,15 @@ impl CrashExplanation<'_, '_> {
             context.observer.map_or("the observer".to_owned(), |node| context.name(node));
 
         // Time in which the observer was paused is named apart, because no setting shortens it.
-        let pauses = context.periods.iter().filter(|period| {
-            matches!(&period.event, Event::FaultStarted(fault)
-                if fault.node == context.observer && matches!(fault.effect, FaultEffect::Pause(_)))
-        });
-        let pauses =
-            pauses.map(|period| TimeRange { from: period.from, until: period.until }).collect();
+        let mut pauses = Vec::new();
+        for period in &context.periods {
+            if let Event::FaultStarted(fault) = &period.event
+                && fault.node == context.observer
+                && matches!(fault.effect, FaultEffect::Pause(_))
+            {
+                pauses.push(TimeRange { from: period.from, until: period.until });
+            }
+        }
         let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
 
         // Before the observer can notice the silence.
@@ -274,8 +281,8 @@ impl CrashExplanation<'_, '_> {
         }
 
         // Until the first observer has noticed it.
-        match (context.suspected.filter(|suspected| *suspected >= at), context.silence) {
-            (Some(suspected), Some(silence)) => {
+        match (context.suspected, context.silence) {
+            (Some(suspected), Some(silence)) if suspected >= at => {
                 self.add_detector_steps(&mut steps, suspected, silence, first)
             }
             _ => self.add_protocol_steps(&mut steps, first),
@@ -324,8 +331,11 @@ impl CrashExplanation<'_, '_> {
         declared: Time,
     ) {
         let scenario = self.context.scenario;
+        // A periodic check notices the expired timeout only later, which is a step of its own.
         let expired = if suspected > deadline.just_after() { deadline } else { suspected };
-        let (name, advice) = ("until the timeout expired", self.timeout_advice());
+        let name = "until the timeout expired";
+        let advice = self.timeout_advice();
+
         // A timeout also runs during a pause, unless the observer sends probes or has a pause
         // guard.
         let stops_during_pause = since >= deadline
@@ -337,6 +347,7 @@ impl CrashExplanation<'_, '_> {
             steps.add(expired, name, &advice);
         }
         steps.add_with_pauses(expired, name, &advice);
+
         let advice = match scenario.detector.check {
             CheckSchedule::Timer => "Most of it passed before the next check.",
             CheckSchedule::Scan { .. } | CheckSchedule::Grid(_) => {
@@ -345,6 +356,7 @@ impl CrashExplanation<'_, '_> {
             }
         };
         steps.add_with_pauses(suspected, "until the next check", advice);
+
         let delayed = self.last_event(declared, |event| {
             matches!(event, Event::VerdictDelayed(pair)
                 if self.context.is_observer(pair.observer))
@@ -395,17 +407,17 @@ impl CrashExplanation<'_, '_> {
     /// Says which timeout would have been too short for the heartbeats before the crash.
     fn timeout_advice(&self) -> String {
         let context = self.context;
-        let arrivals: Vec<Time> = context
-            .events
-            .iter()
-            .filter(|logged| {
-                logged.at <= self.crash.at
-                    && matches!(logged.event,
-                        Event::Message { message, step: MessageStep::Received, .. }
-                        if message.from == context.subject && context.is_observer(message.to))
-            })
-            .map(|logged| logged.at)
-            .collect();
+        let mut arrivals = Vec::new();
+        for logged in &context.events {
+            if let Event::Message { message, step: MessageStep::Received, .. } = logged.event
+                && logged.at <= self.crash.at
+                && message.from == context.subject
+                && context.is_observer(message.to)
+            {
+                arrivals.push(logged.at);
+            }
+        }
+
         let longest_gap = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max();
         match (longest_gap, context.observer) {
             (Some(gap), Some(observer)) => format!(

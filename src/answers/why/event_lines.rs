@@ -6,10 +6,10 @@ use hbsim_base::units::{Time, format_number};
 use hbsim_sim::events::{
     ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
 };
-use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
+use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, PauseScope};
 use hbsim_sim::scenario::Scenario;
 
-use super::repetitions::EventLine;
+use super::repetitions::{EventLine, IMPORTANT};
 use super::{IncidentContext, format_duration, format_time};
 use crate::answers::timeline::degradation_text;
 
@@ -32,15 +32,17 @@ impl EventDescriber<'_, '_> {
             return None;
         }
         let context = self.context;
-        let (at, event) = (context.events[position].at, &context.events[position].event);
+        let at = context.events[position].at;
+        let event = &context.events[position].event;
         let name = |node: NodeId| context.name(node);
         let subject = context.subject();
         // Lines about other observers can be collapsed.
         let of_observer = |observer: NodeId, text: String| {
             let group =
-                if context.is_observer(observer) { "" } else { "event at another observer" };
+                if context.is_observer(observer) { IMPORTANT } else { "event at another observer" };
             (group, format!("{} {text}", name(observer)))
         };
+
         let (group, text) = match event {
             Event::Message { message, step, .. } => return self.message(position, message, *step),
             Event::DeadlineSet { .. } | Event::Printed { .. } => return None,
@@ -51,8 +53,8 @@ impl EventDescriber<'_, '_> {
                 "delayed action",
                 format!("{} cannot send yet, because requests come first", name(*node)),
             ),
-            Event::FaultStarted(fault) => ("", self.fault(fault, true)),
-            Event::FaultEnded(fault) => ("", self.fault(fault, false)),
+            Event::FaultStarted(fault) => (IMPORTANT, self.fault(fault, true)),
+            Event::FaultEnded(fault) => (IMPORTANT, self.fault(fault, false)),
             Event::WatchingStarted(pair) => {
                 of_observer(pair.observer, format!("starts to watch {subject}"))
             }
@@ -69,10 +71,12 @@ impl EventDescriber<'_, '_> {
                 format!("must wait before it declares {subject} dead, because of verdict.limit"),
             ),
             Event::HeartbeatReceived { pair, sent } => {
+                // A heartbeat that came directly already has the line of its message.
                 let mut now =
                     context.events[..position].iter().rev().take_while(|logged| logged.at == at);
                 let is_direct = now.any(|logged| {
-                    matches!(logged.event, Event::Message { message, step: MessageStep::Received, .. }
+                    matches!(logged.event,
+                        Event::Message { message, step: MessageStep::Received, .. }
                         if message.from == pair.subject && message.to == pair.observer)
                 });
                 if is_direct || !context.is_observer(pair.observer) {
@@ -92,6 +96,8 @@ impl EventDescriber<'_, '_> {
                 ("change of role", format!("{} {}", name(*node), role_text(*role)))
             }
         };
+
+        // Events of the same kind count as repetitions.
         Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
     }
 
@@ -108,13 +114,13 @@ impl EventDescriber<'_, '_> {
             let text = format!("{to} learns from {from} which monitor is active");
             return Some(EventLine { at, group: "change of role", key: from, text });
         }
-        let involves = |node| message.from == node || message.to == node;
-        let is_between = involves(context.subject) && context.observer.is_none_or(involves);
+
         let channels = &context.scenario.network.channels;
         let channel = channels.get(usize::from(message.channel)).filter(|_| channels.len() > 1);
         let over = channel.map_or(String::new(), |channel| format!(" over {}", channel.name));
         let kind = kind_text(message.kind);
         let hangs = message.to == context.subject && context.subject_hangs(at);
+
         let (step, text) = if step == MessageStep::Sent {
             // The result of sending is part of the same line, unless something important happens in
             // between.
@@ -136,6 +142,10 @@ impl EventDescriber<'_, '_> {
                 format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)),
             )
         };
+
+        // Messages from or to third nodes count as repetitions, whoever these nodes are.
+        let involves = |node| message.from == node || message.to == node;
+        let is_between = involves(context.subject) && context.observer.is_none_or(involves);
         let key = if is_between {
             format!("{step:?} {kind} {from} {to}{over}")
         } else {
@@ -174,8 +184,11 @@ impl EventDescriber<'_, '_> {
         let context = self.context;
         let at = context.events[position].at;
         let observer = change.pair.observer;
-        let (who, subject) = (context.name(observer), context.subject());
-        let (mut opinion, mut is_for_cluster) = (change.opinion, "");
+        let who = context.name(observer);
+        let subject = context.subject();
+
+        let mut opinion = change.opinion;
+        let mut is_for_cluster = false;
         for (next, logged) in context.events.iter().enumerate().skip(position + 1) {
             if logged.at != at {
                 break;
@@ -186,20 +199,22 @@ impl EventDescriber<'_, '_> {
                 {
                     opinion = Opinion::Dead;
                 }
-                Event::DeclaredDead(Pair { observer: same, .. }) if same == observer => {
-                    is_for_cluster = " for the cluster";
+                Event::DeclaredDead(pair) if pair.observer == observer => {
+                    is_for_cluster = true;
                 }
                 _ => continue,
             }
             self.described.insert(next);
         }
+
         let action = match opinion {
             Opinion::Trusted => format!("trusts {subject} again"),
             Opinion::Suspected => format!("suspects {subject}"),
-            Opinion::Dead if change.reported_by.is_some() && is_for_cluster.is_empty() => {
+            Opinion::Dead if is_for_cluster => format!("declares {subject} dead for the cluster"),
+            Opinion::Dead if change.reported_by.is_some() => {
                 format!("considers {subject} dead")
             }
-            Opinion::Dead => format!("declares {subject} dead{is_for_cluster}"),
+            Opinion::Dead => format!("declares {subject} dead"),
         };
         let text = match (change.silence, change.reported_by) {
             (Some(silence), _) => {
@@ -210,7 +225,8 @@ impl EventDescriber<'_, '_> {
             }
             (None, None) => format!("{who} {action}"),
         };
-        let group = if context.is_observer(observer) { "" } else { "opinion of another observer" };
+        let group =
+            if context.is_observer(observer) { IMPORTANT } else { "opinion of another observer" };
         EventLine { at, group, key: format!("{opinion:?} {}", change.reported_by.is_some()), text }
     }
 
@@ -227,6 +243,7 @@ impl EventDescriber<'_, '_> {
         if counts_probes || since >= deadline {
             return "it missed too many replies".to_owned();
         }
+
         let [silent, timeout] = [now, deadline].map(|end| format_duration(end.max(since) - since));
         if silent == timeout {
             format!("it received no heartbeat for more than {timeout}")
@@ -274,15 +291,11 @@ pub(super) fn fault_text(
         (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
         (FaultEffect::Hang, true) => format!("{node} hangs"),
         (FaultEffect::Hang, false) => format!("{node} works again"),
-        (FaultEffect::Pause(pause), _) if pause.scope == PauseScope::Io => {
-            format!(
-                "{node} {}",
-                if starts {
-                    "is blocked in input and output"
-                } else {
-                    "can send and receive again"
-                }
-            )
+        (FaultEffect::Pause(pause), true) if pause.scope == PauseScope::Io => {
+            format!("{node} is blocked in input and output")
+        }
+        (FaultEffect::Pause(pause), false) if pause.scope == PauseScope::Io => {
+            format!("{node} can send and receive again")
         }
         (FaultEffect::Pause(pause), _) => {
             let is_application = pause.scope == PauseScope::Application;

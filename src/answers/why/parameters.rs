@@ -22,7 +22,7 @@ impl IncidentReport {
         if values.is_empty() {
             values.clone_from(assignments);
         }
-        let names = list_text(&Vec::from_iter(values.iter().map(String::as_str)));
+        let names = list_text(&values);
         self.explanation.push(format!(
             "{names} would have prevented it in this run. For other runs, ask hbsim tune."
         ));
@@ -45,11 +45,15 @@ impl IncidentReport {
 
     /// Names the parameters that the explanation of a crash calls the interval and the timeout.
     pub(crate) fn add_names_of_timing(&mut self, scenario: &Scenario) {
-        let text = |one: &Parameter| {
-            let role = if one.role? == ParameterRole::Interval { "interval" } else { "timeout" };
-            Some(format!("{} sets the {role}", one.assignment()?))
-        };
-        let texts: Vec<String> = scenario.parameters.iter().filter_map(text).collect();
+        let mut texts = Vec::new();
+        for parameter in &scenario.parameters {
+            if let Some(role) = parameter.role
+                && let Some(assignment) = parameter.assignment()
+            {
+                let role = if role == ParameterRole::Interval { "interval" } else { "timeout" };
+                texts.push(format!("{assignment} sets the {role}"));
+            }
+        }
         self.explanation.push(format!("In this system, {}.", texts.join(", and ")));
     }
 }

@@ -15,11 +15,7 @@ pub(super) struct Remedy {
 
 /// A quorum that keeps the smaller side of a partition from acting.
 pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
-    let (text, setting, harm): (_, _, fn(&Outcome) -> u128) = match incident
-        .scenario
-        .topology_model()
-        .detection
-    {
+    match incident.scenario.topology_model().detection {
         DetectionModel::Observers { observers, quorum, .. } if quorum <= observers / 2 => {
             let majority = observers / 2 + 1;
             let text = format!(
@@ -27,23 +23,30 @@ pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<
                  side from declaring nodes dead. A node that {majority} observers cannot reach is \
                  still marked down."
             );
-            (text, format!("topology.quorum={majority}"), |outcome| outcome.false_downtime_nanos)
+            let setting = format!("topology.quorum={majority}");
+            helps(&setting, &|before, after| {
+                after.false_downtime_nanos < before.false_downtime_nanos
+            })
+            .then_some(Remedy { text, setting })
         }
-        DetectionModel::ElectionTimeout { .. } => (
-            "With a quorum check, a leader steps down when it cannot reach a majority. This would \
-             have shortened the time with two leaders."
-                .to_owned(),
-            "topology.check_quorum=true".to_owned(),
-            |outcome| outcome.leadership.unwrap_or_default().two_leaders_nanos,
-        ),
-        _ => return None,
-    };
-    helps(&setting, &|before, after| harm(after) < harm(before)).then_some(Remedy { text, setting })
+        DetectionModel::ElectionTimeout { .. } => {
+            let text = "With a quorum check, a leader steps down when it cannot reach a majority. \
+                This would have shortened the time with two leaders."
+                .to_owned();
+            let setting = "topology.check_quorum=true".to_owned();
+            let two_leaders = |run: &Outcome| run.leadership.unwrap_or_default().two_leaders_nanos;
+            helps(&setting, &|before, after| two_leaders(after) < two_leaders(before))
+                .then_some(Remedy { text, setting })
+        }
+        _ => None,
+    }
 }
 
 /// Heartbeats that do not wait behind requests.
 pub(super) fn separate_thread(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
+    // Without a load, there are no requests to wait behind.
     incident.scenario.load()?;
+
     let text =
         "A separate thread for the heartbeats would have prevented it, but cannot notice an \
         application that hangs."
@@ -64,12 +67,16 @@ pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Optio
     let interval = scenario.heartbeat_timing().interval;
     let sufficient = received
         .map_or(current, |messages| interval.fraction(TARGET_UTILISATION / messages).min(current));
-    let times = [1.0, 0.5, 0.25, 0.125].map(|share| rounded_up(sufficient.fraction(share)));
-    let mut remedies = times.into_iter().filter(|time| *time < current).map(|time| Remedy {
-        text: format!(
-            "More capacity would have prevented it: {time} per message instead of {current}."
-        ),
-        setting: format!("cluster.capacity.per_message={time}"),
-    });
-    remedies.find(|remedy| helps(&remedy.setting, &|_, outcome| incident.is_prevented_in(outcome)))
+
+    for share in [1.0, 0.5, 0.25, 0.125] {
+        let time = rounded_up(sufficient.fraction(share));
+        let setting = format!("cluster.capacity.per_message={time}");
+        if time < current && helps(&setting, &|_, outcome| incident.is_prevented_in(outcome)) {
+            let text = format!(
+                "More capacity would have prevented it: {time} per message instead of {current}."
+            );
+            return Some(Remedy { text, setting });
+        }
+    }
+    None
 }

@@ -9,15 +9,16 @@ use super::{IncidentEvent, format_time};
 /// A line about an event, before repetitions are collapsed.
 #[derive(Clone, Debug)]
 pub(super) struct EventLine {
-    pub(super) at: Time,
-    /// What the event counts as in a summary, such as `lost message`. Empty if the line must not be
-    /// collapsed.
-    pub(super) group: &'static str,
+    pub at: Time,
+    /// What the event counts as in a summary, such as `lost message`, or [`IMPORTANT`].
+    pub group: &'static str,
     /// Lines of the same group with the same key count as repetitions.
-    pub(super) key: String,
-    pub(super) text: String,
+    pub key: String,
+    pub text: String,
 }
 
+/// The group of the lines that must not be collapsed.
+pub(super) const IMPORTANT: &str = "";
 /// The maximum number of lines in a repeated pattern.
 const MAX_PATTERN_LENGTH: usize = 4;
 /// The minimum number of repetitions to collapse a pattern.
@@ -38,6 +39,10 @@ pub(super) fn collapse(lines: &[EventLine], max_lines: usize) -> Vec<IncidentEve
     collapsed
 }
 
+fn is_important(line: &EventLine) -> bool {
+    line.group == IMPORTANT
+}
+
 fn event(line: &EventLine) -> IncidentEvent {
     IncidentEvent { at: Some(line.at), text: line.text.clone() }
 }
@@ -51,6 +56,7 @@ fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
             .find(|(_, repetitions)| *repetitions >= MIN_REPETITIONS);
         let (length, repetitions) = pattern.unwrap_or((1, 1));
         let (repeated, after) = rest.split_at(length * repetitions);
+
         collapsed.extend(repeated[..length].iter().map(event));
         if repetitions > 1 {
             let until = format_time(repeated[repeated.len() - 1].at);
@@ -67,28 +73,31 @@ fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
 
 /// How often the first `length` lines follow each other.
 fn repetitions(lines: &[EventLine], length: usize) -> usize {
-    let keys = |lines: &[EventLine]| -> Vec<(&str, String)> {
-        lines.iter().map(|line| (line.group, line.key.clone())).collect()
-    };
-    match lines.get(..length) {
-        Some(pattern) if pattern.iter().all(|line| !line.group.is_empty()) => {
-            lines.chunks_exact(length).take_while(|chunk| keys(chunk) == keys(pattern)).count()
-        }
-        _ => 0,
+    let Some(pattern) = lines.get(..length) else { return 0 };
+    if pattern.iter().any(is_important) {
+        return 0;
     }
+    lines
+        .chunks_exact(length)
+        .take_while(|chunk| {
+            chunk.iter().zip(pattern).all(|(a, b)| a.group == b.group && a.key == b.key)
+        })
+        .count()
 }
 
 /// Replaces all lines between two important ones by their number in each group.
 fn collapse_unimportant(lines: &[EventLine]) -> Vec<IncidentEvent> {
-    let is_important = |line: &EventLine| line.group.is_empty();
     let mut collapsed = Vec::new();
     for chunk in lines.chunk_by(|one, next| is_important(one) == is_important(next)) {
         if is_important(&chunk[0]) || chunk.len() == 1 {
             collapsed.extend(chunk.iter().map(event));
             continue;
         }
+
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        chunk.iter().for_each(|line| *counts.entry(line.group).or_default() += 1);
+        for line in chunk {
+            *counts.entry(line.group).or_default() += 1;
+        }
         let counts: Vec<String> =
             counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
         let text =
@@ -106,7 +115,7 @@ mod tests {
     fn collapsed(letters: &str, max_lines: usize) -> String {
         let line = |(position, letter): (usize, char)| EventLine {
             at: Time::from_nanos(position as u64 * 1_000_000_000),
-            group: if letter == '!' { "" } else { "letter" },
+            group: if letter == '!' { IMPORTANT } else { "letter" },
             key: letter.to_string(),
             text: letter.to_string(),
         };

@@ -25,7 +25,8 @@ pub(super) fn explain_wrong_opinion(
     helps: SettingTest<'_>,
 ) -> IncidentReport {
     let WrongOpinion { pair, start, end, ending, cause, .. } = *wrong_opinion;
-    let [observer, subject] = [pair.observer, pair.subject].map(|node| context.name(node));
+    let observer = context.name(pair.observer);
+    let subject = context.name(pair.subject);
     let total = incident.outcome.wrong_opinions_total();
     let ending = match ending {
         WrongOpinionEnd::Corrected => format!("Then {observer} trusted {subject} again."),
@@ -79,7 +80,6 @@ pub(super) fn explain_wrong_opinion(
         settings,
         title,
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
-
         reference: reasons.silent_since().map(|since| ("silence", since)),
         ..IncidentReport::default()
     }
@@ -115,7 +115,7 @@ fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'
         .then_some(stall)
 }
 
-/// A cause that the engine counts as a pause, as latency or as a report.
+/// A more exact cause, where the engine only counts a pause, latency or a report.
 fn special_cause(context: &IncidentContext<'_>, now: Time, subject: &str) -> Option<String> {
     if has_given_up(context, now) {
         return Some(format!("{subject} closed its connection"));
@@ -166,6 +166,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 it for dead.";
             return vec![reason.to_owned()];
         }
+
         let reason = match self.wrong_opinion.cause {
             Cause::ReportedByOther => return vec![self.relayed()],
             Cause::Partition => self.partition(),
@@ -181,6 +182,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 None => self.latency(),
             },
         };
+
         let remedy = match self.wrong_opinion.cause {
             Cause::Partition => remedies::quorum(self.incident, self.helps),
             Cause::Overload => remedies::capacity(self.incident, self.helps)
@@ -211,8 +213,10 @@ impl WrongOpinionExplanation<'_, '_> {
 
     /// When the silence that led to the wrong opinion began for the detector.
     fn silent_since(&self) -> Option<Time> {
-        let silence = self.context.silence.filter(|silence| silence.since < silence.deadline);
-        silence.map(|silence| silence.since).or(self.wrong_opinion.last_heartbeat)
+        match self.context.silence {
+            Some(silence) if silence.since < silence.deadline => Some(silence.since),
+            _ => self.wrong_opinion.last_heartbeat,
+        }
     }
 
     /// When the last heartbeat before the wrong opinion was sent. Only later messages could have
@@ -228,7 +232,7 @@ impl WrongOpinionExplanation<'_, '_> {
 
     /// Says how long the subject was silent.
     fn end_of_silence(&self) -> String {
-        let (context, observer, subject) = (self.context, &self.observer, &self.subject);
+        let Self { context, observer, subject, .. } = self;
         let is_heartbeat = |event: &Event| match event {
             Event::HeartbeatReceived { pair, .. } => context.is_observer(pair.observer),
             Event::OpinionChanged(change) => {
@@ -239,8 +243,9 @@ impl WrongOpinionExplanation<'_, '_> {
         let mut events = context.events.iter();
         let next =
             events.find(|logged| logged.at >= self.suspected_at() && is_heartbeat(&logged.event));
+
         let silent_since = self.silent_since().unwrap_or(Time::ZERO);
-        let Some(returned) = next.map(|logged| logged.at) else {
+        let Some(next) = next else {
             let silent_for = format_duration(self.wrong_opinion.end - silent_since);
             if context.subject_is_killed(self.wrong_opinion.end) {
                 return format!("{subject} was killed after {silent_for} of silence.");
@@ -250,25 +255,29 @@ impl WrongOpinionExplanation<'_, '_> {
                  a timeout of more than {silent_for} would have prevented it."
             );
         };
-        let silent_for = format_duration(returned.max(silent_since) - silent_since);
+        let silent_for = format_duration(next.at.max(silent_since) - silent_since);
         format!(
             "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of \
              silence.",
-            format_time(returned)
+            format_time(next.at)
         )
     }
 
+    /// Says who told the observer, and where the wrong opinion began.
     fn relayed(&self) -> String {
-        let (context, subject, now) = (self.context, &self.subject, self.wrong_opinion.start);
-        let opinions = || {
-            context.events.iter().filter(|logged| logged.at <= now).filter_map(
-                |logged| match logged.event {
-                    Event::OpinionChanged(change) => Some((logged.at, change)),
-                    _ => None,
-                },
-            )
-        };
-        let own = opinions().rfind(|(_, change)| context.is_observer(change.pair.observer));
+        let context = self.context;
+        let subject = &self.subject;
+        let now = self.wrong_opinion.start;
+        let mut opinions = Vec::new();
+        for logged in &context.events {
+            if let Event::OpinionChanged(change) = logged.event
+                && logged.at <= now
+            {
+                opinions.push((logged.at, change));
+            }
+        }
+
+        let own = opinions.iter().rfind(|(_, change)| context.is_observer(change.pair.observer));
         let source = own.and_then(|(_, change)| change.reported_by);
         let source = source.map_or("another node".to_owned(), |node| context.name(node));
         let text = format!(
@@ -284,15 +293,21 @@ impl WrongOpinionExplanation<'_, '_> {
                 origin.cause.name(),
             );
         }
+
         // The first suspicion since all observers trusted the subject.
-        let (mut suspecting, mut first) = (BTreeSet::new(), None);
-        for (at, change) in opinions() {
+        let mut suspecting = BTreeSet::new();
+        let mut first = None;
+        for (at, change) in opinions {
             if change.opinion == Opinion::Trusted {
                 suspecting.remove(&change.pair.observer);
-                first = first.filter(|_| !suspecting.is_empty());
+                if suspecting.is_empty() {
+                    first = None;
+                }
             } else {
                 suspecting.insert(change.pair.observer);
-                first = first.or(Some((at, change)).filter(|_| change.reported_by.is_none()));
+                if first.is_none() && change.reported_by.is_none() {
+                    first = Some((at, change));
+                }
             }
         }
         match first {
@@ -309,7 +324,7 @@ impl WrongOpinionExplanation<'_, '_> {
     }
 
     fn loss(&self) -> String {
-        let (observer, subject) = (&self.observer, &self.subject);
+        let Self { observer, subject, .. } = self;
         let lost = self.messages(|message, step| {
             matches!(step, MessageStep::Lost | MessageStep::AttemptLost)
                 && message.sent >= self.last_heartbeat()
@@ -321,6 +336,7 @@ impl WrongOpinionExplanation<'_, '_> {
             ends.contains(&self.context.subject)
                 && ends.iter().any(|node| self.context.is_observer(*node))
         };
+
         let verb = if number == 1 { "was" } else { "were" };
         let count = count_text(number, &common_kind(&lost));
         if self.context.scenario.topology_properties().has_tables() || !lost.iter().all(is_direct) {
@@ -336,7 +352,7 @@ impl WrongOpinionExplanation<'_, '_> {
         }
     }
 
-    /// The messages to which this happened before the subject was declared dead.
+    /// The messages with a wanted step, such as a loss, before the subject was declared dead.
     fn messages(&self, is_wanted: impl Fn(&MessageInfo, MessageStep) -> bool) -> Vec<MessageInfo> {
         let events =
             self.context.events.iter().filter(|logged| logged.at <= self.wrong_opinion.start);
@@ -348,7 +364,9 @@ impl WrongOpinionExplanation<'_, '_> {
     }
 
     fn latency(&self) -> String {
-        let (context, suspected, subject) = (self.context, self.suspected_at(), &self.subject);
+        let context = self.context;
+        let suspected = self.suspected_at();
+        let subject = &self.subject;
         if context.scenario.topology_properties().has_tables() {
             return format!(
                 "No pause, partition, overload or heavy loss explains it. Heartbeats spread on \
@@ -357,6 +375,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 self.observer
             );
         }
+
         let dropped = self.messages(|message, step| {
             step == MessageStep::ConnectionClosed && message.sent >= self.last_heartbeat()
         });
@@ -366,27 +385,29 @@ impl WrongOpinionExplanation<'_, '_> {
                 .to_owned();
         }
 
-        let from_subject = context.events.iter().filter_map(|logged| match logged.event {
-            Event::Message { message, step, .. } if message.from == context.subject => {
-                Some((logged.at, message, step))
+        // Either a message was still on its way when the timeout expired, or none had been sent.
+        let mut sent_too_late = None;
+        for logged in &context.events {
+            let Event::Message { message, step, .. } = logged.event else { continue };
+            if message.from != context.subject {
+                continue;
             }
-            _ => None,
-        });
-        let mut late = from_subject.clone().filter(|(at, message, step)| {
-            *at >= suspected && message.sent < suspected && *step == MessageStep::Received
-        });
-        if let Some((at, message, _)) =
-            late.find(|(_, message, _)| message.sent > self.last_heartbeat())
-        {
-            return format!(
-                "No message was lost, but a {} that {subject} sent at {} took {}.",
-                kind_text(message.kind),
-                format_time(message.sent),
-                format_duration(at - message.sent)
-            );
+            if message.sent >= suspected {
+                sent_too_late.get_or_insert(message);
+            } else if step == MessageStep::Received
+                && logged.at >= suspected
+                && message.sent > self.last_heartbeat()
+            {
+                return format!(
+                    "No message was lost, but a {} that {subject} sent at {} took {}.",
+                    kind_text(message.kind),
+                    format_time(message.sent),
+                    format_duration(logged.at - message.sent)
+                );
+            }
         }
-        match from_subject.clone().find(|(_, message, _)| message.sent >= suspected) {
-            Some((_, message, _)) => format!(
+        match sent_too_late {
+            Some(message) => format!(
                 "No message was lost or late: {subject} sent no {} before {}, and the timeout had \
                  already expired then.",
                 kind_text(message.kind),
@@ -421,8 +442,9 @@ impl WrongOpinionExplanation<'_, '_> {
     }
 
     fn start_up(&self) -> String {
-        let (context, now) = (self.context, self.wrong_opinion.start);
-        let (observer, subject) = (&self.observer, &self.subject);
+        let context = self.context;
+        let now = self.wrong_opinion.start;
+        let Self { observer, subject, .. } = self;
         let restart = context
             .last_fault(Some(context.subject), now, |effect| {
                 matches!(effect, FaultEffect::Crash { .. })
@@ -436,13 +458,14 @@ impl WrongOpinionExplanation<'_, '_> {
             }
             _ => None,
         });
-        match restart.filter(|restart| watched_since.is_none_or(|since| since <= *restart)) {
-            Some(restart) => format!(
+
+        match restart {
+            Some(restart) if watched_since.is_none_or(|since| since <= restart) => format!(
                 "{subject} had restarted at {}, and {observer} had not received a heartbeat since \
                  then.",
                 format_time(restart)
             ),
-            None => format!(
+            _ => format!(
                 "{observer} had received no heartbeat from {subject} since it started to watch it \
                  at {}.",
                 format_time(watched_since.unwrap_or(Time::ZERO))
@@ -470,10 +493,11 @@ impl WrongOpinionExplanation<'_, '_> {
     }
 
     fn pause(&self) -> String {
-        let (context, now) = (self.context, self.wrong_opinion.start);
+        let context = self.context;
+        let now = self.wrong_opinion.start;
         let stall = context.last_fault(Some(context.subject), now, FaultEffect::stalls_application);
-        if let Some((stall, limit)) =
-            stall.zip(context.scenario.topology_properties().process.stall_limit)
+        if let Some(stall) = stall
+            && let Some(limit) = context.scenario.topology_properties().process.stall_limit
             && (stall.from + limit..=stall.until).contains(&now)
         {
             let duration = duration_text(Some(stall));
@@ -505,10 +529,13 @@ impl WrongOpinionExplanation<'_, '_> {
             duration_text(pause),
             self.subject
         );
-        let pause = pause.filter(|pause| {
-            pause.until < Time::NEVER && !self.context.scenario.detector.is_disabled()
-        });
-        let Some(length) = pause.map(|pause| pause.until - pause.from) else { return text };
+
+        // If the pause has ended, try a guard of half its length.
+        let Some(pause) = pause else { return text };
+        if pause.until == Time::NEVER || self.context.scenario.detector.is_disabled() {
+            return text;
+        }
+        let length = pause.until - pause.from;
         let guard = in_one_unit(rounded_up(length.fraction(0.5)));
         let setting = format!("verdict.local_pause_guard={guard}");
         if !self.is_prevented_by(&setting) {
@@ -523,14 +550,15 @@ impl WrongOpinionExplanation<'_, '_> {
     }
 
     fn overload(&self) -> String {
-        let (context, WrongOpinion { pair, start, missing, .. }) =
-            (self.context, *self.wrong_opinion);
+        let context = self.context;
+        let WrongOpinion { pair, start, missing, .. } = *self.wrong_opinion;
         let text = format!(
             "{} between {} and {} waited in a queue or arrived when it was full.",
             count_text(missing.queued, "message"),
             self.subject,
             self.observer
         );
+
         let is_slow = |effect: &FaultEffect| matches!(effect, FaultEffect::SlowProcessing(_));
         for node in [pair.observer, pair.subject] {
             if let Some(slow) = context.last_fault(Some(node), start, is_slow)
@@ -565,6 +593,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 }
             }
         }
+
         match context.scenario.topology_properties().process.capacity {
             Some(Capacity { per_message, queue }) => format!(
                 "{text} {} needs {per_message} for each message, and its queue holds {queue}.",

@@ -37,8 +37,9 @@ pub(super) struct Selection {
     pub window: TimeRange<Time>,
     /// The nodes whose faults and verdicts are recorded.
     pub listed: BTreeSet<NodeId>,
-    /// Those of which the heartbeats and the opinions are recorded, too.
+    /// The nodes whose heartbeats, and the opinions about them, are recorded too.
     pub detailed: Vec<NodeId>,
+    /// The share of the messages that is in the sample.
     pub message_share: f64,
     cluster: Cluster,
     interval: Span,
@@ -51,29 +52,32 @@ impl Selection {
         record: &RunRecord,
         window: TimeRange<Time>,
     ) -> Selection {
-        let (cluster, interval) = (scenario.cluster(), scenario.heartbeat_timing().interval);
-        let detailed = match cluster.nodes() {
-            all @ ..=MAX_DETAILED => (0..all).map(NodeId).collect(),
-            all => {
-                let count = if cluster.non_members() > 0 { all } else { MAX_OPINIONS / all };
-                shown_nodes::choose(scenario, &record.outcome, count.max(MIN_DETAILED) as usize)
-            }
+        let cluster = scenario.cluster();
+        let interval = scenario.heartbeat_timing().interval;
+        let all = cluster.nodes();
+        let detailed = if all <= MAX_DETAILED {
+            (0..all).map(NodeId).collect()
+        } else {
+            let count = if cluster.non_members() > 0 { all } else { MAX_OPINIONS / all };
+            shown_nodes::choose(scenario, &record.outcome, count.max(MIN_DETAILED) as usize)
         };
+
+        // Of a very large cluster, only every n-th member is listed.
         let step = cluster.members.div_ceil(MAX_LISTED);
-        let others = (cluster.members..cluster.nodes()).map(NodeId);
+        let others = (cluster.members..all).map(NodeId);
         let listed =
             cluster.all_members().step_by(step as usize).chain(others).chain(detailed.clone());
+
         let sent_per_s = record.sent() as f64 / record.counted_s / f64::from(step);
         let wanted_per_s = (MESSAGES_PER_INTERVAL / interval.seconds())
             .min(MAX_MESSAGES / (window.until - window.from).seconds());
+        let message_share =
+            if detailed.len() == all as usize { 1.0 } else { (wanted_per_s / sent_per_s).min(1.0) };
+
         Selection {
             window,
             listed: listed.collect(),
-            message_share: if detailed.len() == cluster.nodes() as usize {
-                1.0
-            } else {
-                (wanted_per_s / sent_per_s).min(1.0)
-            },
+            message_share,
             detailed,
             cluster,
             interval,
@@ -82,7 +86,8 @@ impl Selection {
     }
 
     pub(super) fn event_filter(&self) -> EventFilter {
-        let (selection, TimeRange { from, until }) = (self.clone(), self.window);
+        let selection = self.clone();
+        let TimeRange { from, until } = self.window;
         let selects = Arc::new(move |event: &Event| selection.contains(event));
         EventFilter { from, until, max_events: MAX_EVENTS, selects }
     }
@@ -113,11 +118,12 @@ impl Selection {
             || self.is_in_sample(message) && ends.iter().all(|node| self.listed.contains(node))
     }
 
-    /// It only depends on the two nodes and the interval, so that a request comes with its reply.
+    /// The sample only depends on the two nodes and the interval, so a request comes with its
+    /// reply.
     fn is_in_sample(&self, &MessageInfo { from, to, sent, .. }: &MessageInfo) -> bool {
         let pair = u64::from(from.min(to).0) << u32::BITS | u64::from(from.max(to).0);
-        let lot = mix(mix(pair).wrapping_add(sent.nanos() / self.interval.nanos()));
-        lot as f64 <= self.message_share * u64::MAX as f64
+        let hash = mix(mix(pair).wrapping_add(sent.nanos() / self.interval.nanos()));
+        hash as f64 <= self.message_share * u64::MAX as f64
     }
 }
 

@@ -56,13 +56,17 @@ impl Summary {
     /// Summarises all runs of a scenario.
     pub(crate) fn of(scenario: &Scenario, records: &[RunRecord]) -> Summary {
         let mut digest = Digest::default();
-        records.iter().for_each(|record| digest.add_digest(record.digest));
+        for record in records {
+            digest.add_digest(record.digest);
+        }
+
         let estimates = Estimates::of(records);
         // A count in a sample of the nodes stays uncertain.
         let is_exact =
             estimates.get(Metric::FollowedNodes).is_none() && records.len() >= ENOUGH_RUNS;
         let is_constant =
             |metric: &Metric| is_exact && metric.formula().counts_the_same_in(records);
+
         let summary = Summary {
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
             note: scenario.left_out_text(),
@@ -76,6 +80,8 @@ impl Summary {
             rare_faults: RareFault::all_in(scenario, records.len() as u32),
             digest,
         };
+
+        // The goals are checked against the rest of the summary.
         let goals = scenario.expectations.iter().map(|goal| check_expectation(goal, &summary));
         Summary { goals: goals.collect(), ..summary }
     }
@@ -83,22 +89,21 @@ impl Summary {
     /// The estimate as people read it. The interval of a count assumes that its events are random,
     /// so it is left out if all runs agree.
     pub(crate) fn shown(&self, metric: Metric) -> Option<Estimate> {
-        let Estimate { value, interval } = self.estimate(metric)?;
-        Some(Estimate {
-            value,
-            interval: interval.filter(|_| !self.constant_counts.contains(&metric)),
-        })
+        let mut estimate = self.estimate(metric)?;
+        if self.constant_counts.contains(&metric) {
+            estimate.interval = None;
+        }
+        Some(estimate)
     }
 
     /// What readers of CSV and JSON should know about its numbers.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark> {
-        let too_short = too_short_sentence(&self.rare_faults).map(Remark::for_data);
-        let burst = self.burst.clone().map(Remark::for_data);
+        let mut sentences = Vec::from_iter(too_short_sentence(&self.rare_faults));
+        sentences.extend(self.burst.clone());
+        sentences.extend(self.omission_sentences());
         few_runs_remark(self.replications)
             .into_iter()
-            .chain(too_short)
-            .chain(burst)
-            .chain(self.omission_sentences().into_iter().map(Remark::for_data))
+            .chain(sentences.into_iter().map(Remark::for_data))
     }
 
     /// What an answer says about the omissions.
@@ -115,7 +120,7 @@ impl Summary {
         sentences
     }
 
-    /// A table with its row.
+    /// `summary.csv` with this summary as its only row.
     pub(crate) fn table(&self, shown: &[Metric]) -> DataTable {
         let mut table = Summary::empty_table(&[], shown);
         table.push(self.cells());
@@ -127,10 +132,11 @@ impl Summary {
     pub(crate) fn empty_table(keys: &[String], shown: &[Metric]) -> DataTable {
         let names = keys.iter().map(String::as_str).chain(SETTING_COLUMNS);
         let mut columns = Vec::from_iter(names.map(|name| DataColumn::new(name, Presence::Always)));
-        for (column, presence) in RESULT_COLUMNS.iter().copied() {
+        for (column, mut presence) in RESULT_COLUMNS.iter().copied() {
             let is_shown = matches!(column, Value(metric) if shown.contains(&metric));
-            let is_added = is_shown && presence == Presence::OnRequest;
-            let presence = if is_added { Presence::WithValue } else { presence };
+            if is_shown && presence == Presence::OnRequest {
+                presence = Presence::WithValue;
+            }
             columns.push(DataColumn::new(&column.name(), presence));
         }
         DataTable { columns, rows: Vec::new() }
