@@ -4,6 +4,9 @@ mod charts;
 mod data;
 mod table;
 
+use std::io;
+
+use hbsim_base::files::ResultsFolder;
 use hbsim_base::units::{
     Span, counted, format_number, format_seconds, percent, round_with, short_duration,
 };
@@ -22,10 +25,10 @@ use super::trials::Effort;
 use crate::analysis::settings::Setting;
 use crate::answers::rare_faults::RareFault;
 use crate::answers::setup::{evidence_text, list_text};
-use crate::answers::{caveats, conditions_notes};
+use crate::answers::{caveats, conditions_notes, write_scenario};
 pub(crate) use charts::{HarmCurve, OtherTimeout};
 
-/// As many as the tables have.
+/// The tables show times with this many digits.
 const DIGITS_OF_TIMES: i32 = 3;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 const HOW_TO_ADD_GOALS: &str = "For advice, add a goal such as --detect 30s or --survive 10s.";
@@ -35,8 +38,9 @@ pub(crate) struct Advice {
     pub tuning: Tuning,
     /// The complete scenario with that setting.
     pub scenario: Scenario,
-    /// Its false positives, and the command that counts them over a longer time.
+    /// The false positives of that setting.
     pub count: Count,
+    /// The command that counts false positives over a longer time.
     pub sweep: String,
     pub cascade: Option<CascadeRisk>,
     /// Whether stalls stop the heartbeats only because the scenario does not say otherwise.
@@ -49,14 +53,18 @@ pub(crate) struct Advice {
 
 impl Advice {
     pub(crate) fn report(&self) -> Report {
-        let (Tuning { goals, meets_goals, chosen, .. }, scenario) = (&self.tuning, &self.scenario);
+        let Tuning { goals, meets_goals, chosen, .. } = &self.tuning;
+        let scenario = &self.scenario;
+
         let mut overview = Vec::new();
         if self.has_lines_to_paste() {
             overview.push(Block::Code(self.lines_to_paste(chosen).join("\n")));
         }
-        overview.extend([self.goals_table(), self.faults_table()].map(Block::Table));
+        overview.extend([table::goals_table(self), table::faults_table(self)].map(Block::Table));
         let options = self.options();
-        overview.extend((!options.is_empty()).then(|| Block::Paragraph(options.join(" "))));
+        if !options.is_empty() {
+            overview.push(Block::Paragraph(options.join(" ")));
+        }
         overview.extend(conditions_notes(scenario));
 
         // The playground has fields for the goals, and shows no footer.
@@ -72,6 +80,13 @@ impl Advice {
         if let Some(note) = scenario.note_on(Affected::Survival) {
             evidence += &format!(" In the real system, {note}.");
         }
+
+        // A single note is already part of the answer.
+        let mut warnings = Vec::from_iter(scenario.notes_on_ignored_settings());
+        if warnings.len() == 1 {
+            warnings.clear();
+        }
+
         Report {
             title: scenario.name.clone(),
             question: "Are the interval and the timeout good?".to_owned(),
@@ -79,8 +94,8 @@ impl Advice {
             setup: setup.clone() + &evidence,
             overview,
             details: vec![
-                Section::new("Other timeouts", self.trade_off_chart().map(Block::Chart)),
-                Section::new("Longer faults", self.harm_chart().map(Block::Chart)),
+                Section::new("Other timeouts", charts::trade_off_chart(self).map(Block::Chart)),
+                Section::new("Longer faults", charts::harm_chart(self).map(Block::Chart)),
                 caveats(scenario, self.limits()),
                 Section::new(
                     "To count false positives over a longer time",
@@ -88,16 +103,34 @@ impl Advice {
                 ),
             ],
             footer,
-            warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
-                .filter(|notes| notes.len() > 1)
-                .unwrap_or_default(),
+            warnings,
             remarks: vec![Remark::for_data(self.about_count())],
             missed_goal: !meets_goals || self.is_in_doubt(),
-            data: self.data_table(),
+            data: data::data_table(self),
             ..Report::default()
         }
         .with_subtitle(&setup)
-        .with_object(&self.object())
+        .with_object(&data::object(self))
+    }
+
+    /// Writes the result to a folder, with the recommended scenario if there is one.
+    pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> io::Result<()> {
+        folder.write("result.json", &report.to_json())?;
+        folder.write("settings.csv", &report.to_csv(true))?;
+        if !self.tuning.meets_goals {
+            return Ok(());
+        }
+
+        let mut scenario = self.scenario.clone();
+        scenario.about = self.answer();
+        scenario.notice.clear();
+        scenario.suggestion.clear();
+        write_scenario(
+            folder,
+            "recommended.toml",
+            &scenario.to_resolved_toml().map_err(io::Error::other)?,
+            &scenario.files,
+        )
     }
 
     fn is_changed(&self) -> bool {
@@ -108,12 +141,12 @@ impl Advice {
         self.tuning.meets_goals && self.is_changed() && !lacks_settings(&self.scenario)
     }
 
-    /// Whether its goals depend on a setting that was given, but is not simulated.
+    /// Whether the goals depend on a setting that was given, but is not simulated.
     fn is_in_doubt(&self) -> bool {
         let goals = &self.tuning.goals;
-        let network_fault =
+        let longest_network_fault =
             goals.length_of(NodeFault::Outage).max(goals.length_of(NodeFault::Slow));
-        if !network_fault.is_zero() && self.scenario.ignores_setting_for(Affected::Outage) {
+        if !longest_network_fault.is_zero() && self.scenario.ignores_setting_for(Affected::Outage) {
             return true;
         }
 
@@ -123,55 +156,64 @@ impl Advice {
 
     /// Two sentences, and then the warnings that can change them.
     fn answer(&self) -> String {
-        let Tuning { goals, meets_goals, chosen, current, excluded, .. } = &self.tuning;
-        let warnings = self.warnings();
-        let breakdown = current.breakdown.map(|breakdown| {
-            format!(
-                "Your {}settings do not work: {}.",
-                if *meets_goals { "present " } else { "" },
-                self.breakdown_text(breakdown)
-            )
-        });
+        let Tuning { goals, meets_goals, current, .. } = &self.tuning;
 
-        let verdict = if goals.count() == 0 {
-            breakdown.is_none().then(|| self.review_sentences())
-        } else if !meets_goals {
+        let mut sentences = Vec::new();
+        if goals.count() > 0 {
+            sentences.push(self.sentences_on_goals());
+        } else if current.breakdown.is_none() {
+            sentences.push(self.review_sentences());
+        }
+        if let Some(breakdown) = current.breakdown {
+            let present = if *meets_goals { "present " } else { "" };
+            let reason = self.breakdown_text(breakdown);
+            sentences.push(format!("Your {present}settings do not work: {reason}."));
+        }
+        sentences.extend(self.warnings());
+        sentences.join(" ")
+    }
+
+    /// Says whether the goals can be met, and with which settings.
+    fn sentences_on_goals(&self) -> String {
+        let Tuning { meets_goals, chosen, excluded, .. } = &self.tuning;
+        if !meets_goals {
             let which = match excluded {
                 _ if self.has_chosen_values => "setting among the values of --over",
                 Some(other) if !other.is_inadvisable() => "setting within the limits of --keep",
                 Some(_) => "advisable setting",
                 None => "setting",
             };
-            Some(format!("No {which} is shown to {}.", self.goals_text()))
-        } else if self.is_in_doubt() {
-            Some(format!(
-                "hbsim cannot tell, because it ignores a setting that matters. Without that, {} \
-                 would {}.",
-                self.changes_text(chosen),
+            return format!("No {which} is shown to {}.", self.goals_text());
+        }
+
+        let changes = self.changes_text(chosen);
+        let met_goals = self.met_goals_text();
+        if self.is_in_doubt() {
+            format!(
+                "hbsim cannot tell, because it ignores a setting that matters. Without that, \
+                 {changes} would {}.",
                 self.goals_text()
-            ))
+            )
         } else if self.is_changed() {
-            Some(format!(
-                "Use {}. That meets {}.",
-                self.changes_text(chosen),
-                self.met_goals_text()
-            ))
-        } else if warnings.is_empty() {
-            Some(format!("Keep your settings. They meet {}.", self.met_goals_text()))
+            format!("Use {changes}. That meets {met_goals}.")
+        } else if self.warnings().is_empty() {
+            format!("Keep your settings. They meet {met_goals}.")
         } else {
-            Some(format!("Your settings meet {}.", self.met_goals_text()))
-        };
-        Vec::from_iter(verdict.into_iter().chain(breakdown).chain(warnings)).join(" ")
+            format!("Your settings meet {met_goals}.")
+        }
     }
 
+    /// Without goals, the answer says what the current setting detects and survives.
     fn review_sentences(&self) -> String {
         let review = &self.tuning.current;
         let mut survived = Vec::new();
-        for (fault, length) in review.survived.iter().filter(|(_, length)| length.is_finite()) {
-            survived.push(match length {
-                0.0 => format!("no {}", noun(*fault).rsplit(' ').next().unwrap_or_default()),
-                _ => format!("{} of {}", noun(*fault), format_seconds(*length)),
-            });
+        for (&fault, &length) in &review.survived {
+            if length == 0.0 {
+                let without_article = noun(fault).rsplit(' ').next().unwrap_or_default();
+                survived.push(format!("no {without_article}"));
+            } else if length.is_finite() {
+                survived.push(format!("{} of {}", noun(fault), format_seconds(length)));
+            }
         }
         if survived.is_empty() {
             survived.push("every fault that was tried".to_owned());
@@ -185,10 +227,7 @@ impl Advice {
             time => format!("A failed node is detected within {} (p99)", short_duration(time)),
         };
         let node = if self.scenario.is_unmeasured_preset() { "In the model, a" } else { "A" };
-        format!(
-            "{detection}. {node} node survives {}.",
-            list_text(&Vec::from_iter(survived.iter().map(String::as_str)))
-        )
+        format!("{detection}. {node} node survives {}.", list_text(&survived))
     }
 
     fn breakdown_text(&self, breakdown: Breakdown) -> String {
@@ -228,21 +267,21 @@ impl Advice {
             1 => "the goal",
             2 => "both goals",
             _ => "all goals",
-        }
-        .to_owned();
+        };
 
-        let [detection, survival] =
-            [GoalKind::Detection, GoalKind::Survival].map(|kind| chosen.shortfall(kind, goals));
-        let margins =
-            [detection.map(|factor| 1.0 - factor), survival.map(|factor| 1.0 / factor - 1.0)];
-        match margins.into_iter().flatten().reduce(f64::min) {
+        let detection_margin =
+            chosen.shortfall(GoalKind::Detection, goals).map(|factor| 1.0 - factor);
+        let survival_margin =
+            chosen.shortfall(GoalKind::Survival, goals).map(|factor| 1.0 / factor - 1.0);
+        let smaller_margin = detection_margin.into_iter().chain(survival_margin).reduce(f64::min);
+        let wanted = percent(goals.margin);
+        match smaller_margin {
+            // Single precision hides rounding errors.
             Some(margin) if (margin as f32) < goals.margin as f32 => {
-                text + &format!(", but with a margin below {}", percent(goals.margin))
+                format!("{text}, but with a margin below {wanted}")
             }
-            Some(_) if self.is_changed() => {
-                text + &format!(", with a margin of {}", percent(goals.margin))
-            }
-            _ => text,
+            Some(_) if self.is_changed() => format!("{text}, with a margin of {wanted}"),
+            _ => text.to_owned(),
         }
     }
 
@@ -266,7 +305,9 @@ impl Advice {
 
     /// What speaks against the chosen setting, or limits what it promises.
     fn warnings(&self) -> Vec<String> {
-        let (Tuning { goals, chosen, meets_goals, .. }, scenario) = (&self.tuning, &self.scenario);
+        let Tuning { goals, chosen, meets_goals, .. } = &self.tuning;
+        let scenario = &self.scenario;
+
         let mut warnings = Vec::from_iter(self.about_slow_nodes());
         warnings.extend(self.false_positives_sentence());
         warnings.extend(self.count.findings.iter().map(|finding| finding.sentence()));
@@ -274,6 +315,7 @@ impl Advice {
         warnings
             .extend(self.warnings_of(chosen).iter().map(|warning| format!("Warning: {warning}.")));
 
+        // The limits of the goals and of the trials.
         if !goals.logged.is_empty() {
             let faults = Vec::from_iter(goals.logged.iter().copied().map(fault_text));
             warnings.push(format!(
@@ -293,12 +335,10 @@ impl Advice {
         if *meets_goals && chosen.detections[&NodeFault::Pause].undetected == 1.0 {
             warnings.push("This check cannot see a frozen process.".to_owned());
         }
-        if goals.survival.is_some_and(|goal| goal.fault == Some(NodeFault::Stall)) {
+        if goals.names(NodeFault::Stall) {
             warnings.extend(self.assumption_about_stalls());
         }
-        if goals.survival.is_some_and(|goal| goal.fault == Some(NodeFault::Start))
-            && scenario.restart_policy().is_none()
-        {
+        if goals.names(NodeFault::Start) && scenario.restart_policy().is_none() {
             warnings.push("Without actions.restart, nothing interrupts a start.".to_owned());
         }
         if goals.detection_or_default().detected_by != DetectedBy::Authority {
@@ -306,6 +346,8 @@ impl Advice {
                 "The observers of the goal only apply to crashes, not to other faults.".to_owned(),
             );
         }
+
+        // What the answer leaves out.
         if !scenario.ignored_settings().is_empty() {
             warnings.push(match &Vec::from_iter(scenario.notes_on_ignored_settings())[..] {
                 [note] => format!("{note}."),
@@ -315,12 +357,10 @@ impl Advice {
         if self.is_changed() && lacks_settings(scenario) {
             warnings.push("The real system has no settings for these values.".to_owned());
         }
-        warnings.extend(scenario.one_off_faults().map(|position| {
-            format!(
-                "The table leaves out {}, which occurs only once.",
-                scenario.fault_name(position)
-            )
-        }));
+        for position in scenario.one_off_faults() {
+            let fault = scenario.fault_name(position);
+            warnings.push(format!("The table leaves out {fault}, which occurs only once."));
+        }
         warnings
     }
 
@@ -363,9 +403,9 @@ impl Advice {
             });
         }
 
-        let may_mean_slow = goal.fault == Some(NodeFault::Stall)
-            && self.scenario.round_trip_limit().is_some()
-            || self.scenario.has_slow_nodes();
+        let is_stall_of_probed_node =
+            goal.fault == Some(NodeFault::Stall) && self.scenario.round_trip_limit().is_some();
+        let may_mean_slow = is_stall_of_probed_node || self.scenario.has_slow_nodes();
         let is_too_slow = self.tuning.chosen.survived[&NodeFault::Slow] < goal.length.seconds();
         (may_mean_slow && is_too_slow).then(|| {
             "That does not help a node that always answers late. For that, name its delay, as in \
@@ -388,13 +428,16 @@ impl Advice {
     /// What it would take to meet the goals.
     fn options(&self) -> Vec<String> {
         let Tuning { goals, meets_goals, faster, slower, excluded, .. } = &self.tuning;
+        if *meets_goals {
+            return Vec::new();
+        }
+
         let mut others = Vec::from_iter([faster, slower, excluded].into_iter().flatten());
-        others.retain(|one| !meets_goals && one.breakdown.is_none());
+        others.retain(|one| one.breakdown.is_none());
         // The headline and the table have said all about a nearest setting that meets the goals.
         others.retain(|one| {
-            one.setting.assignments != self.tuning.chosen.setting.assignments
-                || one.takeover.is_none()
-                || !one.is_inadvisable()
+            let is_chosen = one.setting.assignments == self.tuning.chosen.setting.assignments;
+            !(is_chosen && one.takeover.is_some() && one.is_inadvisable())
         });
         others.dedup_by_key(|one| &one.setting.assignments);
 
@@ -404,20 +447,22 @@ impl Advice {
                 GoalKind::Detection => {
                     format!("a detection time of {}", short_duration(offer(other)))
                 }
-                GoalKind::Survival => format!("harm by faults above {}", self.cell(kind, other)),
-                GoalKind::Messages => format!("messages of {}", self.cell(kind, other)),
+                GoalKind::Survival => {
+                    format!("harm by faults above {}", table::figure_for_goal(self, kind, other))
+                }
+                GoalKind::Messages => {
+                    format!("messages of {}", table::figure_for_goal(self, kind, other))
+                }
             }));
-            options.push(match price.is_empty() {
-                true => format!("Option: {} would meet the goals.", self.changes_text(other)),
-                false => format!(
-                    "Option: accept {}, with {}.",
-                    price.join(" and "),
-                    self.changes_text(other)
-                ),
-            });
-            options.extend(
-                self.warnings_of(other).iter().map(|warning| format!("Warning: {warning}.")),
-            );
+            let changes = self.changes_text(other);
+            if price.is_empty() {
+                options.push(format!("Option: {changes} would meet the goals."));
+            } else {
+                options.push(format!("Option: accept {}, with {changes}.", price.join(" and ")));
+            }
+            for warning in self.warnings_of(other) {
+                options.push(format!("Warning: {warning}."));
+            }
         }
         options
     }
@@ -436,6 +481,7 @@ impl Advice {
             "A fault counts as survived if {} trials without packet loss did no harm.",
             Effort::FULL.trials
         ));
+
         let cluster = self.scenario.cluster();
         if cluster.monitors == 1 && self.tuning.chosen.takeover.is_none() || cluster.globals == 1 {
             limits.push(
@@ -443,14 +489,10 @@ impl Advice {
                     .to_owned(),
             );
         }
-        limits.extend(self.assumption_about_stalls().filter(|_| {
-            self.assumes_worse_stall
-                && self
-                    .tuning
-                    .goals
-                    .survival
-                    .is_none_or(|goal| goal.fault != Some(NodeFault::Stall))
-        }));
+        // If the goal is about a stall, the assumption is among the warnings instead.
+        if self.assumes_worse_stall && !self.tuning.goals.names(NodeFault::Stall) {
+            limits.extend(self.assumption_about_stalls());
+        }
         limits.push(self.about_count());
         limits
     }
@@ -490,10 +532,13 @@ impl Advice {
             texts = times_in_words(setting);
             texts.retain(|text| !times_in_words(before).contains(text));
         }
-        match texts.is_empty() {
-            true if setting.assignments.is_empty() => "your settings".to_owned(),
-            true => setting.assignments.join(" and "),
-            false => list_text(&Vec::from_iter(texts.iter().map(String::as_str))),
+
+        if !texts.is_empty() {
+            list_text(&texts)
+        } else if setting.assignments.is_empty() {
+            "your settings".to_owned()
+        } else {
+            setting.assignments.join(" and ")
         }
     }
 
@@ -502,10 +547,12 @@ impl Advice {
     fn lines_to_paste(&self, Review { setting, .. }: &Review) -> Vec<String> {
         let scenario = &setting.scenario;
         let changed = scenario.parameters_unlike(&self.tuning.current.setting.scenario);
-        let mut lines = match setting.assignments.is_empty() {
-            true => scenario.lines_to_paste(),
-            false => scenario.lines_of(changed.map(|(parameter, _)| parameter)),
+        let mut lines = if setting.assignments.is_empty() {
+            scenario.lines_to_paste()
+        } else {
+            scenario.lines_of(changed.map(|(parameter, _)| parameter))
         };
+
         for set in &setting.assignments {
             if !scenario.parameters.iter().any(|one| set.starts_with(&one.name)) {
                 lines.push(if set.contains('"') {
@@ -544,15 +591,15 @@ fn fault_text(goal: SurvivalGoal) -> String {
 /// The times of a scenario without parameters. Another deadline is part of the timeout.
 fn times_in_words(setting: &Setting) -> Vec<String> {
     let scenario = &setting.scenario;
-    let is_set = |key: &str| setting.assignments.iter().any(|set| set.starts_with(key));
+    let mut others = Vec::new();
+    for (key, value) in scenario.other_deadlines() {
+        if setting.assignments.iter().any(|set| set.starts_with(key)) {
+            others.push(format!("{key}={}", in_one_unit(value)));
+        }
+    }
+
     let mut texts =
         vec![format!("an interval of {}", format_seconds(setting.interval().seconds()))];
-    let others = Vec::from_iter(
-        scenario
-            .other_deadlines()
-            .filter(|(key, _)| is_set(key))
-            .map(|(key, value)| format!("{key}={}", in_one_unit(value))),
-    );
     if others.is_empty() || others.len() < setting.assignments.len() {
         texts.push(format!(
             "a timeout of {}",

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::workers::Workers;
 
-/// These find a cascade that follows one false positive in five with a probability of 99 %.
+/// So many runs find a cascade that follows one false positive in five with a probability of 99 %.
 const RUNS: u32 = 20;
 /// The pauses outlast the detection by so many seconds. The longer a node is away, the more
 /// requests pile up at the others.
@@ -36,8 +36,8 @@ pub(crate) struct CascadeRisk {
 }
 
 impl CascadeRisk {
-    /// The shortest pause that does harm; `None` if none does. One of `detection_s` is sure to be
-    /// noticed.
+    /// The shortest pause that does harm; `None` if none does. The first pause lasts for
+    /// `detection_s`, so that it is noticed.
     pub(crate) fn find(
         scenario: &Scenario,
         detection_s: f64,
@@ -67,21 +67,26 @@ impl CascadeRisk {
         let assumes_backlog = scenario.clients.is_some_and(|clients| clients.backlog.is_none());
         let mut risk =
             CascadeRisk { pause_s, runs: RUNS, cascades: 0, lasting_collapses: 0, assumes_backlog };
+
         let scenario = with_single_pause(scenario, pause_s);
-        let is_next = |opinion: &WrongOpinion| {
+        let is_about_overloaded_peer = |opinion: &WrongOpinion| {
             opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED
         };
         let simulate = |run: usize| {
             let record = run_alone(&scenario, run as u32, workers.control);
             record.ok_or_else(|| workers.control.reason_to_stop())
         };
+
         for record in workers.until(RUNS as usize, simulate, |_| false)? {
             let outcome = &record.outcome;
-            risk.cascades += u32::from(
-                outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_next),
-            );
-            risk.lasting_collapses +=
-                u32::from(outcome.false_positives > 0 && record.collapse().is_final);
+            if outcome.false_positives > 1
+                && outcome.wrong_opinions.iter().any(is_about_overloaded_peer)
+            {
+                risk.cascades += 1;
+            }
+            if outcome.false_positives > 0 && record.collapse().is_final {
+                risk.lasting_collapses += 1;
+            }
         }
         Ok(risk)
     }
@@ -92,6 +97,8 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let scale = scenario.time_scale();
     let delay = scenario.clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
     let away = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
+
+    // The pause begins after the warm-up, in a random phase of all periodic work.
     let phases = scale.cycle.max(scale.push_pull);
     let [min, max] = [scale.warmup, scale.warmup + phases].map(Span::from_seconds);
     Scenario {

@@ -55,8 +55,8 @@ pub(crate) struct LongerCount {
 }
 
 impl LongerCount {
-    /// It compares the timeout with twice that, if one number states the timeout. `scenario` is
-    /// that of the setting, with its conditions.
+    /// The sweep compares the timeout with twice that, if one number states the timeout.
+    /// `scenario` belongs to the setting, with its conditions.
     pub(crate) fn of(
         settings: &Settings,
         setting: &Setting,
@@ -65,20 +65,23 @@ impl LongerCount {
     ) -> LongerCount {
         // Fewer runs give no reliable interval.
         let runs = (2 * count.runs).max(ENOUGH_RUNS as u32);
-        let (mut set, mut scenario) = (Vec::new(), scenario.clone());
+        let mut set = Vec::new();
+        let mut scenario = scenario.clone();
+
         // Crashes at fixed times would only remove nodes from the count, or
         // keep the cluster busy with elections.
-        let is_example = |fault: &FaultConfig| {
+        let is_one_off_crash = |fault: &FaultConfig| {
             matches!(fault, FaultConfig::Crash(_) | FaultConfig::Hang(_))
                 && fault.period().is_none()
                 && !fault.implementation().affects_observers(&scenario.cluster())
         };
         let own_faults = scenario.own_faults().len();
-        if own_faults > 0 && scenario.own_faults().iter().all(is_example) {
+        if own_faults > 0 && scenario.own_faults().iter().all(is_one_off_crash) {
             set.push(Assignment::new("faults", "[]"));
             scenario.faults.drain(..own_faults);
         }
 
+        // Take the longest duration that is affordable.
         let mut duration = Assignment::new("duration", scenario.duration);
         for text in LONG_DURATIONS {
             let longer = text.parse().expect("a duration");

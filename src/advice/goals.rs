@@ -29,8 +29,8 @@ pub(crate) struct Goals {
 
 /// The margin for a scenario that was compared with the running software.
 const SMALL_MARGIN: f64 = 0.05;
-/// Others detected a crash up to 11 % too soon with the defaults of their system, and 18 to 29 %
-/// with short timeouts.
+/// The margin for all other scenarios. Such models detected a crash up to 11 % too soon with the
+/// defaults of their system, and 18 to 29 % with short timeouts.
 const LARGE_MARGIN: f64 = 0.2;
 /// With packet loss, a simulation lacks a few replies. A rate at the limit must not pass for that.
 const MISSING_MESSAGES: f64 = 0.005;
@@ -73,7 +73,9 @@ impl Goals {
                 continue;
             }
             let longest = scenario.faults.iter().filter_map(|one| one.longest_replayed(kind)).max();
-            if let Some(length) = longest.filter(|length| *length > self.length_of(fault)) {
+            if let Some(length) = longest
+                && length > self.length_of(fault)
+            {
                 self.logged.push(SurvivalGoal { fault: Some(fault), length });
             }
         }
@@ -81,13 +83,20 @@ impl Goals {
 
     /// A preset that does not simulate outages can promise nothing about them.
     pub(super) fn check_faults_of(&self, scenario: &Scenario) -> Result<(), Error> {
-        let Some(note) = NodeFault::Outage.unsimulated_in(scenario) else { return Ok(()) };
-        let Some(goal) = self.survival.filter(|goal| goal.faults().contains(&NodeFault::Outage))
-        else {
-            return Ok(());
-        };
-        Err(Error::invalid(format!("{} does not simulate an outage: {note}", scenario.name))
-            .with_help(format!("ask for a pause, such as --survive \"pause {}\"", goal.length)))
+        if let Some(note) = NodeFault::Outage.unsimulated_in(scenario)
+            && let Some(goal) = self.survival
+            && goal.faults().contains(&NodeFault::Outage)
+        {
+            let reason = format!("{} does not simulate an outage: {note}", scenario.name);
+            let help = format!("ask for a pause, such as --survive \"pause {}\"", goal.length);
+            return Err(Error::invalid(reason).with_help(help));
+        }
+        Ok(())
+    }
+
+    /// Whether the user's goal for survival names this fault.
+    pub(super) fn names(&self, fault: NodeFault) -> bool {
+        self.survival.is_some_and(|goal| goal.fault == Some(fault))
     }
 
     /// The faults that the user has named, and those of the logs.
@@ -168,6 +177,7 @@ impl DetectionGoal {
         let example = "write it like \"< 30s\", \"mean < 5s\" or \"p999 < 1m\"";
         let (left, right) = split_comparison(text);
         let mut goal = DetectionGoal::NONE;
+
         let mut words = left.split_whitespace().rev();
         if let Some(word) = words.next() {
             goal.statistic = look_up(word, &STATISTICS, "a statistic")?;
@@ -178,6 +188,7 @@ impl DetectionGoal {
         if words.next().is_some() {
             return Err(format!("`{}` has too many words; {example}", printable(left)));
         }
+
         goal.limit = right.parse().map_err(|error| format!("{error}; {example}"))?;
         if goal.limit == Span::ZERO {
             return Err(format!("the limit must be greater than 0s; {example}"));
@@ -210,9 +221,10 @@ impl SurvivalGoal {
 
     /// The faults that it is about. A slow node and a start only count if they are named.
     pub(super) fn faults(self) -> Vec<NodeFault> {
-        self.fault.map_or(vec![NodeFault::Outage, NodeFault::Pause, NodeFault::Stall], |fault| {
-            vec![fault]
-        })
+        match self.fault {
+            Some(fault) => vec![fault],
+            None => vec![NodeFault::Outage, NodeFault::Pause, NodeFault::Stall],
+        }
     }
 }
 
@@ -272,14 +284,16 @@ fn split_comparison(text: &str) -> (&str, &str) {
 }
 
 fn look_up<T: Copy>(word: &str, known: &[(&'static str, T)], what: &str) -> Result<T, String> {
-    known.iter().find(|(name, _)| *name == word).map(|(_, value)| *value).ok_or_else(|| {
-        let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
-        let help = match closest_match(word, names.iter().copied()) {
-            Some(meant) => format!("did you mean {meant}?"),
-            None => format!("it can be {}", names.join(", ")),
-        };
-        format!("`{}` is not {what}; {help}", printable(word))
-    })
+    if let Some((_, value)) = known.iter().find(|(name, _)| *name == word) {
+        return Ok(*value);
+    }
+
+    let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
+    let help = match closest_match(word, names.iter().copied()) {
+        Some(meant) => format!("did you mean {meant}?"),
+        None => format!("it can be {}", names.join(", ")),
+    };
+    Err(format!("`{}` is not {what}; {help}", printable(word)))
 }
 
 fn word_for<T: Copy + PartialEq>(value: T, known: &[(&'static str, T)]) -> &'static str {

@@ -27,7 +27,8 @@ pub(super) fn independent_members(scenario: &Scenario) -> u32 {
 
     // A monitor judges each member alone, unless their messages queue.
     let are_judged_alone = cluster.non_members() > 0 && scenario.members.capacity.is_none();
-    (cluster.members / if are_judged_alone { 2 } else { MEMBERS_PER_SILENT_ONE }).max(1)
+    let members_per_fault = if are_judged_alone { 2 } else { MEMBERS_PER_SILENT_ONE };
+    (cluster.members / members_per_fault).max(1)
 }
 
 /// The faults that recur, except failures of members. Nodes that have left can raise the alarm
@@ -39,12 +40,11 @@ pub(super) fn faults_that_delay_verdicts(scenario: &Scenario) -> Vec<FaultConfig
                 && fault.starts_nodes()
                 && fault.period().or(fault.fixed_period()).is_some()
         }
-        _ if fault.stops_nodes()
-            && !fault.implementation().affects_observers(&scenario.cluster()) =>
-        {
-            false
+        _ => {
+            let stops_members = fault.stops_nodes()
+                && !fault.implementation().affects_observers(&scenario.cluster());
+            !stops_members && fault.period().is_some()
         }
-        _ => fault.period().is_some(),
     };
     scenario.faults.iter().filter(can_delay).map(FaultConfig::in_first_period).collect()
 }

@@ -1,4 +1,7 @@
 //! Which settings `tune` tries: the limits of `--keep` and `--over`, and the ladder of intervals.
+//!
+//! A [`Line`] is a series of settings in which one value varies. The types come from
+//! `analysis::settings`; this file adds the methods that only `tune` needs.
 
 use hbsim_base::config::formula::{FormulaValue, PathLookup};
 use hbsim_base::config::{Assignment, parse_path};
@@ -6,9 +9,9 @@ use hbsim_base::error::{Error, printable};
 use hbsim_base::units::{Span, precise_number, sort_by_number};
 use hbsim_sim::scenario::Scenario;
 
-use super::fault_table::TIMER_ERROR;
 use super::goals::Goals;
 use super::node_fault::NodeFault;
+use super::trials::TIMER_ERROR;
 use crate::analysis::settings::axis::{Axis, leading_digits, rounded};
 use crate::analysis::settings::{INTERVAL, Line, Setting, Settings, own_axes};
 
@@ -79,6 +82,8 @@ impl Settings {
         })
     }
 
+    /// The line along which only the interval varies. It varies nothing if `--over` names
+    /// timeouts.
     pub(super) fn interval_line(&self, fixed: &[String]) -> Line {
         let axis = if self.timeouts.is_chosen { Axis::default() } else { self.intervals.clone() };
         Line { axis, ..Line::only(fixed.to_vec()) }
@@ -96,14 +101,17 @@ impl Settings {
             [(NodeFault::Stall, stall), (NodeFault::Slow, slow), (NodeFault::Start, start)]
         {
             let needed = length.scaled((1.0 + goals.margin) * (1.0 + TIMER_ERROR));
-            if fault.own_limit_in(&self.current).is_some_and(|limit| limit < needed) {
-                let mut all = self
-                    .other_lines(&[])
-                    .into_iter()
-                    .flat_map(|line| self.along(&line, needed.seconds()));
-                let raised = all
-                    .find(|one| one.is_round && fault.own_limit_in(&one.scenario) >= Some(needed));
-                changes.extend(raised.into_iter().flat_map(|one| one.assignments));
+            if fault.own_limit_in(&self.current).is_none_or(|limit| limit >= needed) {
+                continue;
+            }
+
+            let lines = self.other_lines(&[]);
+            let mut candidates = lines.iter().flat_map(|line| self.along(line, needed.seconds()));
+            let raised = candidates.find(|setting| {
+                setting.is_round && fault.own_limit_in(&setting.scenario) >= Some(needed)
+            });
+            if let Some(setting) = raised {
+                changes.extend(setting.assignments);
             }
         }
         changes
@@ -169,6 +177,7 @@ impl Setting {
 
     /// Whether its timeout covers too few heartbeats, and fewer than before.
     pub(super) fn has_few_heartbeats(&self, before: &Setting) -> bool {
+        // Single precision hides rounding errors.
         let [new, old] = [self, before].map(|one| one.scenario.time_scale().heartbeats as f32);
         new < old.min(ENOUGH_HEARTBEATS as f32)
     }
@@ -190,8 +199,11 @@ impl Axis {
         }
 
         let range = values.split_once("..");
-        let words: Vec<&str> =
-            range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
+        let words: Vec<&str> = match range {
+            Some((low, high)) => vec![low, high],
+            None => values.split(',').collect(),
+        };
+        // For a new key, the first value shows whether it takes integers, decimals or durations.
         if self.key != key || self.values.is_empty() {
             *self = match words[0].trim() {
                 word if word.parse::<u32>().is_ok() => Axis::new(key, None, 1.0),
@@ -202,66 +214,59 @@ impl Axis {
 
         let mut numbers = Vec::new();
         for word in words {
-            numbers.push(rounded(
-                match (word.trim().parse::<f64>(), word.trim().parse::<Span>(), self.unit) {
-                    (Ok(number @ 0.0..1e9), _, unit) => number * unit.unwrap_or(1.0),
-                    (_, Ok(span), Some(_)) => span.seconds(),
-                    _ => {
-                        return Err(format!(
-                            "`{}` is not a value of {}",
-                            printable(word),
-                            printable(key)
-                        ));
-                    }
-                },
-            ));
+            if let Ok(number @ 0.0..1e9) = word.trim().parse::<f64>() {
+                numbers.push(rounded(number * self.unit.unwrap_or(1.0)));
+            } else if self.unit.is_some()
+                && let Ok(duration) = word.trim().parse::<Span>()
+            {
+                numbers.push(rounded(duration.seconds()));
+            } else {
+                return Err(format!("`{}` is not a value of {}", printable(word), printable(key)));
+            }
         }
         numbers.sort_unstable_by(f64::total_cmp);
+
+        // A range stands for its two ends, and for all values of the axis between them.
         if range.is_some() {
             let within = numbers[0]..numbers[1];
             numbers
                 .splice(1..1, self.values.iter().copied().filter(|value| within.contains(value)));
         }
         numbers.dedup();
-        (self.values, self.is_chosen) = (numbers, true);
+
+        self.values = numbers;
+        self.is_chosen = true;
         Ok(())
     }
 
-    /// The intervals to try; `None` is the current one. The first is the nearest from `cheap` on.
-    /// Then they are halved down to `shortest`, and doubled up to `longest`.
+    /// The intervals to try; `None` is the current one. The first is as near to the current one as
+    /// `cheap` allows, the shortest interval that meets the goal for messages. From there, the
+    /// intervals are halved down to `shortest`, and doubled up to `longest`.
     pub(super) fn ladder(&self, shortest: f64, longest: f64, cheap: f64) -> Vec<Option<f64>> {
-        let (Some(current), Some(smallest)) = (self.current, self.values.first()) else {
+        let (Some(current), Some(&smallest)) = (self.current, self.values.first()) else {
             return vec![None];
         };
+        let values = || self.values.iter().copied();
         let first = if cheap > current {
-            *self
-                .values
-                .iter()
-                .find(|value| **value >= cheap && self.is_round(**value))
-                .unwrap_or(smallest)
+            values().find(|&value| value >= cheap && self.is_round(value)).unwrap_or(smallest)
         } else if self.is_chosen {
-            *self.values.iter().rfind(|value| **value <= current).unwrap_or(smallest)
+            values().rfind(|&value| value <= current).unwrap_or(smallest)
         } else {
             current
         };
 
+        // The limits do not apply to values that the user has chosen.
+        let shorter =
+            values().rev().filter(|&value| value < first && (self.is_chosen || value >= shortest));
+        let longer =
+            values().filter(|&value| value > first && (self.is_chosen || value <= longest));
+
         let mut ladder = vec![first];
-        let shorter = self
-            .values
-            .iter()
-            .rev()
-            .filter(|value| **value < first && (self.is_chosen || **value >= shortest));
-        let longer = self
-            .values
-            .iter()
-            .filter(|value| **value > first && (self.is_chosen || **value <= longest));
         for value in shorter.chain(longer) {
-            let is_apart = ladder.iter().all(|other| value.max(*other) >= 2.0 * value.min(*other));
-            if self.is_list()
-                || value == smallest
-                || is_apart && USUAL_INTERVALS.contains(&leading_digits(*value))
-            {
-                ladder.push(*value);
+            let is_apart = ladder.iter().all(|&other| value.max(other) >= 2.0 * value.min(other));
+            let is_usual = USUAL_INTERVALS.contains(&leading_digits(value));
+            if self.is_list() || value == smallest || (is_apart && is_usual) {
+                ladder.push(value);
             }
         }
         ladder.into_iter().map(|value| (value != current).then_some(value)).collect()

@@ -23,7 +23,8 @@ use crate::analysis::settings::Settings;
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
 /// The timeouts of the presets cover up to 600 heartbeats.
 const MANY_HEARTBEATS: f64 = 1000.0;
-/// Beyond them, tables that need more messages than this are refused, because they take minutes.
+/// With even more heartbeats, a table of faults is refused if it needs more messages than this,
+/// because it would take minutes.
 const MOST_MESSAGES: f64 = 5e8;
 /// On the fast path, about this many times more messages take as long.
 const WITH_FAST_PATH: f64 = 4.0;
@@ -31,7 +32,7 @@ const WITH_FAST_PATH: f64 = 4.0;
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
     settings: Settings,
-    /// The same with warnings, and without the limits of `--keep`.
+    /// A wider choice, which ignores `--keep` and includes settings with warnings.
     unrestricted: Settings,
     goals: Goals,
 }
@@ -62,6 +63,7 @@ impl Question {
                 "name it with --over topology.KEY=2s..20s, or leave out the goals for a review";
             return Err(Error::invalid(reason).with_help(help));
         }
+
         goals.margin = Goals::margin_for(&settings.current);
         goals.check_faults_of(&settings.current)?;
         goals.add_logs_of(&settings.current);
@@ -132,7 +134,8 @@ impl Question {
         advice: &Advice,
         workers: Workers<'_>,
     ) -> Result<Vec<HarmCurve>, Error> {
-        let (review, mut curves) = (&advice.tuning.chosen, Vec::new());
+        let review = &advice.tuning.chosen;
+        let mut curves = Vec::new();
         for (&fault, &survived) in &review.survived {
             if survived.is_finite() {
                 let scenario = self.settings.worse_case(&review.setting, fault)?;
@@ -178,6 +181,7 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
     let fault = goals.longest_fault().unwrap_or_default().seconds();
     let wait = scale.longest_timeout.max(fault);
     let heartbeats = wait / scale.gap;
+
     let has_fast_path =
         scenario.topology_properties().speed.has_exchanges && scenario.restart_policy().is_none();
     let most_messages = MOST_MESSAGES * if has_fast_path { WITH_FAST_PATH } else { 1.0 };
@@ -186,10 +190,12 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
     }
 
     let is_logged = goals.logged.iter().any(|goal| goal.length.seconds() == wait);
-    let (what, remedy) = match fault > scale.longest_timeout {
-        true if is_logged => ("the longest fault in the logs", "cut it out of the log"),
-        true => ("the fault to survive", "choose a shorter one"),
-        false => ("the time until a verdict", "shorten the timeout"),
+    let (what, remedy) = if fault <= scale.longest_timeout {
+        ("the time until a verdict", "shorten the timeout")
+    } else if is_logged {
+        ("the longest fault in the logs", "cut it out of the log")
+    } else {
+        ("the fault to survive", "choose a shorter one")
     };
     let reason = format!(
         "the trials would take too long: {what} is {}, so each must simulate {} heartbeats of \
@@ -202,7 +208,8 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
     Err(Error::invalid(reason).with_help(help))
 }
 
-/// For charts. A report can add them to finished results, which are only read.
+/// Steps whose results are not stored. Charts use them, because a report can add charts to
+/// finished results, which are read-only.
 struct UnstoredSteps<'a>(Workers<'a>);
 
 impl Steps for UnstoredSteps<'_> {

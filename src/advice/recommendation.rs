@@ -16,7 +16,7 @@ use crate::analysis::search::{boundary, side};
 use crate::analysis::settings::{Line, Setting, Settings};
 
 /// Round values are about this factor apart. A smaller advantage may come from rounding.
-const CLEARLY: f64 = 1.1;
+const CLEAR_FACTOR: f64 = 1.1;
 /// The interval shrinks until the detection time holds this many heartbeats. More only cost
 /// messages.
 const MOST_HEARTBEATS: f64 = 50.0;
@@ -31,11 +31,12 @@ pub(crate) struct Tuning {
     /// The recommendation, or else the nearest setting. Only its table is complete.
     pub chosen: Review,
     pub current: Review,
-    /// Without a recommendation: the setting that comes nearest to the goal for the detection time,
-    /// and one that meets all others.
+    /// Without a recommendation: the setting that comes nearest to the goal for the detection time.
     pub faster: Option<Review>,
+    /// Without a recommendation: a setting that meets all other goals.
     pub slower: Option<Review>,
-    /// Without a recommendation: one that has warnings, or changes a value of `--keep`.
+    /// Without a recommendation: a setting that meets the goals, but has warnings or changes a
+    /// value of `--keep`.
     pub excluded: Option<Review>,
 }
 
@@ -45,21 +46,26 @@ pub(crate) fn tune(
     reviewer: &mut Reviewer<'_, impl Steps>,
     unrestricted: &Settings,
 ) -> Result<Tuning, Error> {
-    let (settings, goals) = (reviewer.settings, reviewer.goals);
+    let settings = reviewer.settings;
+    let goals = reviewer.goals;
     let current = reviewer.review(&settings.unchanged()?, &[NodeFault::Slow])?;
     let mut search = Recommender {
         reviewer,
         current: &current,
-        limit: goals.detection.map(|goal| goal.limit.seconds()),
+        detection_limit: goals.detection.map(|goal| goal.limit.seconds()),
         allows_riskier_takeover: false,
     };
+
     let is_kept = current.misses(goals).is_empty() && settings.allows_current();
     // If not one crash is detected, the cluster lacks something that no timeout gives it.
     let needs_search =
         !is_kept && !matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
     let found = if needs_search { search.recommend(settings)? } else { None };
 
-    let [mut faster, mut slower, mut excluded] = [None, None, None];
+    // If no setting meets all goals, look for compromises to offer.
+    let mut faster = None;
+    let mut slower = None;
+    let mut excluded = None;
     if needs_search && found.is_none() {
         excluded = search.recommend(unrestricted)?;
         if current.takeover.is_some() {
@@ -70,29 +76,26 @@ pub(crate) fn tune(
         }
 
         faster = search.fastest(settings)?;
-        if search.limit.take().is_some() && goals.count() > 1 {
+        if search.detection_limit.is_some() && goals.count() > 1 {
+            search.detection_limit = None;
             slower = search.recommend(settings)?;
         }
     }
     let [faster, slower, excluded] = [faster, slower, excluded]
         .map(|one| one.map(|setting| reviewer.review(&setting, &[])).transpose());
-    let (faster, slower, excluded) = (faster?, slower?, excluded?);
+    let faster = faster?;
+    let slower = slower?;
+    let excluded = excluded?;
 
-    // The nearest setting misses no goal by more than the current one does.
-    let is_nearer = |other: &&Review| {
-        let is_better =
-            |kind: &GoalKind| other.shortfall(*kind, goals) < current.shortfall(*kind, goals);
-        current.misses(goals).iter().any(is_better)
-            && GoalKind::ALL.into_iter().all(|kind| {
-                other.shortfall(kind, goals)
-                    <= current.shortfall(kind, goals).map(|own| own.max(1.0))
-            })
-    };
     // Where the monitor can be lost, the table shows what the goal would cost.
     let inadvisable =
         excluded.as_ref().filter(|one| one.takeover.is_some() && one.is_inadvisable());
     let candidates = [inadvisable, faster.as_ref(), slower.as_ref()];
-    let nearest = candidates.into_iter().flatten().find(is_nearer).unwrap_or(&current);
+    let nearest = candidates
+        .into_iter()
+        .flatten()
+        .find(|one| one.is_nearer_than(&current, goals))
+        .unwrap_or(&current);
     let chosen = reviewer.review(found.as_ref().unwrap_or(&nearest.setting), &NodeFault::ALL)?;
 
     let is_current = chosen.setting.assignments.is_empty();
@@ -105,37 +108,41 @@ pub(crate) fn tune(
     Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, faster, slower, excluded })
 }
 
+/// Searches the lines of settings for one that meets the goals.
 struct Recommender<'s, 'a, S> {
     reviewer: &'s mut Reviewer<'a, S>,
     current: &'s Review,
     /// The seconds within which a failure must be detected.
-    limit: Option<f64>,
+    detection_limit: Option<f64>,
     /// Whether a setting may make the loss of the monitor more harmful.
     allows_riskier_takeover: bool,
 }
 
 /// What a few trials suggest.
 struct Proposal {
+    /// The share by which the suggested setting stays away from the goals.
     margin: f64,
     /// The suggested setting, and then those that meet its goal with more room.
     settings: Vec<Setting>,
+    /// The estimated detection time of the suggested setting.
     detection: f64,
 }
 
 impl<S: Steps> Recommender<'_, '_, S> {
     /// The first setting that has the full margin, or else the first with most of it.
     fn recommend(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
-        let (full_margin, mut proposals) = (self.reviewer.goals.margin, Vec::<Proposal>::new());
-        for rivals in self.lines(settings) {
+        let full_margin = self.reviewer.goals.margin;
+        let mut proposals = Vec::<Proposal>::new();
+        for group in self.groups_of_lines(settings) {
             // More margin is no reason to change something else than the timeout and the interval.
-            if rivals[0].axis.key != settings.timeouts.key {
-                let usual = Vec::from_iter(proposals.extract_if(.., |one| one.margin > 0.0));
-                if let Some(found) = self.first_confirmed(usual)? {
+            if group[0].axis.key != settings.timeouts.key {
+                let with_margin = Vec::from_iter(proposals.extract_if(.., |one| one.margin > 0.0));
+                if let Some(found) = self.first_confirmed(with_margin)? {
                     return Ok(Some(found));
                 }
             }
 
-            for line in &rivals {
+            for line in &group {
                 let all = self.settings_along(settings, line);
                 for margin in [0.0, full_margin / 2.0, full_margin] {
                     let Some(proposal) = self.propose(&all, margin)? else { break };
@@ -151,53 +158,68 @@ impl<S: Steps> Recommender<'_, '_, S> {
         self.first_confirmed(proposals)
     }
 
-    /// The smallest change among the fastest. A confirmation can enlarge a change, so it comes
-    /// first.
-    fn smallest_confirmed(&mut self, mut rivals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
-        sort_by_number(&mut rivals, |one| one.detection);
-        let (mut confirmed, mut fastest) = (Vec::new(), f64::INFINITY);
-        for rival in rivals {
-            if rival.detection <= CLEARLY * fastest
-                && let Some(setting) = self.first_confirmed(vec![rival])?
+    /// Of the proposals that are about as fast as the fastest, the one that changes least. They
+    /// are confirmed before they are compared, because a confirmation can enlarge a change.
+    fn smallest_confirmed(
+        &mut self,
+        mut proposals: Vec<Proposal>,
+    ) -> Result<Option<Setting>, Error> {
+        sort_by_number(&mut proposals, |one| one.detection);
+        let mut confirmed = Vec::new();
+        let mut fastest = f64::INFINITY;
+        for proposal in proposals {
+            if proposal.detection <= CLEAR_FACTOR * fastest
+                && let Some(setting) = self.confirm(proposal)?
             {
                 let detection = self.detection(&setting, Effort::ROUGH)?;
                 fastest = fastest.min(detection);
                 confirmed.push((setting, detection));
             }
         }
+
         sort_by_number(&mut confirmed, |(one, _)| one.distance_to(&self.current.setting));
-        Ok(confirmed.into_iter().find(|(_, time)| *time <= CLEARLY * fastest).map(|(one, _)| one))
+        Ok(confirmed
+            .into_iter()
+            .find(|(_, time)| *time <= CLEAR_FACTOR * fastest)
+            .map(|(one, _)| one))
     }
 
     /// The lines in the order of the rule. Of those in one group, the fastest setting wins, or
     /// else the smallest change.
-    fn lines(&self, settings: &Settings) -> Vec<Vec<Line>> {
-        let (goals, scale) = (self.reviewer.goals, settings.current.time_scale());
-        let shortest = self.limit.unwrap_or(scale.longest_timeout) / MOST_HEARTBEATS;
-        let cheap = goals.messages.map_or(0.0, |goal| {
-            goal.shortfall(self.current.baseline.messages_per_s)
-                * self.current.setting.interval().seconds()
-        });
-        let longest =
-            goals.longest_fault().filter(|_| self.limit.is_none()).unwrap_or_default().seconds();
-        let longest = longest.max(INTERVAL_PER_DELAY * goals.length_of(NodeFault::Slow).seconds());
+    fn groups_of_lines(&self, settings: &Settings) -> Vec<Vec<Line>> {
+        let goals = self.reviewer.goals;
+        let scale = settings.current.time_scale();
+
+        // The number of messages is inversely proportional to the interval. From `cheap` on,
+        // intervals meet the goal for messages.
+        let Review { baseline, setting, .. } = self.current;
+        let excess = goals.messages.map_or(0.0, |goal| goal.shortfall(baseline.messages_per_s));
+        let cheap = excess * setting.interval().seconds();
+        let shortest = self.detection_limit.unwrap_or(scale.longest_timeout) / MOST_HEARTBEATS;
+        let mut longest = INTERVAL_PER_DELAY * goals.length_of(NodeFault::Slow).seconds();
+        if self.detection_limit.is_none() {
+            longest = longest.max(goals.longest_fault().unwrap_or_default().seconds());
+        }
         let intervals = settings.intervals.ladder(shortest.max(cheap), longest, cheap);
 
+        // First try the raised limits alone, and then the timeouts with each interval.
         let fixed = settings.raised_limits(goals);
         let mut groups = vec![vec![Line::only(fixed.clone())]];
-        groups.extend(
-            intervals.iter().map(|interval| vec![settings.timeout_line(*interval, &fixed)]),
-        );
+        for &interval in &intervals {
+            groups.push(vec![settings.timeout_line(interval, &fixed)]);
+        }
 
         let mut others = settings.other_lines(&fixed);
-        if self.limit.is_some() {
+        if self.detection_limit.is_some() {
             others.retain(|line| !self.settings_along(settings, line).is_empty());
             for interval in intervals {
                 groups.extend(others.iter().map(|line| vec![Line { interval, ..line.clone() }]));
             }
         } else {
+            // If speed is no goal, the other parameters compete with the first line of timeouts.
             groups[1].extend(others);
         }
+
         groups.push(vec![settings.interval_line(&fixed)]);
         groups
     }
@@ -205,9 +227,11 @@ impl<S: Steps> Recommender<'_, '_, S> {
     /// The settings of a line that could help.
     fn settings_along(&self, settings: &Settings, line: &Line) -> Vec<Setting> {
         let goals = self.reviewer.goals;
-        let (detection, survival) = (goals.detection.map(|goal| goal.limit), goals.longest_fault());
+        let detection = goals.detection.map(|goal| goal.limit);
+        let survival = goals.longest_fault();
         let mut all = settings.along(line, detection.max(survival).unwrap_or_default().seconds());
 
+        // A shorter interval must not put needlessly many heartbeats into the timeout.
         let current = &self.current.setting;
         let heartbeats = |one: &Setting| one.wait() / one.interval().seconds();
         all.retain(|one| {
@@ -216,12 +240,14 @@ impl<S: Steps> Recommender<'_, '_, S> {
         });
 
         // A parameter that changes no timeout can still be a deadline that a fault must not miss.
-        let is_too_slow = self.limit.is_some_and(|limit| self.current.detection.high > limit);
+        let is_too_slow =
+            self.detection_limit.is_some_and(|limit| self.current.detection.high > limit);
         if has_same_wait(&all) && (survival.is_none() || is_too_slow) && !line.axis.is_chosen {
             all.clear();
         }
+
         // Without a goal for speed, there is no reason to shorten anything.
-        if self.limit.is_none() && !line.axis.is_chosen {
+        if self.detection_limit.is_none() && !line.axis.is_chosen {
             let shortest =
                 self.current.setting.wait().min(detection.map_or(f64::INFINITY, Span::seconds));
             all.retain(|one| one.is_round && one.wait() >= shortest);
@@ -229,17 +255,23 @@ impl<S: Steps> Recommender<'_, '_, S> {
         all
     }
 
-    /// With a margin, only settings count that people would choose.
+    /// Looks for a setting along one line that meets the goals with this margin, in a few trials.
     fn propose(&mut self, all: &[Setting], margin: f64) -> Result<Option<Proposal>, Error> {
-        let is_usual =
-            |one: &&Setting| one.is_round && !one.has_few_heartbeats(&self.current.setting);
-        let mut settings =
-            Vec::from_iter(all.iter().filter(|one| margin == 0.0 || is_usual(one)).cloned());
-        let limit = self.limit.map(|limit| (1.0 - margin) * limit);
-        if let Some(limit) = limit.filter(|_| !has_same_wait(all)) {
+        let mut settings = all.to_vec();
+        if margin > 0.0 {
+            // With a margin, only settings count that people would choose.
+            settings.retain(|one| one.is_round && !one.has_few_heartbeats(&self.current.setting));
+        }
+
+        let limit = self.detection_limit.map(|limit| (1.0 - margin) * limit);
+        if let Some(limit) = limit
+            && !has_same_wait(all)
+        {
+            // Begin with the longest value that is fast enough, and continue with shorter ones.
             settings.truncate(self.count_fast_enough(&settings, limit)?);
             settings.reverse();
         } else {
+            // Begin with the shortest value that is safe, and continue with longer ones.
             let values = Vec::from_iter(settings.iter().map(|one| one.value));
             let first_safe = boundary(&values, 0.0, |position| {
                 self.is_safe(&settings[position], Effort::ROUGH, margin).map(side)
@@ -254,11 +286,8 @@ impl<S: Steps> Recommender<'_, '_, S> {
             return Ok(None);
         }
         let detection = self.detection(first, Effort::ROUGH)?;
-        Ok(limit.is_none_or(|limit| detection <= limit).then_some(Proposal {
-            margin,
-            settings,
-            detection,
-        }))
+        let is_fast_enough = limit.is_none_or(|limit| detection <= limit);
+        Ok(is_fast_enough.then_some(Proposal { margin, settings, detection }))
     }
 
     /// How many of these settings seem to detect a failure within `limit`.
@@ -269,33 +298,39 @@ impl<S: Steps> Recommender<'_, '_, S> {
         })
     }
 
-    /// Many trials find what few have missed. So each proposal may move on, in growing steps.
+    /// The confirmed setting of the first proposal that has one. Larger margins come first.
     fn first_confirmed(&mut self, mut proposals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
         sort_by_number(&mut proposals, |one| -one.margin);
-        for Proposal { margin, settings, .. } in proposals {
-            let positions =
-                std::iter::successors(Some(0), |position| Some(position + 1 + position / 2));
-            for setting in positions.map_while(|position: usize| settings.get(position)) {
-                if let Some(limit) = self.limit
-                    && self.detection(setting, Effort::FULL)? > (1.0 - margin) * limit
-                {
-                    continue;
-                }
+        for proposal in proposals {
+            if let Some(setting) = self.confirm(proposal)? {
+                return Ok(Some(setting));
+            }
+        }
+        Ok(None)
+    }
 
-                let is_safe = self.is_safe(setting, Effort::FULL, margin)?;
-                if is_safe
-                    && self
-                        .reviewer
-                        .review(setting, &[])?
-                        .misses(self.reviewer.goals)
-                        .iter()
-                        .all(|kind| *kind == GoalKind::Detection && self.limit.is_none())
-                {
-                    return Ok(Some(setting.clone()));
+    /// Checks a proposal with the full number of trials. They can find what a few have missed, and
+    /// then the later settings of the proposal are tried, in growing steps.
+    fn confirm(&mut self, proposal: Proposal) -> Result<Option<Setting>, Error> {
+        let mut position = 0;
+        while let Some(setting) = proposal.settings.get(position) {
+            position += 1 + position / 2;
+
+            if let Some(limit) = self.detection_limit
+                && self.detection(setting, Effort::FULL)? > (1.0 - proposal.margin) * limit
+            {
+                continue;
+            }
+            if self.is_safe(setting, Effort::FULL, proposal.margin)? {
+                let mut missed = self.reviewer.review(setting, &[])?.misses(self.reviewer.goals);
+                if self.detection_limit.is_none() {
+                    missed.retain(|kind| *kind != GoalKind::Detection);
                 }
-                if is_safe || self.limit.is_some() {
-                    break;
-                }
+                return Ok(missed.is_empty().then(|| setting.clone()));
+            }
+            // With a goal for speed, the later settings are usually shorter, and so no safer.
+            if self.detection_limit.is_some() {
+                break;
             }
         }
         Ok(None)
@@ -303,12 +338,15 @@ impl<S: Steps> Recommender<'_, '_, S> {
 
     /// The first round setting that is fast enough, or else the fastest of all.
     fn fastest(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
-        let Some(limit) = self.limit else { return Ok(None) };
-        let (mut fastest, mut shortest) = (None, CLEARLY * self.current.detection.value);
-        for line in self.lines(settings).iter().flatten() {
+        let Some(limit) = self.detection_limit else { return Ok(None) };
+        let mut fastest = None;
+        let mut shortest = CLEAR_FACTOR * self.current.detection.value;
+        for line in self.groups_of_lines(settings).iter().flatten() {
             let mut all = self.settings_along(settings, line);
             all.retain(|one| one.is_round);
-            let count = self.count_fast_enough(&all, limit / CLEARLY.sqrt())?;
+
+            // Take the longest value that is fast enough, or else the shortest of the line.
+            let count = self.count_fast_enough(&all, limit / CLEAR_FACTOR.sqrt())?;
             let Some(setting) = all.get(count.saturating_sub(1)) else { continue };
             if self.reviewer.breakdown(setting, Effort::ROUGH)?.is_some() {
                 continue;
@@ -318,8 +356,9 @@ impl<S: Steps> Recommender<'_, '_, S> {
             }
 
             let time = self.detection(setting, Effort::ROUGH)?;
-            if CLEARLY * time < shortest {
-                (fastest, shortest) = (Some(setting.clone()), time);
+            if CLEAR_FACTOR * time < shortest {
+                fastest = Some(setting.clone());
+                shortest = time;
             }
         }
         Ok(fastest)
@@ -337,5 +376,5 @@ impl<S: Steps> Recommender<'_, '_, S> {
 
 /// Whether the values of a line hardly change the time until a verdict.
 fn has_same_wait(line: &[Setting]) -> bool {
-    matches!(line, [first, .., last] if last.wait() < CLEARLY * first.wait())
+    matches!(line, [first, .., last] if last.wait() < CLEAR_FACTOR * first.wait())
 }

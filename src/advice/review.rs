@@ -11,10 +11,9 @@ use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::fault_table::{Baseline, Detection, Takeover};
 use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::node_fault::NodeFault;
-use super::trials::{Effort, Trials};
+use super::trials::{Baseline, Detection, Effort, Takeover, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
 
@@ -35,11 +34,13 @@ pub(crate) trait Steps {
 /// Why a setting meets no goal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Breakdown {
-    /// For this share of the time, even without faults.
+    /// There is no leader for this share of the time, even without faults.
     NoLeader(f64),
+    /// A node is marked down for this share of the time, even without faults.
     MarkedDown(f64),
-    /// In this share of the trials.
+    /// A crash is never detected in this share of the trials.
     Undetected(NodeFault, f64),
+    /// A node is killed again before it has started.
     RestartLoop,
 }
 
@@ -55,7 +56,7 @@ pub(crate) struct Review {
     /// The longest harmless lengths. They are infinite if no length did harm.
     pub survived: BTreeMap<NodeFault, f64>,
     pub takeover: Option<Takeover>,
-    /// Whether that evicts clearly more nodes than with the current setting.
+    /// Whether a takeover evicts clearly more nodes than with the current setting.
     pub has_riskier_takeover: bool,
 }
 
@@ -87,6 +88,23 @@ impl Review {
         Some(if self.breakdown.is_some() { f64::INFINITY } else { factor })
     }
 
+    /// Whether this setting improves on a goal that `other` misses, and misses no goal by more.
+    pub(super) fn is_nearer_than(&self, other: &Review, goals: &Goals) -> bool {
+        let mut is_nearer = false;
+        for kind in GoalKind::ALL {
+            if let Some(new) = self.shortfall(kind, goals)
+                && let Some(old) = other.shortfall(kind, goals)
+            {
+                let is_no_worse = new <= old.max(1.0);
+                if !is_no_worse {
+                    return false;
+                }
+                is_nearer |= old > 1.0 && new < old;
+            }
+        }
+        is_nearer
+    }
+
     /// The goals that it is not shown to meet.
     pub(crate) fn misses(&self, goals: &Goals) -> Vec<GoalKind> {
         GoalKind::ALL.into_iter().filter(|kind| self.shortfall(*kind, goals) > Some(1.0)).collect()
@@ -98,8 +116,9 @@ impl Review {
 enum Cell {
     Baseline,
     Detection(NodeFault),
+    /// Whether faults up to this length do no harm.
     Survives(NodeFault, Span),
-    Survived(NodeFault),
+    LongestSurvived(NodeFault),
     Takeover,
 }
 
@@ -122,7 +141,8 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         setting: &Setting,
         further: &[NodeFault],
     ) -> Result<Review, Error> {
-        let (goals, effort) = (self.goals, Effort::FULL);
+        let goals = self.goals;
+        let effort = Effort::FULL;
         let mut review = Review {
             setting: setting.clone(),
             baseline: self.baseline(setting)?,
@@ -141,46 +161,44 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             if further.contains(&fault) && fault.needs_detection() {
                 review.detections.insert(fault, self.detection(setting, effort, fault)?);
             }
-            let goal = Some(goals.length_of(fault)).filter(|length| *length > Span::ZERO);
-            if goal.is_some() || further.contains(&fault) && fault.is_survivable() {
+            let goal = goals.length_of(fault);
+            if !goal.is_zero() || (further.contains(&fault) && fault.is_survivable()) {
                 review.survived.insert(fault, self.survived(setting, fault, goal)?);
             }
         }
         Ok(review)
     }
 
-    /// The longest harmless length. It agrees with the trials that have judged a goal.
-    fn survived(
-        &mut self,
-        setting: &Setting,
-        fault: NodeFault,
-        goal: Option<Span>,
-    ) -> Result<f64, Error> {
+    /// The longest harmless length of a fault. A `goal` other than zero is tried first, so that
+    /// the result agrees with the trials that have judged it.
+    fn survived(&mut self, setting: &Setting, fault: NodeFault, goal: Span) -> Result<f64, Error> {
         // In a cluster that is down already, a fault finds nothing to harm.
-        if without_faults(self.baseline(setting)?).is_some() {
+        if breakdown_without_faults(self.baseline(setting)?).is_some() {
             return Ok(0.0);
         }
 
         let mut known = 0.0..f64::INFINITY;
-        let with_margin = goal.map(|goal| goal.scaled(1.0 + self.goals.margin));
-        for length in [with_margin, goal].into_iter().flatten() {
-            if self.survives(setting, Effort::FULL, fault, length)? {
-                known.start = length.seconds();
-                break;
+        if !goal.is_zero() {
+            for length in [goal.scaled(1.0 + self.goals.margin), goal] {
+                if self.survives(setting, Effort::FULL, fault, length)? {
+                    known.start = length.seconds();
+                    break;
+                }
+                known.end = length.seconds();
             }
-            known.end = length.seconds();
         }
-        self.cell(setting, Effort::FULL, Cell::Survived(fault), |trials| {
+        self.cell(setting, Effort::FULL, Cell::LongestSurvived(fault), |trials| {
             trials.longest_survived(fault, known)
         })
     }
 
+    /// Why the cluster does not work at all with a setting; `None` if it works.
     pub(crate) fn breakdown(
         &mut self,
         setting: &Setting,
         effort: Effort,
     ) -> Result<Option<Breakdown>, Error> {
-        if let Some(breakdown) = without_faults(self.baseline(setting)?) {
+        if let Some(breakdown) = breakdown_without_faults(self.baseline(setting)?) {
             return Ok(Some(breakdown));
         }
         for fault in CRASHES {
@@ -189,24 +207,31 @@ impl<'a, S: Steps> Reviewer<'a, S> {
                 return Ok(Some(Breakdown::Undetected(fault, undetected)));
             }
         }
-        Ok((!self.can_start(setting, effort)?).then_some(Breakdown::RestartLoop))
+        if !self.can_start(setting, effort)? {
+            return Ok(Some(Breakdown::RestartLoop));
+        }
+        Ok(None)
     }
 
-    /// That of a crash, of a freeze if the check can see it, and of a hang if the scenario has one.
+    /// The longest of the detection times of a crash, of a pause if the check can see it, and of a
+    /// hang if the scenario has one.
     pub(super) fn slowest_detection(
         &mut self,
         setting: &Setting,
         effort: Effort,
     ) -> Result<Bounds, Error> {
-        let has_hang = setting.scenario.faults.iter().any(|fault| fault.kind() == "hang");
+        let mut faults = CRASHES.to_vec();
+        faults.push(NodeFault::Pause);
+        if setting.scenario.faults.iter().any(|fault| fault.kind() == "hang") {
+            faults.push(NodeFault::Stall);
+        }
+
         let mut times = Vec::new();
-        for fault in CRASHES
-            .into_iter()
-            .chain([NodeFault::Pause])
-            .chain(has_hang.then_some(NodeFault::Stall))
-        {
+        for fault in faults {
             let Detection { time, undetected } = self.detection(setting, effort, fault)?;
-            times.extend((fault != NodeFault::Pause || undetected < 1.0).then_some(time));
+            if fault != NodeFault::Pause || undetected < 1.0 {
+                times.push(time);
+            }
         }
         Ok(times.into_iter().reduce(Bounds::max).expect("crashes count"))
     }
@@ -229,7 +254,9 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         let baseline = self.baseline(setting)?;
         let is_costly =
             self.goals.messages.is_some_and(|goal| goal.shortfall(baseline.messages_per_s) > 1.0);
-        Ok(!is_costly && without_faults(baseline).is_none() && self.can_start(setting, effort)?)
+        Ok(!is_costly
+            && breakdown_without_faults(baseline).is_none()
+            && self.can_start(setting, effort)?)
     }
 
     pub(super) fn has_riskier_takeover(&mut self, setting: &Setting) -> Result<bool, Error> {
@@ -275,6 +302,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         })
     }
 
+    /// The value of a cell. It is only simulated when it is asked for the first time.
     fn cell<T>(
         &mut self,
         setting: &Setting,
@@ -291,7 +319,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         }
 
         let scenario = match cell {
-            Cell::Survives(fault, _) | Cell::Survived(fault) => {
+            Cell::Survives(fault, _) | Cell::LongestSurvived(fault) => {
                 self.settings.worse_case(setting, fault)?
             }
             _ => self.settings.with(&setting.assignments)?,
@@ -304,7 +332,9 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     }
 }
 
-fn without_faults(Baseline { leaderless, marked_down, .. }: Baseline) -> Option<Breakdown> {
+fn breakdown_without_faults(
+    Baseline { leaderless, marked_down, .. }: Baseline,
+) -> Option<Breakdown> {
     if leaderless >= TOLERATED_SHARE_LOST {
         return Some(Breakdown::NoLeader(leaderless));
     }

@@ -1,19 +1,23 @@
-//! Simulates short runs of a scenario with chosen faults.
+//! A trial is a short run with one injected fault. Many trials make the table of faults: how soon
+//! each fault is detected, and up to which length it does no harm. Times are in seconds.
 
 use std::ops::Range;
 
 use hbsim_base::error::Error;
-use hbsim_base::statistics::Bounds;
-use hbsim_base::units::{Span, Time};
+use hbsim_base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
+use hbsim_base::units::{Span, Time, round_with};
 use hbsim_sim::cost::RunCost;
 use hbsim_sim::model::{
-    Cluster, FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, NodeId, NodeRole, Random,
+    FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, NodeId, NodeRole, Random,
     RandomPurpose, RandomStreams, RestartPolicy, mix, plan_all,
 };
-use hbsim_sim::results::{EngineOutput, Outcome};
+use hbsim_sim::results::{DetectedBy, EngineOutput, Outcome, Statistic, Status};
 use hbsim_sim::scenario::{Scenario, TimeScale};
 use hbsim_sim::single_run::{PlannedRun, run_planned};
+use serde::{Deserialize, Serialize};
 
+use super::independence::{faults_that_delay_verdicts, independent_members};
+use super::node_fault::NodeFault;
 use super::workers::Workers;
 
 /// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report,
@@ -25,6 +29,20 @@ const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
 const REACTIONS_IN_LONGEST_FAULT: f64 = 4.0;
 /// A whole table was measured to take as long as five to seven batches of its longest trials.
 const BATCHES_IN_TABLE: f64 = 6.0;
+/// The timers of real processes are off by up to this share.
+pub(crate) const TIMER_ERROR: f64 = 0.03;
+/// The ladder of shorter lengths has one rung for this many trials of a promise.
+const TRIALS_PER_RUNG: usize = 5;
+/// Failures that stay undetected are tried again for this many times as long.
+const LONGER_WAIT: f64 = 8.0;
+/// A fault that returns less often than once in so many reaction times cannot move a p99.
+const TOO_RARE_TO_DELAY: f64 = 100.0;
+/// While a goal lies within the interval of a detection time, up to this many batches are tried.
+const MOST_BATCHES: usize = 10;
+/// So many nodes lose their monitor in the trials. That shows if a risk of 0.5 % for each doubles.
+const NODES_IN_TAKEOVERS: usize = 5000;
+/// A chart of harm has this many lengths.
+const LENGTHS_IN_CHART: u32 = 12;
 
 /// How much is simulated. Each effort has seeds of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,16 +63,55 @@ impl Effort {
     }
 }
 
+/// How soon a fault that lasts is detected.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Detection {
+    pub time: Bounds,
+    /// The share of the trials in which it never was.
+    pub undetected: f64,
+}
+
+/// What the cluster does without faults.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Baseline {
+    pub messages_per_s: f64,
+    pub bytes_per_s: f64,
+    /// The shares of the time without a leader, and with a node marked down.
+    pub leaderless: f64,
+    pub marked_down: f64,
+}
+
+/// What happens to healthy nodes when their monitor is cut off, and a successor takes over.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Takeover {
+    /// The share of the trials in which a healthy node was declared dead.
+    pub harmful: f64,
+    /// How many nodes were declared dead in all trials together.
+    evicted: f64,
+}
+
+impl Takeover {
+    /// Whether it evicts more nodes than chance explains. Each node finds the successor on its own, so
+    /// the variance of a count is about the count.
+    pub(crate) fn is_clearly_worse_than(self, other: Takeover) -> bool {
+        const STANDARD_ERRORS: f64 = 2.0;
+        self.evicted - other.evicted > STANDARD_ERRORS * (self.evicted + other.evicted).sqrt()
+    }
+}
+
+/// The nodes of one role, such as all monitors or all followers.
+type Role = [FaultTarget];
+
 /// The trials of one scenario.
 pub(crate) struct Trials<'a> {
-    pub(super) scenario: &'a Scenario,
-    pub(super) effort: Effort,
+    scenario: &'a Scenario,
+    effort: Effort,
     workers: Workers<'a>,
-    pub(super) scale: TimeScale,
+    scale: TimeScale,
     /// The time after which the cluster behaves as in the long term.
-    pub(super) warmup: f64,
+    warmup: f64,
     /// The time in which it reacts to a fault, or recovers from it.
-    pub(super) reaction: f64,
+    reaction: f64,
     /// The faults that never end. Every run has them.
     permanent: Vec<FaultConfig>,
     /// How many runs were used. Each has a seed of its own.
@@ -62,31 +119,58 @@ pub(crate) struct Trials<'a> {
 }
 
 /// A run that is being prepared.
-pub(super) struct Run<'a> {
+struct Run<'a> {
     /// Counted from 1.
-    pub number: u64,
+    number: u64,
     streams: RandomStreams,
     /// For the choice of its faults.
-    pub random: Random,
-    pub measured: Range<f64>,
-    pub network: Network<'a>,
-    pub startup: Span,
-    pub restart: Option<RestartPolicy>,
+    random: Random,
+    measured: Range<f64>,
+    network: Network<'a>,
+    startup: Span,
+    restart: Option<RestartPolicy>,
     /// What the faults of the scenario do in it.
-    pub planned: Vec<(Time, FaultEvent)>,
-    pub injected: Vec<Injection>,
+    planned: Vec<(Time, FaultEvent)>,
+    injected: Vec<Injection>,
 }
 
 /// How often a run has done harm, and for how many nanoseconds. The number alone would not do: a
 /// long fault can replace many short false positives by a single one.
-pub(super) type Harm = fn(&Outcome) -> [u128; 2];
+struct Harm {
+    events: u128,
+    nanos: u128,
+}
+
+impl Harm {
+    /// The harm of a slow start: restarts of nodes that were still starting.
+    fn of_start(outcome: &Outcome) -> Harm {
+        Harm { events: outcome.restarts.unwrap_or_default().repeated.into(), nanos: 0 }
+    }
+
+    /// The harm of a takeover: healthy nodes that were declared dead.
+    fn of_takeover(outcome: &Outcome) -> Harm {
+        Harm { events: outcome.false_positives.into(), nanos: 0 }
+    }
+
+    /// The harm of any other fault: false positives, and elections against a working leader.
+    fn of_silence(outcome: &Outcome) -> Harm {
+        let elections = outcome.leadership.unwrap_or_default().unnecessary_elections;
+        // A node that has restarted is marked down for a moment, too.
+        let nanos = if outcome.false_positives > 0 { outcome.false_downtime_nanos } else { 0 };
+        Harm { events: (outcome.false_positives + elections).into(), nanos }
+    }
+
+    fn is_zero(&self) -> bool {
+        self.events == 0 && self.nanos == 0
+    }
+}
 
 /// An effect on one target.
-pub(super) struct Injection {
+struct Injection {
     /// Counted from the start of the measured time.
-    pub during: Range<f64>,
-    pub target: FaultTarget,
-    pub effect: FaultEffect,
+    during: Range<f64>,
+    target: FaultTarget,
+    effect: FaultEffect,
 }
 
 impl<'a> Trials<'a> {
@@ -109,7 +193,372 @@ impl<'a> Trials<'a> {
         Trials { scenario, effort, workers, scale, warmup, reaction, permanent, runs: 0 }
     }
 
-    pub(super) fn longest_fault(&self) -> f64 {
+    pub(crate) fn baseline(&mut self) -> Result<Baseline, Error> {
+        let length = self.longest_fault().max(self.effort.trials as f64 * self.scale.gap);
+        let run = self.next_run(length, &[]);
+        let EngineOutput { outcome, traffic, .. } = self.simulate_trial(&run)?;
+
+        let share = |nanos: u128| nanos as f64 / Span::from_seconds(length).nanos() as f64;
+        // One node that is always marked down would hardly show in the average of many.
+        let nodes = match outcome.stuck_down {
+            0 => self.scenario.watched_nodes().into(),
+            stuck => stuck,
+        };
+        // Without faults, each restart follows a false positive.
+        let down =
+            outcome.false_downtime_nanos + outcome.restarts.unwrap_or_default().downtime_nanos;
+        Ok(Baseline {
+            messages_per_s: traffic.sent.iter().sum::<u64>() as f64 / length,
+            bytes_per_s: traffic.bytes as f64 / length,
+            leaderless: share(outcome.leadership.unwrap_or_default().leaderless_nanos),
+            marked_down: (share(down) / nodes as f64).min(1.0),
+        })
+    }
+
+    /// The detection time of a member, or of the leader if there is one. Faults that recur stay,
+    /// because they delay real verdicts, too. Trials are added in batches until it is clear
+    /// whether the time is below each of the `limits`.
+    pub(crate) fn detection(
+        &mut self,
+        fault: NodeFault,
+        by: DetectedBy,
+        statistic: Statistic,
+        limits: &[f64],
+    ) -> Result<Detection, Error> {
+        let members = &self.roles(fault)[0];
+        let mut recurring = faults_that_delay_verdicts(self.scenario);
+        recurring.retain(|one| {
+            one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * self.reaction
+        });
+
+        // A batch must be large enough to give the quantile an upper limit.
+        let is_rough = self.effort == Effort::ROUGH;
+        let mut batch = self.effort.trials;
+        if !is_rough && let Statistic::Quantile(level) = statistic {
+            batch = batch
+                .max(observations_to_bound(level) as usize)
+                .next_multiple_of(Effort::ROUGH.trials);
+        }
+
+        let mut wait = self.time_unnoticed(fault) + self.scale.cycle + self.reaction;
+        if self.is_blind(fault, members, by, wait)? {
+            return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
+        }
+
+        // Nodes may often pass on that a verdict was wrong. TCP can deliver such news minutes
+        // later, and so revive a node that has died since.
+        let pilot = self.next_run(LONGER_WAIT * wait, &recurring);
+        let has_stale_news = self.scenario.network.has_tcp()
+            && self.scenario.topology_properties().heartbeats.are_relayed
+            && self.simulate_trial(&pilot)?.outcome.false_positives > 0;
+        if has_stale_news {
+            wait *= LONGER_WAIT;
+            self.warmup += wait;
+        }
+
+        let per_run = self.trials_per_run(members);
+        let trial = |trials: &Self, number, _| {
+            let run = trials.run(number, LONGER_WAIT * wait, &recurring);
+            trials.detection_times(run, fault, members, by, wait)
+        };
+        let mut runs = Vec::new();
+        let mut count = 0;
+        let mut time = loop {
+            let further = (batch - count % batch).div_ceil(per_run);
+            runs.extend(self.try_until(further, trial, |_| false)?);
+            runs.retain(|times| !times.is_empty());
+            count += further * per_run;
+
+            let time = statistic_of(&runs, statistic);
+            let lacks_upper_limit = time.value.is_finite() && time.high.is_infinite();
+            let is_near_limit = limits.iter().any(|limit| (time.value..=time.high).contains(limit));
+            let is_decided = !lacks_upper_limit && !is_near_limit;
+            if is_decided || is_rough || count >= MOST_BATCHES * batch {
+                break time;
+            }
+        };
+
+        if has_stale_news && time.value > wait / 2.0 {
+            // Longer runs would show even later revivals.
+            time.high = f64::INFINITY;
+        }
+        let undetected = runs.iter().flatten().filter(|time| time.is_infinite()).count();
+        Ok(Detection { time, undetected: undetected as f64 / count as f64 })
+    }
+
+    /// Whether the check cannot see a fault at all. This is tried without packet loss and
+    /// recurring faults, because a false positive could pass for a detection.
+    fn is_blind(
+        &mut self,
+        fault: NodeFault,
+        members: &Role,
+        by: DetectedBy,
+        wait: f64,
+    ) -> Result<bool, Error> {
+        let runs = ENOUGH_RUNS.div_ceil(self.trials_per_run(members));
+        let detected = self.first_with(runs, |trials, number, _| {
+            let times =
+                trials.detection_times(trials.quiet_run(number), fault, members, by, wait)?;
+            Ok(times.into_iter().any(f64::is_finite))
+        })?;
+        Ok(detected.is_none())
+    }
+
+    /// The detection times in one run. They are infinite if there is no verdict.
+    fn detection_times(
+        &self,
+        mut run: Run<'a>,
+        fault: NodeFault,
+        members: &Role,
+        by: DetectedBy,
+        wait: f64,
+    ) -> Result<Vec<f64>, Error> {
+        let longest = LONGER_WAIT * wait;
+        self.add_faults(&mut run, fault, members, 2.0 * longest, self.trials_per_run(members));
+
+        let mut times = Vec::new();
+        for length in [wait, longest] {
+            run.measured.end = run.measured.start + length;
+            let output = self.simulate_trial(&run)?;
+            let of_fault = |one: &Injection| {
+                detection_time(&output, one.target, run.time(one.during.start), by)
+            };
+            times = run.injected.iter().filter_map(of_fault).collect();
+            if times.iter().all(|time| time.is_finite()) {
+                break;
+            }
+        }
+        Ok(times)
+    }
+
+    /// The longest fault that does no harm at a node of any role; infinite if none does. It is
+    /// `known` to lie in a range.
+    pub(crate) fn longest_survived(
+        &mut self,
+        fault: NodeFault,
+        known: Range<f64>,
+    ) -> Result<f64, Error> {
+        // Finer steps than the error of the timers would mean nothing.
+        let shorter = |length| round_with((1.0 - TIMER_ERROR) * length, 2, f64::floor);
+        let longest = if known.end.is_finite() {
+            known.end
+        } else {
+            (self.time_unnoticed(fault) + self.longest_fault()).max(known.start)
+        };
+        let mut length = if known.end.is_finite() { shorter(longest) } else { longest };
+        let probe_limit = self.scenario.round_trip_limit().filter(|_| fault == NodeFault::Slow);
+        let shortest =
+            known.start.max(TIMER_ERROR * probe_limit.map_or(self.scale.gap, Span::seconds));
+
+        // Each role can only lower the length. A ladder finds the first harm roughly, and then
+        // the length falls until all trials are harmless.
+        for role in self.roles(fault) {
+            length = self.first_harmful_length(fault, &role, length)?.map_or(length, shorter);
+            while (shortest..longest).contains(&length) && self.does_harm(fault, &role, length)? {
+                length = shorter(length);
+            }
+            if length < shortest {
+                return Ok(known.start);
+            }
+        }
+        Ok(if length < longest { length } else { f64::INFINITY })
+    }
+
+    /// Whether no fault up to this length does harm at a node of any role.
+    pub(crate) fn survives(&mut self, fault: NodeFault, length: f64) -> Result<bool, Error> {
+        for role in self.roles(fault) {
+            if self.does_harm(fault, &role, length)?
+                || self.first_harmful_length(fault, &role, length)?.is_some()
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Cuts a monitor off until it is replaced. `None` if it has no successor.
+    pub(crate) fn takeover(&mut self) -> Result<Option<Takeover>, Error> {
+        let Some(replaced_after) = self.scenario.monitor_replaced_after() else { return Ok(None) };
+        let cluster = self.scenario.cluster();
+        let monitors =
+            Vec::from_iter(cluster.range(NodeRole::Monitor).map(NodeId).map(FaultTarget::Node));
+        let length = replaced_after.seconds() + self.reaction;
+
+        let trial = |trials: &Self, number, _| {
+            let mut run = trials.quiet_run(number);
+            trials.add_faults(&mut run, NodeFault::Outage, &monitors, length, 1);
+            Ok(trials.added_harm(run, Harm::of_takeover)?.events)
+        };
+        let count = (NODES_IN_TAKEOVERS / cluster.members as usize).max(Effort::ROUGH.trials);
+        let evicted = self.try_until(count, trial, |_| false)?;
+        Ok(Some(Takeover {
+            harmful: evicted.iter().filter(|nodes| **nodes > 0).count() as f64 / count as f64,
+            evicted: evicted.iter().sum::<u128>() as f64,
+        }))
+    }
+
+    /// Lengths from `survived` on, each with the share of the trials that harm the worst role.
+    pub(crate) fn harm_by_length(
+        &mut self,
+        fault: NodeFault,
+        survived: f64,
+    ) -> Result<Vec<[f64; 2]>, Error> {
+        let mut points = vec![[survived, 0.0]];
+        let step =
+            survived.max(self.scale.longest_timeout + self.scale.gap) / f64::from(LENGTHS_IN_CHART);
+        for number in 1..=LENGTHS_IN_CHART {
+            let length = survived + f64::from(number) * step;
+            let mut worst = 0;
+            for role in self.roles(fault) {
+                let trial =
+                    |trials: &Self, number, _| trials.is_harmed(number, fault, &role, length, 1);
+                let results = self.try_until(self.effort.trials, trial, |_| false)?;
+                worst = worst.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
+            }
+
+            points.push([length, worst as f64 / self.effort.trials as f64]);
+            if worst == self.effort.trials {
+                break;
+            }
+        }
+        Ok(points)
+    }
+
+    /// Climbs a ladder of lengths. A bisection would not do: a monitor that is replaced in a long
+    /// pause may only do harm after a shorter one.
+    fn first_harmful_length(
+        &mut self,
+        fault: NodeFault,
+        role: &Role,
+        longest: f64,
+    ) -> Result<Option<f64>, Error> {
+        let per_run = self.trials_per_run(role);
+        let rungs = (self.effort.trials / per_run / TRIALS_PER_RUNG).max(ENOUGH_RUNS);
+        let length_of = |rung: usize| longest * (rung + 1) as f64 / rungs as f64;
+        let harmful = self.first_with(rungs, |trials, number, rung| {
+            trials.is_harmed(number, fault, role, length_of(rung), per_run)
+        })?;
+        Ok(harmful.map(length_of))
+    }
+
+    /// Whether any of the trials of this length does harm.
+    fn does_harm(&mut self, fault: NodeFault, role: &Role, length: f64) -> Result<bool, Error> {
+        // All starts of a run have the same phase.
+        let per_run =
+            if fault == NodeFault::Start && length > 0.0 { 1 } else { self.trials_per_run(role) };
+        let harmful = self
+            .first_with(self.effort.trials.div_ceil(per_run), |trials, number, _| {
+                trials.is_harmed(number, fault, role, length, per_run)
+            })?;
+        Ok(harmful.is_some())
+    }
+
+    /// Whether one run with some of these faults does harm.
+    fn is_harmed(
+        &self,
+        number: u64,
+        fault: NodeFault,
+        role: &Role,
+        length: f64,
+        count: usize,
+    ) -> Result<bool, Error> {
+        let mut run = self.quiet_run(number);
+
+        let harm = if fault == NodeFault::Start {
+            // The crash must last until the restart, which would otherwise interrupt a start.
+            self.add_faults(&mut run, fault, role, self.reaction + self.scale.cycle, count);
+            let length = length * timer_factor(run.number);
+            run.startup = Span::from_seconds(length);
+            run.measured.end += length;
+            if let Some(restart) = &mut run.restart {
+                // A fixed time after a verdict, every start would begin in the same phase of the
+                // checks.
+                restart.after += Span::from_seconds(run.random.fraction() * self.scale.cycle);
+            }
+            Harm::of_start
+        } else {
+            self.add_faults(&mut run, fault, role, length.min(self.longest_in_role(role)), count);
+            Harm::of_silence
+        };
+        Ok(!self.added_harm(run, harm)?.is_zero())
+    }
+
+    /// The longest fault in which a node keeps its role. A longer one of a monitor is a [`Takeover`].
+    fn longest_in_role(&self, role: &Role) -> f64 {
+        match (role[0], self.scenario.monitor_replaced_after()) {
+            (FaultTarget::Node(node), Some(limit)) if !self.scenario.cluster().is_member(node) => {
+                limit.seconds() / (1.0 + TIMER_ERROR)
+            }
+            _ => f64::INFINITY,
+        }
+    }
+
+    /// Gives the fault to nodes that are far apart, each in a phase of its own.
+    fn add_faults(
+        &self,
+        run: &mut Run<'a>,
+        fault: NodeFault,
+        role: &Role,
+        length: f64,
+        count: usize,
+    ) {
+        let first = run.random.below(role.len() as u32) as usize;
+        for number in 0..count {
+            let target = role[(first + number * role.len() / count) % role.len()];
+            let start = run.random.fraction() * self.scale.cycle;
+            // For a cluster whose timers all run fast, the fault lasts longer.
+            let length = length * (1.0 + TIMER_ERROR * (2.0 * run.random.fraction() - 1.0));
+            // A delay stays until the cluster has had time to react to the first late reply.
+            let end = start + length + if fault == NodeFault::Slow { self.reaction } else { 0.0 };
+            self.inject(
+                run,
+                Injection { during: start..end, target, effect: fault.effect(length) },
+            );
+        }
+    }
+
+    /// The nodes that can have a fault, by role and with the members first. Leading and following
+    /// are roles, too.
+    fn roles(&self, fault: NodeFault) -> Vec<Vec<FaultTarget>> {
+        let cluster = self.scenario.cluster();
+        let nodes = match fault {
+            NodeFault::Pause | NodeFault::Outage => cluster.nodes(),
+            // Without an action, nothing interrupts a start.
+            NodeFault::Start if self.scenario.restart_policy().is_none() => return Vec::new(),
+            _ => cluster.members,
+        };
+
+        let mut roles = Vec::new();
+        for role in NodeRole::ALL {
+            if role == NodeRole::Member && self.scenario.topology_properties().elects_leader {
+                roles.push(vec![FaultTarget::Leader]);
+                roles.push((0..cluster.members - 1).map(FaultTarget::Follower).collect());
+            } else {
+                let of_role = (0..nodes).map(NodeId).filter(|node| cluster.role(*node) == role);
+                roles.push(of_role.map(FaultTarget::Node).collect());
+            }
+        }
+        roles.retain(|targets| !targets.is_empty());
+        roles
+    }
+
+    /// How many trials of a role share a run, which saves its warm-up. An interval needs several
+    /// runs.
+    fn trials_per_run(&self, role: &Role) -> usize {
+        match role[0] {
+            FaultTarget::Node(node) if self.scenario.cluster().is_member(node) => {
+                (independent_members(self.scenario) as usize).min(Effort::ROUGH.trials)
+            }
+            _ => 1,
+        }
+    }
+
+    /// The time before which nothing reacts to a fault.
+    fn time_unnoticed(&self, fault: NodeFault) -> f64 {
+        fault.own_limit_in(self.scenario).map_or(0.0, Span::seconds)
+    }
+
+    fn longest_fault(&self) -> f64 {
         REACTIONS_IN_LONGEST_FAULT * self.reaction
     }
 
@@ -123,7 +572,7 @@ impl<'a> Trials<'a> {
 
     /// Tries up to `count` new runs, and stops after the first that `is_last`. A trial gets the
     /// number of its run, and its position among these.
-    pub(super) fn try_until<T: Send>(
+    fn try_until<T: Send>(
         &mut self,
         count: usize,
         trial: impl Fn(&Self, u64, usize) -> Result<T, Error> + Sync,
@@ -136,7 +585,7 @@ impl<'a> Trials<'a> {
     }
 
     /// The position of the first of `count` new runs for which `trial` is true.
-    pub(super) fn first_with(
+    fn first_with(
         &mut self,
         count: usize,
         trial: impl Fn(&Self, u64, usize) -> Result<bool, Error> + Sync,
@@ -145,19 +594,21 @@ impl<'a> Trials<'a> {
     }
 
     /// A new run, for a step that needs only one.
-    pub(super) fn next_run(&mut self, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
+    fn next_run(&mut self, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
         self.runs += 1;
         self.run(self.runs, length, recurring)
     }
 
     /// A run whose measured time has this length. It begins in a random phase of the heartbeats, of
     /// the checks, of the push-pulls, and of these recurring faults.
-    pub(super) fn run(&self, number: u64, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
+    fn run(&self, number: u64, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
         let streams =
             RandomStreams::new(self.scenario.seed, mix(self.effort.trials as u64) ^ number);
         let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
 
-        let period = longest_fixed_period(recurring);
+        // Faults at fixed times only show their long-term effect in a whole period.
+        let period =
+            recurring.iter().filter_map(FaultConfig::fixed_period).max().map_or(0.0, Span::seconds);
         let start = self.warmup
             + period
             + random.fraction() * period.max(self.scale.push_pull)
@@ -173,6 +624,7 @@ impl<'a> Trials<'a> {
             planned: Vec::new(),
             injected: Vec::new(),
         };
+
         let faults = [recurring, &self.permanent].concat();
         let faults = Vec::from_iter(faults.iter().enumerate());
         run.planned = plan_all(&faults, &self.scenario.cluster(), time(run.measured.end), streams);
@@ -180,7 +632,7 @@ impl<'a> Trials<'a> {
     }
 
     /// A run without recurring faults, in which no packet is lost by chance.
-    pub(super) fn quiet_run(&self, number: u64) -> Run<'a> {
+    fn quiet_run(&self, number: u64) -> Run<'a> {
         let mut run = self.run(number, 0.0, &[]);
         run.network = run.network.without_loss();
         run.planned.retain(|(_, event)| !event.begins_chance_loss());
@@ -188,7 +640,7 @@ impl<'a> Trials<'a> {
     }
 
     /// Adds a fault to a run, which then lasts until the cluster has got over it.
-    pub(super) fn inject(&self, run: &mut Run<'_>, injection: Injection) {
+    fn inject(&self, run: &mut Run<'_>, injection: Injection) {
         // TCP doubles its timeouts, so it can wait as long again as packets were lost.
         let backs_off =
             self.scenario.network.has_tcp() && !matches!(injection.effect, FaultEffect::Pause(_));
@@ -198,19 +650,22 @@ impl<'a> Trials<'a> {
         run.injected.push(injection);
     }
 
-    /// What the injected faults add to each of the kinds of `harm` that a run has without them.
-    pub(super) fn added_harm(&self, mut run: Run<'_>, harm: Harm) -> Result<[u128; 2], Error> {
+    /// What the injected faults add to the harm that the same run has without them.
+    fn added_harm(&self, mut run: Run<'_>, harm: fn(&Outcome) -> Harm) -> Result<Harm, Error> {
         let with_faults = harm(&self.simulate_trial(&run)?.outcome);
-        if with_faults == [0, 0] {
+        if with_faults.is_zero() {
             return Ok(with_faults);
         }
 
         run.injected.clear();
         let without = harm(&self.simulate_trial(&run)?.outcome);
-        Ok([0, 1].map(|kind| with_faults[kind].saturating_sub(without[kind])))
+        Ok(Harm {
+            events: with_faults.events.saturating_sub(without.events),
+            nanos: with_faults.nanos.saturating_sub(without.nanos),
+        })
     }
 
-    pub(super) fn simulate_trial(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
+    fn simulate_trial(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
         let mut faults = run.planned.clone();
         // Planned faults have low numbers.
         for (fault_id, Injection { during, target, effect }) in (u64::MAX / 2..).zip(&run.injected)
@@ -231,36 +686,11 @@ impl<'a> Trials<'a> {
         };
         run_planned(self.scenario, planned, self.workers.control)
     }
-
-    /// Divides the targets of a fault by their role, members first. Leading is a role, too. The
-    /// targets of one item are affected together.
-    pub(super) fn by_role(&self, targets: &[Vec<FaultTarget>]) -> Vec<Vec<Vec<FaultTarget>>> {
-        let cluster = self.scenario.cluster();
-        let mut roles = Vec::new();
-        for role in NodeRole::ALL.map(Some).into_iter().chain([None]) {
-            let of_role =
-                Vec::from_iter(targets.iter().filter(|one| role_of(one, cluster) == role).cloned());
-            let has_all_members =
-                role == Some(NodeRole::Member) && of_role.len() == cluster.members as usize;
-            if has_all_members && self.scenario.topology_properties().elects_leader {
-                roles.push(vec![vec![FaultTarget::Leader]]);
-                roles.push(
-                    (0..cluster.members - 1)
-                        .map(|number| vec![FaultTarget::Follower(number)])
-                        .collect(),
-                );
-            } else {
-                roles.push(of_role);
-            }
-        }
-        roles.retain(|targets| !targets.is_empty());
-        roles
-    }
 }
 
 impl Run<'_> {
     /// The time so many seconds after the start of the measured time.
-    pub(super) fn time(&self, seconds: f64) -> Time {
+    fn time(&self, seconds: f64) -> Time {
         time(self.measured.start + seconds)
     }
 }
@@ -269,20 +699,50 @@ fn time(seconds: f64) -> Time {
     Time::ZERO + Span::from_seconds(seconds)
 }
 
-/// Faults at fixed times only show their long-term effect in a whole period.
-fn longest_fixed_period(faults: &[FaultConfig]) -> f64 {
-    faults.iter().filter_map(FaultConfig::fixed_period).max().map_or(0.0, Span::seconds)
+/// All starts of a run have the same length. A large cluster has few runs, so they take turns with
+/// the extremes.
+fn timer_factor(run: u64) -> f64 {
+    let errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
+    1.0 + errors[run as usize % errors.len()]
 }
 
-/// Each node as a target of its own.
-pub(super) fn one_by_one(nodes: impl IntoIterator<Item = NodeId>) -> Vec<Vec<FaultTarget>> {
-    nodes.into_iter().map(|node| vec![FaultTarget::Node(node)]).collect()
-}
-
-/// `None` unless it is one fixed node.
-fn role_of(together: &[FaultTarget], cluster: Cluster) -> Option<NodeRole> {
-    match together {
-        [FaultTarget::Node(node)] => Some(cluster.role(*node)),
-        _ => None,
+/// How long it took until a fault that began at this time was detected. `None` if it hit nobody,
+/// because there was no leader.
+fn detection_time(
+    output: &EngineOutput,
+    target: FaultTarget,
+    start: Time,
+    by: DetectedBy,
+) -> Option<f64> {
+    let seconds = |time: Option<Span>| Some(time.map_or(f64::INFINITY, Span::seconds));
+    if let Some(crash) = output.outcome.crashes.iter().find(|crash| crash.at == start) {
+        return seconds(crash.detection(by.detection_time(crash)));
     }
+
+    // Only crashes have records.
+    let history = output.history.as_ref()?;
+    let node = if let FaultTarget::Node(node) = target {
+        node
+    } else {
+        // Who leads or follows is only decided in the run. So look for the node whose fault began
+        // at this time.
+        let (node, _) = history.nodes().find(|(_, periods)| {
+            periods
+                .iter()
+                .any(|(status, period)| *status != Status::MarkedDown && period.start == start)
+        })?;
+        node
+    };
+    let verdict = history.marked_down(node).find(|period| period.end > start);
+    seconds(verdict.map(|verdict| verdict.start.max(start) - start))
+}
+
+fn statistic_of(runs: &[Vec<f64>], statistic: Statistic) -> Bounds {
+    Bounds::from(match statistic {
+        Statistic::Quantile(level) => statistics::quantile(runs, level),
+        Statistic::Mean if runs.concat().contains(&f64::INFINITY) => None,
+        Statistic::Mean => statistics::ratio(&Vec::from_iter(
+            runs.iter().map(|run| (run.iter().sum(), run.len() as f64)),
+        )),
+    })
 }

@@ -24,8 +24,10 @@ impl Workers<'_> {
         trial: impl Fn(usize) -> Result<T, Error> + Sync,
         is_last: impl Fn(&T) -> bool + Sync,
     ) -> Result<Vec<T>, Error> {
-        let (next, end) = (AtomicUsize::new(0), AtomicUsize::new(count));
+        let next = AtomicUsize::new(0);
+        let end = AtomicUsize::new(count);
         let results = Mutex::new(BTreeMap::new());
+
         on_threads(self.threads.min(count), || {
             loop {
                 let number = next.fetch_add(1, Relaxed);
@@ -33,7 +35,7 @@ impl Workers<'_> {
                     return;
                 }
                 let result = trial(number);
-                if result.as_ref().map_or(true, &is_last) {
+                if result.is_err() || result.as_ref().is_ok_and(&is_last) {
                     end.fetch_min(number + 1, Relaxed);
                 }
                 lock(&results).insert(number, result);

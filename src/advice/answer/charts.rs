@@ -17,9 +17,9 @@ pub(crate) struct HarmCurve {
 /// What a setting gains and loses, in seconds.
 pub(crate) struct OtherTimeout {
     pub setting: Setting,
-    /// That of a dead machine.
+    /// The detection time of a dead machine.
     pub detection: f64,
-    /// For each of [`Self::FAULTS`].
+    /// The longest harmless length for each of [`Self::FAULTS`].
     pub survived: Vec<f64>,
 }
 
@@ -28,80 +28,74 @@ impl OtherTimeout {
     pub(crate) const FAULTS: [NodeFault; 2] = [NodeFault::Pause, NodeFault::Outage];
 }
 
-impl Advice {
-    pub(super) fn trade_off_chart(&self) -> Option<Chart> {
-        if self.other_timeouts.is_empty() {
-            return None;
-        }
-        let chosen = &self.tuning.chosen;
-        let detection = chosen.detections[&NodeFault::DeadMachine].time.value;
+pub(super) fn trade_off_chart(advice: &Advice) -> Option<Chart> {
+    if advice.other_timeouts.is_empty() {
+        return None;
+    }
+    let chosen = &advice.tuning.chosen;
+    let detection = chosen.detections[&NodeFault::DeadMachine].time.value;
 
-        let mut curves = Vec::new();
-        for (position, fault) in OtherTimeout::FAULTS.into_iter().enumerate() {
-            let Some(&survived) = chosen.survived.get(&fault) else { continue };
-            let mut points = vec![[detection, survived]];
-            points.extend(
-                self.other_timeouts.iter().map(|one| [one.detection, one.survived[position]]),
-            );
-            points.retain(|point| point.iter().all(|seconds| seconds.is_finite()));
-            sort_by_number(&mut points, |[detection, _]| *detection);
-            curves.push(Curve {
-                name: table::row_name(fault).to_owned(),
-                points,
-                ..Curve::default()
-            });
-        }
-
-        let mut vertical_lines = vec![VerticalLine {
-            at: detection,
-            until: None,
-            label: self.name_of_chosen().to_owned(),
-        }];
-        for OtherTimeout { setting, detection, .. } in &self.other_timeouts {
-            let mut changes = setting.assignments.clone();
-            changes.retain(|change| !chosen.setting.assignments.contains(change));
-            vertical_lines.push(VerticalLine {
-                at: *detection,
-                until: None,
-                label: changes.join(" "),
-            });
-        }
-
-        let statistic = self.tuning.goals.detection_or_default().label();
-        Some(Chart::new(
-            "trade-off",
-            "What other timeouts would survive, from a few trials each",
-            "The longest harmless pause and outage, against the detection time.",
-            Drawing::Curves {
-                x: time_axis(format!("detection time of a dead machine ({statistic})")),
-                y: time_axis("survived up to"),
-                curves,
-                vertical_lines,
-            },
-        ))
+    let mut curves = Vec::new();
+    for (position, fault) in OtherTimeout::FAULTS.into_iter().enumerate() {
+        let Some(&survived) = chosen.survived.get(&fault) else { continue };
+        let mut points = vec![[detection, survived]];
+        points.extend(
+            advice.other_timeouts.iter().map(|one| [one.detection, one.survived[position]]),
+        );
+        points.retain(|point| point.iter().all(|seconds| seconds.is_finite()));
+        sort_by_number(&mut points, |[detection, _]| *detection);
+        curves.push(Curve { name: table::row_name(fault).to_owned(), points, ..Curve::default() });
     }
 
-    pub(super) fn harm_chart(&self) -> Option<Chart> {
-        let curve = |HarmCurve { fault, points }: &HarmCurve| Curve {
+    let mut vertical_lines = vec![VerticalLine {
+        at: detection,
+        until: None,
+        label: table::name_of_chosen(advice).to_owned(),
+    }];
+    for OtherTimeout { setting, detection, .. } in &advice.other_timeouts {
+        let mut changes = setting.assignments.clone();
+        changes.retain(|change| !chosen.setting.assignments.contains(change));
+        vertical_lines.push(VerticalLine { at: *detection, until: None, label: changes.join(" ") });
+    }
+
+    let statistic = advice.tuning.goals.detection_or_default().label();
+    Some(Chart::new(
+        "trade-off",
+        "What other timeouts would survive, from a few trials each",
+        "The longest harmless pause and outage, against the detection time.",
+        Drawing::Curves {
+            x: time_axis(format!("detection time of a dead machine ({statistic})")),
+            y: time_axis("survived up to"),
+            curves,
+            vertical_lines,
+        },
+    ))
+}
+
+pub(super) fn harm_chart(advice: &Advice) -> Option<Chart> {
+    if advice.curves.is_empty() {
+        return None;
+    }
+
+    let mut curves = Vec::new();
+    for HarmCurve { fault, points } in &advice.curves {
+        let in_percent =
+            points.iter().map(|&[length, share]| [length, 100.0 * share].map(round_for_chart));
+        curves.push(Curve {
             name: table::row_name(*fault).to_owned(),
-            points: points
-                .iter()
-                .map(|[length, share]| [*length, 100.0 * share].map(round_for_chart))
-                .collect(),
+            points: in_percent.collect(),
             ..Curve::default()
-        };
-        (!self.curves.is_empty()).then(|| {
-            Chart::new(
-                "harm",
-                "Harm against the length of a fault",
-                "Each line begins at the survived length, and shows the worst role.",
-                Drawing::Curves {
-                    x: time_axis("length of the fault"),
-                    y: number_axis("trials with harm (%)"),
-                    curves: self.curves.iter().map(curve).collect(),
-                    vertical_lines: Vec::new(),
-                },
-            )
-        })
+        });
     }
+    Some(Chart::new(
+        "harm",
+        "Harm against the length of a fault",
+        "Each line begins at the survived length, and shows the worst role.",
+        Drawing::Curves {
+            x: time_axis("length of the fault"),
+            y: number_axis("trials with harm (%)"),
+            curves,
+            vertical_lines: Vec::new(),
+        },
+    ))
 }

@@ -1,11 +1,9 @@
 //! The result of a search for other programs.
 
 use std::collections::BTreeMap;
-use std::io;
 
-use hbsim_base::files::ResultsFolder;
 use hbsim_base::units::precise_number;
-use hbsim_report::{DataTable, Report, serialize_precisely};
+use hbsim_report::{DataTable, serialize_precisely};
 use hbsim_sim::model::in_one_unit;
 use serde::Serialize;
 
@@ -15,7 +13,6 @@ use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
 use crate::advice::recommendation::Tuning;
 use crate::advice::review::Review;
-use crate::answers::write_scenario;
 
 #[derive(Serialize)]
 struct Answer<'a> {
@@ -62,138 +59,124 @@ struct Goal {
 #[derive(Serialize)]
 struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
-impl Advice {
-    /// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
-    fn figures(&self, review: &Review) -> [(&'static str, Option<f64>); 16] {
-        let survived = |fault| review.survived.get(&fault).copied();
-        let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
-        let is_chosen = review.setting.assignments == self.tuning.chosen.setting.assignments;
-        let count = is_chosen.then_some(&self.count);
-        [
-            ("false_positives", count.map(|count| count.false_positives.value)),
-            ("false_positives_high", count.map(|count| count.false_positives.high)),
-            ("simulated_s", count.map(|count| count.simulated_s)),
-            ("messages_per_s", Some(review.baseline.messages_per_s)),
-            ("bytes_per_s", Some(review.baseline.bytes_per_s)),
-            ("survives_stall_s", survived(NodeFault::Stall)),
-            ("survives_pause_s", survived(NodeFault::Pause)),
-            ("survives_outage_s", survived(NodeFault::Outage)),
-            ("survives_slow_s", survived(NodeFault::Slow)),
-            ("survives_start_s", survived(NodeFault::Start)),
-            ("harmful_takeovers", review.takeover.map(|takeover| takeover.harmful)),
-            ("detects_kill_s", detected(NodeFault::Kill)),
-            ("detects_dead_machine_s", detected(NodeFault::DeadMachine)),
-            ("detects_stall_s", detected(NodeFault::Stall)),
-            ("detects_pause_s", detected(NodeFault::Pause)),
-            ("detects_outage_s", detected(NodeFault::Outage)),
-        ]
-    }
+/// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
+fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16] {
+    let survived = |fault| review.survived.get(&fault).copied();
+    let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
+    let is_chosen = review.setting.assignments == advice.tuning.chosen.setting.assignments;
+    let count = is_chosen.then_some(&advice.count);
+    [
+        ("false_positives", count.map(|count| count.false_positives.value)),
+        ("false_positives_high", count.map(|count| count.false_positives.high)),
+        ("simulated_s", count.map(|count| count.simulated_s)),
+        ("messages_per_s", Some(review.baseline.messages_per_s)),
+        ("bytes_per_s", Some(review.baseline.bytes_per_s)),
+        ("survives_stall_s", survived(NodeFault::Stall)),
+        ("survives_pause_s", survived(NodeFault::Pause)),
+        ("survives_outage_s", survived(NodeFault::Outage)),
+        ("survives_slow_s", survived(NodeFault::Slow)),
+        ("survives_start_s", survived(NodeFault::Start)),
+        ("harmful_takeovers", review.takeover.map(|takeover| takeover.harmful)),
+        ("detects_kill_s", detected(NodeFault::Kill)),
+        ("detects_dead_machine_s", detected(NodeFault::DeadMachine)),
+        ("detects_stall_s", detected(NodeFault::Stall)),
+        ("detects_pause_s", detected(NodeFault::Pause)),
+        ("detects_outage_s", detected(NodeFault::Outage)),
+    ]
+}
 
-    fn named_settings(&self) -> [(&'static str, Option<&Review>); 6] {
-        let Tuning { chosen, current, faster, slower, excluded, .. } = &self.tuning;
-        let meets_goals = self.tuning.meets_goals && !self.is_in_doubt();
-        [
-            ("recommendation", meets_goals.then_some(chosen)),
-            ("best", (!meets_goals).then_some(chosen)),
-            ("current", Some(current)),
-            ("faster", faster.as_ref()),
-            ("slower", slower.as_ref()),
-            ("excluded", excluded.as_ref()),
-        ]
-    }
+fn named_settings(advice: &Advice) -> [(&'static str, Option<&Review>); 6] {
+    let Tuning { chosen, current, faster, slower, excluded, .. } = &advice.tuning;
+    let meets_goals = advice.tuning.meets_goals && !advice.is_in_doubt();
+    [
+        ("recommendation", meets_goals.then_some(chosen)),
+        ("best", (!meets_goals).then_some(chosen)),
+        ("current", Some(current)),
+        ("faster", faster.as_ref()),
+        ("slower", slower.as_ref()),
+        ("excluded", excluded.as_ref()),
+    ]
+}
 
-    pub(super) fn object(&self) -> impl Serialize {
-        let scenario = &self.scenario;
-        Answer {
-            answer: self.answer(),
-            scenario: &scenario.name,
-            nodes: scenario.cluster().members,
-            conditions: scenario.conditions_text(),
-            kept: self.tuning.meets_goals && !self.is_in_doubt() && !self.is_changed(),
-            settings: self
-                .named_settings()
-                .map(|(name, review)| (name, review.map(|one| self.json_setting(one))))
-                .into(),
-            cascade: self.cascade,
-            findings: self.count.findings.iter().map(|finding| finding.mark()).collect(),
-            sweep: &self.sweep,
-            notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
+pub(super) fn object(advice: &Advice) -> impl Serialize {
+    let scenario = &advice.scenario;
+    let settings = named_settings(advice)
+        .map(|(name, review)| (name, review.map(|review| json_setting(advice, review))));
+    Answer {
+        answer: advice.answer(),
+        scenario: &scenario.name,
+        nodes: scenario.cluster().members,
+        conditions: scenario.conditions_text(),
+        kept: advice.tuning.meets_goals && !advice.is_in_doubt() && !advice.is_changed(),
+        settings: settings.into(),
+        cascade: advice.cascade,
+        findings: advice.count.findings.iter().map(|finding| finding.mark()).collect(),
+        sweep: &advice.sweep,
+        notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
+    }
+}
+
+fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
+    let goals = &advice.tuning.goals;
+    let setting = &review.setting;
+    let time = review.detection;
+    let [value, low, high, offer] =
+        [time.value, time.low, time.high, offer(review)].map(|one| Number(Some(one)));
+
+    let mut numbers = BTreeMap::new();
+    for (name, figure) in figures(advice, review) {
+        if figure.is_some() {
+            numbers.insert(name, Number(figure));
         }
     }
 
-    fn json_setting<'a>(&self, review: &'a Review) -> JsonSetting<'a> {
-        let (goals, setting) = (&self.tuning.goals, &review.setting);
-        let time = review.detection;
-        let [value, low, high, offer] =
-            [time.value, time.low, time.high, offer(review)].map(|one| Number(Some(one)));
-        JsonSetting {
-            interval: in_one_unit(setting.interval()),
-            timeout: in_one_unit(timeout_of_system(&setting.scenario)),
-            settings: self.lines_to_paste(review),
-            set: &setting.assignments,
-            detection: Goal {
-                goal: goals.detection.map(|goal| goal.to_string()),
-                met: review
-                    .shortfall(GoalKind::Detection, goals)
-                    .map(|factor| factor <= 1.0 && !self.is_in_doubt()),
-                value,
-                low,
-                high,
-                offer,
-            },
-            figures: self
-                .figures(review)
-                .into_iter()
-                .filter(|(_, value)| value.is_some())
-                .map(|(name, value)| (name, Number(value)))
-                .collect(),
-            misses: review.misses(goals),
-            problem: review.breakdown.map(|breakdown| self.breakdown_text(breakdown)),
-            warnings: self.warnings_of(review),
-        }
+    JsonSetting {
+        interval: in_one_unit(setting.interval()),
+        timeout: in_one_unit(timeout_of_system(&setting.scenario)),
+        settings: advice.lines_to_paste(review),
+        set: &setting.assignments,
+        detection: Goal {
+            goal: goals.detection.map(|goal| goal.to_string()),
+            met: review
+                .shortfall(GoalKind::Detection, goals)
+                .map(|factor| factor <= 1.0 && !advice.is_in_doubt()),
+            value,
+            low,
+            high,
+            offer,
+        },
+        figures: numbers,
+        misses: review.misses(goals),
+        problem: review.breakdown.map(|breakdown| advice.breakdown_text(breakdown)),
+        warnings: advice.warnings_of(review),
     }
+}
 
-    pub(super) fn data_table(&self) -> DataTable {
-        let goals = &self.tuning.goals;
-        let mut columns = ["setting", "interval_s", "timeout_s"].map(str::to_owned).to_vec();
-        let detection = format!("detection_s_{}", goals.detection_or_default().label());
-        columns.extend(["", "_low", "_high"].map(|suffix| detection.replace(' ', "_") + suffix));
-        columns.extend(self.figures(&self.tuning.chosen).map(|(name, _)| name.to_owned()));
+pub(super) fn data_table(advice: &Advice) -> DataTable {
+    let goals = &advice.tuning.goals;
+    let mut columns = ["setting", "interval_s", "timeout_s"].map(str::to_owned).to_vec();
+    let detection = format!("detection_s_{}", goals.detection_or_default().label());
+    columns.extend(["", "_low", "_high"].map(|suffix| detection.replace(' ', "_") + suffix));
+    columns.extend(figures(advice, &advice.tuning.chosen).map(|(name, _)| name.to_owned()));
 
-        let mut rows = Vec::new();
-        for (name, review) in self.named_settings() {
-            let Some(review) = review else { continue };
-            let times = [review.setting.interval(), timeout_of_system(&review.setting.scenario)];
-            let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
-            let detection = review.detection;
-            numbers.extend([detection.value, detection.low, detection.high].map(Some));
-            numbers.extend(self.figures(review).map(|(_, value)| value));
+    let mut rows = Vec::new();
+    for (name, review) in named_settings(advice) {
+        let Some(review) = review else { continue };
+        let times = [review.setting.interval(), timeout_of_system(&review.setting.scenario)];
+        let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
+        let detection = review.detection;
+        numbers.extend([detection.value, detection.low, detection.high].map(Some));
+        numbers.extend(figures(advice, review).map(|(_, value)| value));
 
-            let cells = numbers.into_iter().map(|number| match number {
+        let mut row = vec![name.to_owned()];
+        for number in numbers {
+            row.push(match number {
                 Some(f64::INFINITY) => "inf".to_owned(),
-                _ => number.map_or(String::new(), precise_number),
+                Some(number) => precise_number(number),
+                None => String::new(),
             });
-            rows.push([name.to_owned()].into_iter().chain(cells).collect());
         }
-        DataTable::new(&columns, rows)
+        rows.push(row);
     }
-
-    /// Writes the result to a folder, with the recommended scenario if there is one.
-    pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> io::Result<()> {
-        folder.write("result.json", &report.to_json())?;
-        folder.write("settings.csv", &report.to_csv(true))?;
-        if !self.tuning.meets_goals {
-            return Ok(());
-        }
-
-        let mut scenario = self.scenario.clone();
-        (scenario.about, scenario.notice, scenario.suggestion) =
-            (self.answer(), String::new(), String::new());
-        write_scenario(
-            folder,
-            "recommended.toml",
-            &scenario.to_resolved_toml().map_err(io::Error::other)?,
-            &scenario.files,
-        )
-    }
+    DataTable::new(&columns, rows)
 }
