@@ -391,8 +391,11 @@ const LESSONS: &str = include_str!("../scenarios/exercises/lessons.md");
 pub(crate) fn lesson_of(exercise: &str) -> Vec<String> {
     let heading = format!("{exercise}\n\n");
     let lesson = LESSONS.split("\n## ").find_map(|section| section.strip_prefix(&heading));
-    let plain = |paragraph: &str| paragraph.trim().replace('\n', " ").replace('`', "");
-    lesson.map_or(Vec::new(), |lesson| lesson.split("\n\n").map(plain).collect())
+    let Some(lesson) = lesson else { return Vec::new() };
+    lesson
+        .split("\n\n")
+        .map(|paragraph| paragraph.trim().replace('\n', " ").replace('`', ""))
+        .collect()
 }
 
 #[cfg(test)]

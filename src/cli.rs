@@ -64,11 +64,13 @@ impl Cli {
     }
 
     fn of(matches: &ArgMatches) -> Result<Cli, clap::Error> {
-        let programs = matches
-            .subcommand()
-            .and_then(|(_, options)| options.try_get_many(protocol::OPTION).ok()?);
-        let programs = programs.into_iter().flatten().cloned().collect();
-        Ok(Cli { programs, ..Cli::from_arg_matches(matches)? })
+        let mut cli = Cli::from_arg_matches(matches)?;
+        if let Some((_, options)) = matches.subcommand()
+            && let Ok(Some(programs)) = options.try_get_many(protocol::OPTION)
+        {
+            cli.programs = programs.cloned().collect();
+        }
+        Ok(cli)
     }
 }
 
@@ -133,6 +135,7 @@ pub fn main(session: Session) -> ExitCode {
     if !session.has_protocols() {
         set_hook(Box::new(|_| {}));
     }
+
     let run = |session: &Session| run_command(&arguments.command, session);
     let result = catch_unwind(AssertUnwindSafe(|| {
         protocol::with_programs(&arguments.programs, session, run)
@@ -144,26 +147,30 @@ pub fn main(session: Session) -> ExitCode {
     })
 }
 
+/// The declaration of all commands, with the help arranged in groups.
 fn program() -> clap::Command {
     help::with_grouped_commands(Cli::with_all_options()).mut_subcommands(help::with_grouped_options)
 }
 
-/// `--gc gc.log*` takes all words that follow. If the scenario is missing then, each such option
-/// takes one file.
 fn parse_arguments() -> Cli {
     let parse = |program: clap::Command| Cli::of(&program.try_get_matches()?);
     // Arranging the help would add 2 % to a short simulation, so it waits until it is needed.
-    parse(Cli::with_all_options()).or_else(|_| parse(program())).unwrap_or_else(|error| {
-        if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
-            error.exit();
-        }
-        let one_file = |option: Arg| match option.get_id().as_str() {
-            "ping" | "gc" => option.num_args(1),
-            _ => option,
-        };
-        parse(Cli::with_all_options().mut_subcommands(|command| command.mut_args(one_file)))
-            .unwrap_or_else(|_| error.exit())
-    })
+    let error = match parse(Cli::with_all_options()).or_else(|_| parse(program())) {
+        Ok(cli) => return cli,
+        Err(error) => error,
+    };
+    if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
+        error.exit();
+    }
+
+    // `--gc gc.log*` takes all words that follow, even the scenario. So try again with one
+    // file for each such option.
+    let one_file = |option: Arg| match option.get_id().as_str() {
+        "ping" | "gc" => option.num_args(1),
+        _ => option,
+    };
+    parse(Cli::with_all_options().mut_subcommands(|command| command.mut_args(one_file)))
+        .unwrap_or_else(|_| error.exit())
 }
 
 fn run_command(command: &Command, session: &Session) -> Result<Status, Error> {

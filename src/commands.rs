@@ -1,8 +1,8 @@
 //! What hbsim can be asked: a [`Request`] goes in, and a [`Report`] comes out. There is one file
 //! for each command.
 //!
-//! Most have `hbsim_sim` simulate, and `answers` describe the result. They may use every folder
-//! except `cli`.
+//! Most commands simulate with `hbsim_sim`, and describe the result with `answers`. They may use
+//! every folder except `cli`.
 //!
 //! Nothing here knows a terminal or a clock, and files are only read or written in folders that the
 //! caller provides. So the command line, the library and the playground give the same answers,
@@ -11,6 +11,7 @@
 mod check;
 mod command_line;
 mod compare;
+mod conditions;
 mod describe;
 mod experiment;
 mod explain;
@@ -18,9 +19,7 @@ mod help;
 mod input;
 mod job;
 mod list;
-mod measure;
 mod nearby_settings;
-mod protocols;
 mod replay;
 mod request;
 mod run;
@@ -37,19 +36,19 @@ mod workspace;
 
 pub(crate) use check::{CostEstimate, check};
 pub(crate) use command_line::{STANDARD_INPUT, quote_for_shell};
+pub use conditions::ConditionsInput;
 pub use experiment::Experiment;
 use hbsim_base::error::Error;
 use hbsim_report::Report;
 pub(crate) use help::explain_name;
-pub use input::{ConditionsInput, ScenarioInput};
+pub use input::ScenarioInput;
 pub(crate) use job::Job;
 pub(crate) use list::{list_all, list_presets, list_scenarios, list_sweeps};
-pub use protocols::Protocols;
 pub use request::Request;
 #[cfg(test)]
 pub(crate) use run::timeline;
 
-pub use session::Session;
+pub use session::{Protocols, Session};
 pub use simulation::Simulation;
 pub(crate) use so_far::AnswerSoFar;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
@@ -78,7 +77,7 @@ impl Session {
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self, None)?.into_report(),
-            Request::Measure { ping, gc, base } => measure::measure(ping, gc, base.as_ref()),
+            Request::Measure { ping, gc, base } => conditions::measure(ping, gc, base.as_ref()),
             Request::Replay { scenario, window } => replay::replay(scenario, *window, self),
             Request::Describe { scenario, axes } => describe::describe(scenario, axes, self),
             Request::ListBuiltIn => list::list_built_in(),

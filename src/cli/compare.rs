@@ -37,6 +37,7 @@ pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result
     let Some(topologies) = topologies.clone() else {
         return side_by_side(scenarios, overrides, options, *dry_run, session);
     };
+
     let [source] = &scenarios[..] else {
         let help = "name one scenario first, and separate topologies by commas: my.toml \
             --topologies gossip,swim";
@@ -62,7 +63,8 @@ pub(super) fn side_by_side(
 
     // A source is a scenario, a folder of scenarios, or a folder of results whose runs are reused.
     let changes = overrides.read()?;
-    let (mut scenarios, mut stored) = (Vec::new(), Vec::new());
+    let mut scenarios = Vec::new();
+    let mut stored = Vec::new();
     for source in sources {
         if ResultsFolder::contains_results(Path::new(source)) {
             reject_changes_of_results(overrides, source)?;
@@ -71,7 +73,7 @@ pub(super) fn side_by_side(
             scenarios.push(results.scenario()?);
             stored.push((cell, results));
         } else {
-            for name in scenarios_in(source)?.unwrap_or_else(|| vec![source.clone()]) {
+            for name in scenarios_in(source)? {
                 scenarios.push(read_scenario(&name, changes.clone())?);
             }
         }
@@ -102,8 +104,8 @@ fn reject_changes_of_results(overrides: &Overrides, results: &str) -> Result<(),
     .with_help(format!("to simulate the scenario again, use {results}/scenario.toml")))
 }
 
-/// The scenarios in a folder or in a built-in group; `None` for a single scenario.
-fn scenarios_in(name: &str) -> Result<Option<Vec<String>>, Error> {
+/// The scenarios in a folder or in a built-in group. Any other name is a single scenario.
+fn scenarios_in(name: &str) -> Result<Vec<String>, Error> {
     let path = Path::new(name);
     // A folder with the name of a built-in scenario may contain its results.
     if path.is_dir() && built_in::find(name).is_none() {
@@ -120,9 +122,10 @@ fn scenarios_in(name: &str) -> Result<Option<Vec<String>>, Error> {
             let name = printable(name);
             return Err(Error::invalid(format!("there are no scenarios in the folder {name}")));
         }
-        return Ok(Some(names));
+        return Ok(names);
     }
+
     let built_in = built_in::scenarios_in(name.trim_end_matches('/'));
     let names: Vec<String> = built_in.map(|built_in| built_in.name().to_owned()).collect();
-    Ok(Some(names).filter(|names| !names.is_empty()))
+    Ok(if names.is_empty() { vec![name.to_owned()] } else { names })
 }

@@ -94,17 +94,15 @@ impl ChartChoice {
 
         let mut names = CHART_NAMES.to_vec();
         names.extend(metrics.iter().map(|metric| metric.name()));
-        match self.chart.as_deref() {
-            Some(name) if !names.contains(&name) => {
-                Err(Error::invalid(format!("there is no chart `{}`", printable(name))).with_help(
-                    format!(
-                        "the names are {}; --show METRIC draws any other metric",
-                        names.join(", ")
-                    ),
-                ))
-            }
-            _ => Ok(()),
+        if let Some(name) = self.chart.as_deref()
+            && !names.contains(&name)
+        {
+            let reason = format!("there is no chart `{}`", printable(name));
+            let help =
+                format!("the names are {}; --show METRIC draws any other metric", names.join(", "));
+            return Err(Error::invalid(reason).with_help(help));
         }
+        Ok(())
     }
 
     /// The content of a file of `--report`.
@@ -203,7 +201,7 @@ impl ExperimentOptions {
         self.execute_with(job, session, Vec::new(), &mut |_| Ok(()))
     }
 
-    /// The same, after `add_runs` has added finished runs from the folders `inputs`.
+    /// Like [`Self::execute`], but `add_runs` first adds finished runs from the folders `inputs`.
     pub(super) fn execute_with(
         &self,
         job: &Job,
@@ -217,40 +215,42 @@ impl ExperimentOptions {
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
         let detail = if self.output.all { Detail::Sections } else { Detail::Overview };
-        let so_far = |journal: &Journal| job.answer_so_far(journal, &shown, detail, session);
+        let so_far = |journal: &Journal| AnswerSoFar::of(job, journal, &shown, detail, session);
         let mut finished_runs = Journal::in_memory();
+
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
         // behind.
-        let result = with_progress(
-            self.resources.apply_to(session),
-            self.output.quiet,
-            |session, display| {
-                let (store, mut workspace) = (self.store(job), self.workspace(session)?);
+        let limited = self.resources.apply_to(session);
+        let result = with_progress(limited, self.output.quiet, |session, display| {
+            let store = self.store(job);
+            let mut workspace = self.workspace(session)?;
 
-                // All outputs are opened first, so that a wrong path is found before the long wait.
-                let files = self.output.report.iter().map(|path| self.output.create_report(path));
-                let files = files.collect::<Result<Vec<_>, _>>()?;
-                let table = self.output.create_table(job, &inputs)?;
-                if let Some(store) = &store {
-                    store.open(&mut workspace, &inputs)?;
-                }
+            // All outputs are opened first, so that a wrong path is found before the long wait.
+            let mut files = Vec::new();
+            for path in &self.output.report {
+                files.push(self.output.create_report(path)?);
+            }
+            let table = self.output.create_table(job, &inputs)?;
+            if let Some(store) = &store {
+                store.open(&mut workspace, &inputs)?;
+            }
 
-                add_runs(&mut workspace)?;
-                finished_runs = workspace.journal.reader();
-                let report = display
-                    .with_table(|| so_far(&finished_runs), || job.execute(&mut workspace))?;
+            add_runs(&mut workspace)?;
+            finished_runs = workspace.journal.reader();
+            let report =
+                display.with_table(|| so_far(&finished_runs), || job.execute(&mut workspace))?;
 
-                if let Some(table) = table {
-                    let format = workspace.csv;
-                    job.write_data(&report, &mut workspace, format, table.content()?)?;
-                    table.finish()?;
-                }
-                if let Some(store) = &store {
-                    store.finish(&mut workspace)?;
-                }
-                Ok::<_, Error>((report, files, workspace))
-            },
-        );
+            if let Some(table) = table {
+                let format = workspace.csv;
+                job.write_data(&report, &mut workspace, format, table.content()?)?;
+                table.finish()?;
+            }
+            if let Some(store) = &store {
+                store.finish(&mut workspace)?;
+            }
+            Ok::<_, Error>((report, files, workspace))
+        });
+
         if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Interrupted)
             && let Some(answer) = so_far(&finished_runs)
         {
@@ -351,14 +351,17 @@ impl OutputOptions {
             return Err(needs_folder("--traffic"));
         }
 
-        // A CSV file has no place for a signature, so even one of hbsim may have been edited.
         let is_input = path.canonicalize().is_ok_and(|target| {
             inputs.iter().any(|input| input.canonicalize().is_ok_and(|input| input == target))
         });
-        let (replaces, help) = match self.replace {
-            _ if is_input => (Replaces::Nothing, "the scenario reads it, so use another name"),
-            true => (Replaces::Anything, "use another name"),
-            false => (Replaces::Nothing, "use another name, or --replace"),
+
+        // A CSV file has no place for a signature, so even one of hbsim may have been edited.
+        let (replaces, help) = if is_input {
+            (Replaces::Nothing, "the scenario reads it, so use another name")
+        } else if self.replace {
+            (Replaces::Anything, "use another name")
+        } else {
+            (Replaces::Nothing, "use another name, or --replace")
         };
         Ok(Some(OutputFile::create(path, replaces, help)?))
     }
@@ -402,6 +405,7 @@ impl OutputOptions {
             OutputFormat::Json => job.write_data(report, workspace, DataFormat::Json, stdout())?,
             OutputFormat::Csv => job.write_data(report, workspace, workspace.csv, stdout())?,
         }
+
         for remark in &report.remarks {
             let is_repeated = remark.is_in_text
                 && matches!(self.format, OutputFormat::Table | OutputFormat::Markdown);

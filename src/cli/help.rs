@@ -43,7 +43,7 @@ pub(super) struct HelpArguments {
 }
 
 pub(super) fn help(arguments: &HelpArguments, mut program: Command) -> Result<Status, Error> {
-    // Only then do the commands know their whole names, such as `hbsim generate schema`.
+    // Only after this do the commands know their whole names, such as `hbsim generate schema`.
     program.build();
     let mut words = arguments.words.iter();
     match words.try_fold(&mut program, |command, word| command.find_subcommand_mut(word)) {
@@ -69,13 +69,14 @@ pub(super) fn with_grouped_options(mut command: Command) -> Command {
 
 /// Replaces clap's single list of commands.
 pub(super) fn with_grouped_commands(program: Command) -> Command {
-    let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
+    let header = program.get_styles().get_header();
+    let literal = program.get_styles().get_literal();
     let mut groups = String::new();
     for (title, names) in GROUPS {
         let _ = writeln!(groups, "{header}{title}:{header:#}");
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-            let (name, about) =
-                (command.get_name(), command.get_about().cloned().unwrap_or_default());
+            let name = command.get_name();
+            let about = command.get_about().cloned().unwrap_or_default();
             let _ = writeln!(groups, "  {literal}{name:8}{literal:#}  {about}");
         }
         groups.push('\n');

@@ -82,11 +82,10 @@ impl Overrides {
         };
 
         let Overrides { nodes, seed, replications, .. } = *self;
-        let set = self
-            .sets
-            .iter()
-            .map(|set| Assignment::parse("--set", set))
-            .collect::<Result<_, _>>()?;
+        let mut set = Vec::new();
+        for text in &self.sets {
+            set.push(Assignment::parse("--set", text)?);
+        }
         Ok(ScenarioInput { conditions, set, nodes, seed, replications, ..ScenarioInput::default() })
     }
 
@@ -116,15 +115,17 @@ pub(super) fn read_conditions(name: &str) -> Result<ConditionsInput, Error> {
 }
 
 fn read_logs(paths: &[String]) -> Result<Vec<InputFile>, Error> {
-    let (mut logs, mut left) = (Vec::new(), MAX_LOG_BYTES);
+    let mut logs = Vec::new();
+    let mut bytes_left = MAX_LOG_BYTES;
     for path in paths {
         let name = printable(path);
-        let bytes = unpacked(path, left + 1)
+        let bytes = unpacked(path, bytes_left + 1)
             .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
-        left = left.checked_sub(bytes.len() as u64).ok_or_else(|| {
+        bytes_left = bytes_left.checked_sub(bytes.len() as u64).ok_or_else(|| {
             Error::invalid(format!("with {name}, the logs are larger than 512 MiB"))
                 .with_help("use a part of them")
         })?;
+
         let text = decode(&bytes);
         drop(bytes);
         logs.push(InputFile::new(path, &text));
@@ -134,7 +135,8 @@ fn read_logs(paths: &[String]) -> Result<Vec<InputFile>, Error> {
 
 /// At most `limit` bytes of a file, which may be gzipped.
 fn unpacked(path: &str, limit: u64) -> io::Result<Vec<u8>> {
-    let (mut file, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
+    let mut file = BufReader::new(File::open(path)?);
+    let mut bytes = Vec::new();
     if file.fill_buf()?.starts_with(b"\x1f\x8b") {
         MultiGzDecoder::new(file).take(limit).read_to_end(&mut bytes)?;
     } else {
@@ -143,7 +145,7 @@ fn unpacked(path: &str, limit: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Adds a file, standard input or a built-in scenario to some changes.
+/// Reads a file, standard input or a built-in scenario, and combines it with `changes`.
 pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<ScenarioInput, Error> {
     let path = Path::new(name);
     let (found, folder) = match ScenarioInput::built_in(name) {
@@ -173,7 +175,8 @@ fn file_name(name: &str) -> &str {
 
 fn read_text(name: &str) -> Result<String, Error> {
     // One byte more than the limit is enough to detect files that are too large.
-    let (limit, mut bytes) = (Document::MAX_BYTES as u64 + 1, Vec::new());
+    let limit = Document::MAX_BYTES as u64 + 1;
+    let mut bytes = Vec::new();
     let read = match name {
         "-" => io::stdin().lock().take(limit).read_to_end(&mut bytes),
         _ => File::open(name).and_then(|file| file.take(limit).read_to_end(&mut bytes)),

@@ -44,15 +44,22 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
                 .with_help("name one: hbsim play first --nodes 6"));
         }
     };
+
     let Some(page) = read_page()? else {
-        let address = published_address(PUBLISHED_PAGE, &link).filter(|_| arguments.out.is_none());
-        return print(format_args!("{}\n", address.ok_or_else(no_page)?));
+        if arguments.out.is_none()
+            && let Some(address) = published_address(PUBLISHED_PAGE, &link)
+        {
+            return print(format_args!("{address}\n"));
+        }
+        return Err(no_page());
     };
+
     let page = page.replacen(START_LINK, &format!("{START_LINK}{}", link.replace('&', "&amp;")), 1);
     let write = |path: &Path| output_target(path, SIGNATURE, "use --out with another name")?(&page);
     if let Some(path) = &arguments.out {
         return write(path);
     }
+
     let path = cache_folder()?.join("playground.html");
     write(&path)?;
     if open::that_detached(&path).is_err() {
@@ -63,20 +70,18 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
 
 /// The page that `HBSIM_PLAYGROUND` names, the embedded one, or the one that was built last.
 fn read_page() -> Result<Option<String>, Error> {
-    let page =
-        match env::var_os("HBSIM_PLAYGROUND").filter(|path| !path.is_empty()).map(PathBuf::from) {
-            Some(path) => {
-                fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?
-            }
-            None if EMBEDDED_PAGE.is_empty() => {
-                let built = cache_folder()
-                    .ok()
-                    .and_then(|cache| fs::read_to_string(cache.join(BUILT_PAGE)).ok());
-                built.unwrap_or_default()
-            }
-            None => EMBEDDED_PAGE.to_owned(),
-        };
-    Ok(Some(page).filter(|page| page.contains(SIGNATURE)))
+    let page = if let Some(path) = env::var_os("HBSIM_PLAYGROUND")
+        && !path.is_empty()
+    {
+        fs::read_to_string(&path).map_err(|error| file_error("read", Path::new(&path), &error))?
+    } else if !EMBEDDED_PAGE.is_empty() {
+        EMBEDDED_PAGE.to_owned()
+    } else if let Ok(cache) = cache_folder() {
+        fs::read_to_string(cache.join(BUILT_PAGE)).unwrap_or_default()
+    } else {
+        return Ok(None);
+    };
+    Ok(page.contains(SIGNATURE).then_some(page))
 }
 
 fn no_page() -> Error {
@@ -98,9 +103,10 @@ fn link_to(input: &ScenarioInput) -> Result<String, Error> {
         return Err(Error::invalid("this seed is too large for a browser")
             .with_help("use one with at most 15 digits"));
     }
+
     let mut link = form_urlencoded::Serializer::new(String::new());
-    if let Some(built_in) =
-        ScenarioInput::built_in(&input.name).ok().filter(|built_in| built_in.text == input.text)
+    if let Ok(built_in) = ScenarioInput::built_in(&input.name)
+        && built_in.text == input.text
     {
         link.append_pair("scenario", &input.name);
         // The page has the files of the scenario, but not those that `--set` names.
@@ -114,6 +120,7 @@ fn link_to(input: &ScenarioInput) -> Result<String, Error> {
             files.push(InputFile::new(conditions.name(), conditions.text()?));
         }
     }
+
     // Files can come from logs. The page keeps them out of its address.
     for file in files {
         link.append_pair("file", &file.name).append_pair("content", &file.text);
@@ -131,12 +138,12 @@ fn cache_folder() -> Result<PathBuf, Error> {
         .filter_map(env::var_os)
         .find(|path| !path.is_empty());
     let caches = named.map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".cache")));
-    let folder = caches
-        .ok_or_else(|| {
-            Error::system("there is no home folder for the page")
-                .with_help("use --out playground.html")
-        })?
-        .join("hbsim");
+    let Some(caches) = caches else {
+        return Err(Error::system("there is no home folder for the page")
+            .with_help("use --out playground.html"));
+    };
+
+    let folder = caches.join("hbsim");
     fs::create_dir_all(&folder).map_err(|error| file_error("create", &folder, &error))?;
     Ok(folder)
 }

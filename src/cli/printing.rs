@@ -14,7 +14,7 @@ use terminal_size::{Width, terminal_size_of};
 
 use crate::commands::CostEstimate;
 
-/// As in cargo.
+// The colours are those of cargo.
 const WARNING: Style = AnsiColor::Yellow.on_default().bold();
 const ERROR: Style = AnsiColor::Red.on_default().bold();
 
@@ -71,7 +71,10 @@ pub(super) fn print_cost(CostEstimate { report, refusal }: CostEstimate) -> Resu
 }
 
 pub(super) fn print_warnings(warnings: &[String], quiet: bool) {
-    for warning in warnings.iter().filter(|_| !quiet) {
+    if quiet {
+        return;
+    }
+    for warning in warnings {
         print_to_stderr(format_args!("{} {warning}", error_screen().paint(WARNING, "warning:")));
     }
 }

@@ -28,8 +28,8 @@ const RENEW_TABLE_AFTER: Duration = Duration::from_millis(300);
 const TABLE_SHARE: u32 = 10;
 /// Without a terminal, the remaining time is printed once after this time, if it is long.
 const ESTIMATE_AFTER: Duration = Duration::from_secs(5);
-const LONG_S: f64 = 60.0;
-const STEPS: u64 = 1_000;
+const LONG_WAIT_S: f64 = 60.0;
+const BAR_STEPS: u64 = 1_000;
 
 /// With this variable, another program draws the bar. It reads lines such as `progress: 0.250` from
 /// standard error.
@@ -58,7 +58,7 @@ impl ProgressDisplay {
         let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}")
             .expect("it is valid");
         let last_line = env::var_os(LINES_VARIABLE).map(|_| AtomicU64::new(0));
-        let bar = ProgressBar::new(STEPS).with_style(style);
+        let bar = ProgressBar::new(BAR_STEPS).with_style(style);
         let window = Window::default();
         if quiet {
             bar.set_draw_target(ProgressDrawTarget::hidden());
@@ -84,6 +84,7 @@ impl ProgressDisplay {
         if self.bar.is_hidden() || !io::stdout().is_terminal() {
             return work();
         }
+
         let (working, done) = mpsc::channel::<()>();
         let renew_table = move || {
             let mut pause = SHOW_BAR_AFTER;
@@ -96,8 +97,9 @@ impl ProgressDisplay {
                     RENEW_TABLE_AFTER.max(TABLE_SHARE * self.bar.elapsed().saturating_sub(before));
             }
         };
+
         thread::scope(|scope| {
-            // It is dropped when the work ends or panics, and that ends the thread.
+            // The sender is dropped when the work ends or panics, and that ends the thread.
             let _working = working;
             // If the system allows no further thread, the bar is enough.
             _ = thread::Builder::new().spawn_scoped(scope, renew_table);
@@ -105,7 +107,8 @@ impl ProgressDisplay {
         })
     }
 
-    /// Fails if the program that reads the lines has ended.
+    /// Shows the progress as a line for another program, as a bar, or as a single note. Fails if
+    /// the program that reads the lines has ended.
     pub(super) fn update(&self, progress: Progress) -> io::Result<()> {
         if progress.events == 0 {
             // The time that was spent waiting for a journal says nothing about the speed.
@@ -119,17 +122,20 @@ impl ProgressDisplay {
         if elapsed < SHOW_BAR_AFTER || self.bar.is_finished() {
             return Ok(());
         }
+
         if let Some(last_line) = &self.last_line {
             let line = (elapsed.as_secs_f64() * LINES_PER_S) as u64;
             if last_line.swap(line, Ordering::Relaxed) != line {
                 writeln!(io::stderr(), "progress: {:.3}", progress.share_done)?;
             }
         } else if !self.bar.is_hidden() {
-            self.bar.set_position((progress.share_done * STEPS as f64) as u64);
+            self.bar.set_position((progress.share_done * BAR_STEPS as f64) as u64);
             self.bar.set_message(message(progress, elapsed, working));
         } else if working > ESTIMATE_AFTER {
             self.estimate.call_once(|| {
-                if let Some(left @ LONG_S..) = seconds_left(progress, working) {
+                if let Some(left) = seconds_left(progress, working)
+                    && left >= LONG_WAIT_S
+                {
                     print_to_stderr(format_args!("note: about {} left", rough_duration(left)));
                 }
             });
@@ -144,7 +150,7 @@ impl ProgressDisplay {
     }
 }
 
-/// Sentences and notes would change too often to be read.
+/// Only the tables of an answer. Its sentences and notes would change too often to be read.
 fn table_so_far(so_far: AnswerSoFar) -> Report {
     let runs = counted(so_far.runs.into(), "run");
     let mut blocks = vec![Block::Paragraph(format!(

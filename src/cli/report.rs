@@ -33,8 +33,11 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
         let format = ReportFormat::of(&arguments.out)?;
         arguments.chart.check(std::slice::from_ref(&arguments.out), &shown)?;
         let write = output_target(&arguments.out, format.signature(), REPORT_HELP)?;
-        let results = arguments.results.iter().map(|folder| StoredResults::open(folder, session));
-        let mut results = results.collect::<Result<Vec<_>, _>>()?;
+
+        let mut results = Vec::new();
+        for folder in &arguments.results {
+            results.push(StoredResults::open(folder, session)?);
+        }
         let report = match results.len() {
             1 => results.remove(0).report_with(shown, session)?,
             _ => StoredResults::compare(&mut results, shown, session)?,

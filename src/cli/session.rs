@@ -63,15 +63,18 @@ pub(super) fn with_progress<T>(
 ) -> T {
     let is_interrupted = Arc::new(AtomicBool::new(false));
     set_on_interrupt(&is_interrupted);
+
     let display = Arc::new(ProgressDisplay::new(quiet));
-    let shown = (!quiet).then(|| Arc::clone(&display));
+    let shown = Arc::clone(&display);
     let session = session.on_progress(move |progress| {
-        let is_abandoned = shown.as_ref().is_some_and(|display| display.update(progress).is_err());
-        match is_abandoned || is_interrupted.load(Ordering::Relaxed) {
-            true => ControlFlow::Break(()),
-            false => ControlFlow::Continue(()),
+        let is_reader_gone = !quiet && shown.update(progress).is_err();
+        if is_reader_gone || is_interrupted.load(Ordering::Relaxed) {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
         }
     });
+
     let result = work(&session, &display);
     display.finish();
     result

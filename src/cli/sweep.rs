@@ -36,15 +36,14 @@ pub(super) struct SweepArguments {
 }
 
 pub(super) fn sweep(arguments: &SweepArguments, session: &Session) -> Result<Status, Error> {
-    let axes = arguments.sweeps.iter().map(|axis| Assignment::parse("--sweep", axis));
-    let job = Job::prepare(
-        Request::Sweep {
-            scenario: arguments.scenario.read()?,
-            axes: axes.collect::<Result<_, _>>()?,
-            filters: arguments.filters.clone(),
-        },
-        session,
-    )?;
+    let scenario = arguments.scenario.read()?;
+    let mut axes = Vec::new();
+    for axis in &arguments.sweeps {
+        axes.push(Assignment::parse("--sweep", axis)?);
+    }
+    let filters = arguments.filters.clone();
+    let job = Job::prepare(Request::Sweep { scenario, axes, filters }, session)?;
+
     let options = &arguments.options;
     if arguments.print_request {
         options.check_folder(&job)?;

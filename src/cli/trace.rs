@@ -12,7 +12,7 @@ use super::session::with_progress;
 use crate::commands;
 use crate::commands::{ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
-/// These would have no effect on a trace.
+/// These options would have no effect on a trace.
 pub(super) const OPTIONS_OF_RESULTS: [&str; 10] = [
     "out",
     "report",
@@ -61,16 +61,14 @@ pub(super) fn trace(
     session: &Session,
 ) -> Result<Status, Error> {
     let TraceOptions { run, from, until, .. } = *arguments;
+    let of = arguments.of.clone().map(TracedNodes::Of);
+    let among = arguments.among.clone().map(TracedNodes::Among);
     let request = TraceRequest {
         scenario,
         run,
         from,
         until,
-        nodes: arguments
-            .of
-            .clone()
-            .map(TracedNodes::Of)
-            .or(arguments.among.clone().map(TracedNodes::Among)),
+        nodes: of.or(among),
         max_events: arguments.max_events as usize,
     };
 
@@ -80,7 +78,7 @@ pub(super) fn trace(
         commands::trace(&request, session)
     })?;
     write(&trace.text)?;
-    if let Some(note) = trace.note.filter(|_| !quiet) {
+    if !quiet && let Some(note) = trace.note {
         print_to_stderr(note);
     }
     trace.failure.map_or(Ok(Status::Success), Err)

@@ -53,20 +53,14 @@ pub(super) fn tune(arguments: &TuneArguments, session: &Session) -> Result<Statu
         return Err(Error::invalid("the table of tune has no columns to choose")
             .with_help("use --show with run, sweep or compare"));
     }
-    let over = arguments.over.iter().flat_map(|over| split_axes(over));
-    let job = Job::prepare(
-        Request::Tune {
-            scenario: arguments.scenario.read()?,
-            detect: arguments.detect,
-            survive: arguments.survive,
-            messages: arguments.messages,
-            keep: arguments.keep.clone(),
-            over: over
-                .map(|choice| Assignment::parse("--over", &choice))
-                .collect::<Result<_, _>>()?,
-            curves: false,
-        },
-        session,
-    )?;
-    arguments.options.execute(&job, session)
+
+    let scenario = arguments.scenario.read()?;
+    let mut over = Vec::new();
+    for choice in arguments.over.iter().flat_map(|text| split_axes(text)) {
+        over.push(Assignment::parse("--over", &choice)?);
+    }
+    let TuneArguments { detect, survive, messages, .. } = *arguments;
+    let keep = arguments.keep.clone();
+    let request = Request::Tune { scenario, detect, survive, messages, keep, over, curves: false };
+    arguments.options.execute(&Job::prepare(request, session)?, session)
 }

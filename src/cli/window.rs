@@ -30,7 +30,7 @@ pub(super) struct Window {
 }
 
 impl Window {
-    /// It appears when the bar is drawn next.
+    /// The table appears when the bar is drawn next.
     pub(super) fn show(&self, table: Report) {
         *lock(&self.table) = table;
     }

@@ -33,13 +33,17 @@ pub(crate) fn check(
     clock: Option<Clock>,
 ) -> Result<CostEstimate, Error> {
     let scenario = session.with_protocols(input.clone()).read()?;
-    scenario.too_large_message().map_or(Ok(()), Err)?;
+    if let Some(error) = scenario.too_large_message() {
+        return Err(error);
+    }
+
     let plan = Plan::of_scenarios(vec![scenario.clone()]);
-    let (cost, threads) = (plan.cost(0), session.threads_for(&plan, true));
-    let cluster = scenario.cluster();
+    let cost = plan.cost(0);
+    let threads = session.threads_for(&plan, true);
+
     let mut lines = vec![
         ("scenario", scenario.name.clone()),
-        ("nodes", nodes_text(cluster)),
+        ("nodes", nodes_text(scenario.cluster())),
         (
             "runs",
             format!("{} of {}", format_number(f64::from(scenario.replications)), scenario.duration),
@@ -48,18 +52,7 @@ pub(crate) fn check(
         ("latency", scenario.network.describe_latency()),
         ("faults", faults_text(&scenario.faults)),
     ];
-    let costs = [
-        ("messages per run", format_number(cost.messages)),
-        ("memory per run", format_bytes(cost.memory_bytes)),
-        (
-            "memory per pair",
-            format!(
-                "{} for each of {} pairs",
-                format_bytes(cost.pair_bytes),
-                format_number(cost.pairs)
-            ),
-        ),
-    ];
+
     let mut numbers = [cost.messages, cost.memory_bytes].map(precise_number);
     if scenario.topology.own().is_some() {
         check_repeatable(&scenario, &session.control_single_runs(&scenario, 2)?)?;
@@ -67,7 +60,13 @@ pub(crate) fn check(
         // What its code sends and remembers is not known.
         numbers = Default::default();
     } else {
-        lines.extend(costs);
+        let per_pair = format_bytes(cost.pair_bytes);
+        let pairs = format_number(cost.pairs);
+        lines.extend([
+            ("messages per run", format_number(cost.messages)),
+            ("memory per run", format_bytes(cost.memory_bytes)),
+            ("memory per pair", format!("{per_pair} for each of {pairs} pairs")),
+        ]);
         if let Some(clock) = clock
             && let Ok(threads) = threads
         {
@@ -77,6 +76,7 @@ pub(crate) fn check(
             ));
         }
     }
+
     if let Some(text) = message_size_text(&scenario) {
         lines.push(("message size", text));
     }
@@ -87,12 +87,12 @@ pub(crate) fn check(
         lines.push(("predicted detection", text));
     }
     for (index, parameter) in scenario.parameters.iter().enumerate() {
-        let setting =
-            parameter.value.map(|value| format!("{}={}", parameter.name, parameter.format(value)));
-        lines.extend(
-            setting.map(|setting| (if index == 0 { "settings for --set" } else { "" }, setting)),
-        );
+        if let Some(value) = parameter.value {
+            let label = if index == 0 { "settings for --set" } else { "" };
+            lines.push((label, format!("{}={}", parameter.name, parameter.format(value))));
+        }
     }
+
     let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
     let report = Report {
         data: DataTable::new(&["messages_per_run", "memory_bytes_per_run"], vec![numbers.to_vec()]),
@@ -109,11 +109,15 @@ fn nodes_text(cluster: Cluster) -> String {
         (cluster.coordinators, "coordinator"),
         (cluster.globals, "global monitor"),
     ];
-    let present = observers.into_iter().filter(|(count, _)| *count > 0);
-    let texts: Vec<String> = present
-        .map(|(count, role)| format!(" and {count} {role}{}", if count == 1 { "" } else { "s" }))
-        .collect();
-    format!("{}{}", format_number(f64::from(cluster.members)), texts.concat())
+    let mut text = format_number(f64::from(cluster.members));
+    for (count, role) in observers {
+        match count {
+            0 => {}
+            1 => text += &format!(" and 1 {role}"),
+            _ => text += &format!(" and {count} {role}s"),
+        }
+    }
+    text
 }
 
 /// The kinds of faults and how many there are of each.
@@ -133,16 +137,15 @@ fn faults_text(faults: &[FaultConfig]) -> String {
     if text.is_empty() { "none".to_owned() } else { text }
 }
 
-/// The cells of a sweep or a comparison, and their cost. `possible` is the number of threads, or why
-/// they cannot be simulated.
+/// The cells of a sweep or a comparison, and their cost. If they are refused, nothing is timed.
 pub(super) fn cost_of_cells(
     plan: &Plan,
-    possible: Result<usize, Error>,
+    threads_or_refusal: Result<usize, Error>,
     clock: Clock,
 ) -> Result<CostEstimate, Error> {
     let groups = plan.cheapest_first();
     let mut seconds = vec![0.0; plan.groups() as usize];
-    if possible.is_ok() {
+    if threads_or_refusal.is_ok() {
         // In a large sweep, one group stands for its neighbours, in proportion to their messages.
         for similar in groups.chunks(groups.len().div_ceil(MAX_TIMED_GROUPS)) {
             let timed = similar[similar.len() - 1];
@@ -152,8 +155,9 @@ pub(super) fn cost_of_cells(
             }
         }
     }
-    let time_text =
-        |seconds| if possible.is_ok() { rough_duration(seconds) } else { "unknown".to_owned() };
+    let time_text = |seconds| {
+        if threads_or_refusal.is_ok() { rough_duration(seconds) } else { "unknown".to_owned() }
+    };
 
     let is_sweep = !plan.axes().is_empty();
     let mut columns = vec![if is_sweep { "#cell" } else { "" }.to_owned()];
@@ -174,6 +178,7 @@ pub(super) fn cost_of_cells(
                 continue;
             }
         };
+
         let group = plan.group_of(cell);
         let runs = plan.replications(group);
         let mut line = Vec::with_capacity(columns.len());
@@ -199,11 +204,14 @@ pub(super) fn cost_of_cells(
     let mut table = ReportTable::new(&columns, lines);
     table.add_notes(notes.into_iter());
 
-    let threads = *possible.as_ref().unwrap_or(&1) as f64;
+    let threads = *threads_or_refusal.as_ref().unwrap_or(&1) as f64;
     let memory = groups.iter().map(|group| plan.cost(*group).memory_bytes).fold(0.0, f64::max);
-    // Threads cannot share a run.
-    let runs =
-        groups.iter().map(|group| seconds[*group as usize] / f64::from(plan.replications(*group)));
+    // Threads cannot share a run, so the whole takes at least as long as the longest run.
+    let mut total_seconds = seconds.iter().sum::<f64>() / threads;
+    for &group in &groups {
+        let one_run = seconds[group as usize] / f64::from(plan.replications(group));
+        total_seconds = total_seconds.max(one_run);
+    }
     let totals = Block::Lines(format!(
         "{} cells in {} groups with shared simulations, up to {} of memory\n\
          estimated time in all, on {}: {}",
@@ -211,8 +219,8 @@ pub(super) fn cost_of_cells(
         format_number(f64::from(plan.groups())),
         format_bytes(memory * threads),
         counted(threads, "thread"),
-        time_text(runs.fold(seconds.iter().sum::<f64>() / threads, f64::max)),
+        time_text(total_seconds),
     ));
     let report = Report::of_blocks(vec![Block::Table(table), totals]);
-    Ok(CostEstimate { report, refusal: possible.err() })
+    Ok(CostEstimate { report, refusal: threads_or_refusal.err() })
 }

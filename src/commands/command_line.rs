@@ -51,21 +51,24 @@ pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
         folder: _,
         protocols: _,
     } = scenario;
-    let (named, ping, gc) = match conditions {
+
+    let mut options = match conditions {
         Some(ConditionsInput::Measured { ping, gc, base, .. }) => {
-            (base.as_deref(), &ping[..], &gc[..])
+            vec![option("--in", base), option("--ping", ping), option("--gc", gc)]
         }
-        other => (other.as_ref().map(ConditionsInput::name), &[][..], &[][..]),
+        other => vec![
+            option("--in", other.as_ref().map(ConditionsInput::name)),
+            ("--ping", Vec::new()),
+            ("--gc", Vec::new()),
+        ],
     };
-    vec![
-        option("--in", named),
-        option("--ping", ping),
-        option("--gc", gc),
+    options.extend([
         option("--set", set),
         option("--nodes", nodes),
         option("--seed", seed),
         option("--replications", replications),
-    ]
+    ]);
+    options
 }
 
 /// The command line of an experiment. There is none if its scenarios have different changes.
@@ -91,6 +94,7 @@ fn line_of(
     if scenarios.iter().any(|scenario| scenario_options(scenario) != changes) {
         return None;
     }
+
     let mut words = vec!["hbsim", command];
     words.extend(sources.iter().map(String::as_str));
     if sources.is_empty() {
@@ -98,10 +102,15 @@ fn line_of(
             words.push(if scenario.name == STANDARD_INPUT { "-" } else { &scenario.name });
         }
     }
+
     let programs = [option("--protocol", scenarios[0].protocols.commands())];
     for (name, values) in programs.iter().chain(&changes).chain(options) {
-        words
-            .extend(values.iter().flat_map(|value| [*name, value]).filter(|word| !word.is_empty()));
+        for value in values {
+            words.push(name);
+            if !value.is_empty() {
+                words.push(value);
+            }
+        }
     }
     Some(words.into_iter().map(quote_for_shell).collect::<Vec<_>>().join(" "))
 }

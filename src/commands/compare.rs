@@ -20,12 +20,15 @@ impl CompareCommand {
             return Err(Error::invalid("there is nothing to compare")
                 .with_help("give two or more scenarios"));
         }
-        let read = |input: &mut ScenarioInput| {
-            input.read().inspect(|read| input.files.clone_from(&read.files))
-        };
-        let mut scenarios: Vec<Scenario> = inputs.iter_mut().map(read).collect::<Result<_, _>>()?;
 
-        // Only the name tells their rows apart.
+        let mut scenarios = Vec::new();
+        for input in inputs.iter_mut() {
+            let scenario = input.read()?;
+            input.files.clone_from(&scenario.files);
+            scenarios.push(scenario);
+        }
+
+        // Only the name tells the rows apart, so scenarios with the same name get a number.
         let names = Vec::from_iter(scenarios.iter().map(|one| one.name.clone()));
         for (number, scenario) in (1..).zip(&mut scenarios) {
             if names.iter().filter(|name| **name == scenario.name).count() > 1 {
@@ -42,12 +45,13 @@ impl CompareCommand {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let scenarios = self.scenarios.iter();
-        scenarios
-            .flat_map(|one| {
-                one.warnings().into_iter().map(|warning| format!("{}: {warning}", one.name))
-            })
-            .collect()
+        let mut warnings = Vec::new();
+        for scenario in &self.scenarios {
+            for warning in scenario.warnings() {
+                warnings.push(format!("{}: {warning}", scenario.name));
+            }
+        }
+        warnings
     }
 
     pub(super) fn plan(&self) -> Plan {
@@ -57,6 +61,7 @@ impl CompareCommand {
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let plan = self.plan();
         workspace.finish_runs(Runner::new(&plan), &mut [])?;
+
         let mut results = Vec::new();
         let mut names = Vec::new();
         for (cell, name) in (0..).zip(&self.names) {

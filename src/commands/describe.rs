@@ -30,7 +30,7 @@ struct Description<'a> {
     faults: usize,
     /// The messages of all runs.
     messages: f64,
-    /// The same for the first cell alone. A replay needs no more.
+    /// The messages of the first cell alone. A replay needs no more.
     first_cell_messages: f64,
     /// The scenario with all changes and all defaults, like `hbsim show --resolved`.
     resolved: &'a str,
@@ -51,6 +51,7 @@ pub(super) fn describe(
         Some(ValueKind::List(faults)) => faults.len(),
         _ => 0,
     };
+
     let plan = if axes.is_empty() && document.root().get(&["sweep".to_owned()]).is_none() {
         Plan::of_scenarios(vec![input.read()?])
     } else {
@@ -58,6 +59,7 @@ pub(super) fn describe(
         Plan::of_sweep(document, input.input_files(), sweep)?
     };
     session.threads_for(&plan, true)?;
+
     let scenario = &plan.scenario(0)?;
     let resolved = &scenario.to_resolved_toml()?;
     let description = Description {
@@ -80,13 +82,16 @@ pub(super) fn describe(
     Ok(report.with_object(&description))
 }
 
+/// The numbers and durations in a TOML text, by the full paths of their keys.
 fn numbers(text: &str) -> Result<BTreeMap<String, f64>, Error> {
     let resolved: toml::Table = text.parse().map_err(io::Error::other)?;
-    let (mut numbers, mut open) = (BTreeMap::new(), Vec::from_iter(resolved));
-    while let Some((path, value)) = open.pop() {
+    let mut numbers = BTreeMap::new();
+    let mut unvisited = Vec::from_iter(resolved);
+    while let Some((path, value)) = unvisited.pop() {
         let number = match value {
             toml::Value::Table(table) => {
-                open.extend(table.into_iter().map(|(key, value)| (format!("{path}.{key}"), value)));
+                unvisited
+                    .extend(table.into_iter().map(|(key, value)| (format!("{path}.{key}"), value)));
                 None
             }
             toml::Value::Integer(integer) => Some(integer as f64),
@@ -94,7 +99,9 @@ fn numbers(text: &str) -> Result<BTreeMap<String, f64>, Error> {
             toml::Value::String(text) => text.parse().map(Span::seconds).ok(),
             _ => None,
         };
-        numbers.extend(number.map(|number| (path, number)));
+        if let Some(number) = number {
+            numbers.insert(path, number);
+        }
     }
     Ok(numbers)
 }

@@ -1,5 +1,7 @@
 //! Describes an experiment, so that its runs can be continued, combined and shown without the
 //! original files.
+//!
+//! Where two experiments are compared, `there` is the stored one and `here` the current one.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +32,8 @@ pub struct Experiment {
 
 fn has_word(text: &str, word: &str) -> bool {
     text.match_indices(word).any(|(start, _)| {
-        let (before, after) = (&text[..start], &text[start + word.len()..]);
+        let before = &text[..start];
+        let after = &text[start + word.len()..];
         !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
     })
 }
@@ -96,13 +99,13 @@ impl Experiment {
 
 impl JournalHeader for Experiment {
     fn difference(&self, there: &Experiment) -> Option<String> {
-        let mut facts = there.facts().into_iter().zip(self.facts());
-        facts.find_map(|((what, there), (_, here))| difference_in(what, &there, &here)).or_else(
-            || {
-                let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
-                scenarios.find_map(|(here, there)| difference_in_texts(here, there))
-            },
-        )
+        for ((what, there), (_, here)) in there.facts().into_iter().zip(self.facts()) {
+            if let Some(difference) = difference_in(what, &there, &here) {
+                return Some(difference);
+            }
+        }
+        let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
+        scenarios.find_map(|(here, there)| difference_in_texts(here, there))
     }
 }
 
@@ -114,6 +117,7 @@ fn difference_in_texts(here: &ScenarioInput, there: &ScenarioInput) -> Option<St
     let [conditions_there, conditions_here] =
         [there, here].map(|one| one.conditions.as_ref()?.text().ok());
     let mut files = there.files.iter().zip(&here.files);
+
     difference_in_lines("the scenario", &there.text, &here.text)
         .or_else(|| difference_in_lines("the conditions", conditions_there?, conditions_here?))
         .or_else(|| difference_in("input file", &names(there), &names(here)))

@@ -13,7 +13,10 @@ pub(super) fn explain(
     session: &Session,
 ) -> Result<Report, Error> {
     let scenario = input.read()?;
-    scenario.too_large_message().map_or(Ok(()), Err)?;
+    if let Some(error) = scenario.too_large_message() {
+        return Err(error);
+    }
+
     let explanation = if simulate {
         let records = simulate_all(&scenario, None, session)?;
         Explanation::with_runs(&scenario, &Summary::of(&scenario, &records), &records)

@@ -20,10 +20,13 @@ const FAULTS_PAGE: &str = include_str!("../../docs/reference/scenario/faults.md"
 /// Explains all that has this name, or else the keys that have it as one of their words.
 pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
     let name = &without_item_numbers(name.trim_matches(['[', ']']).trim_end_matches(".kind"));
+
+    // A key can be named by the end of its path, or after its kind, as in `phi.threshold`.
     let has_name = |key: &DeclaredKey| {
         let of_kind = key.kind.map(|kind| format!("{kind}.{}", key.declaration.name));
         format!(".{}", key.path()).ends_with(&format!(".{name}")) || of_kind.as_ref() == Some(name)
     };
+
     let mut sections = key_sections(&nearest_keys(has_name));
     sections.extend(kind_section(name));
     if sections.is_empty() {
@@ -83,12 +86,17 @@ fn rows_below(page: &str, heading: &str) -> Vec<(String, String)> {
         // The rest of the heading's line and the line of dashes come first.
         for line in table.lines().skip(2).take_while(|line| line.starts_with('|')) {
             let mut cells = line.split('|').skip(1).map(without_markup);
-            rows.extend(cells.next().zip(cells.next()));
+            if let Some(name) = cells.next()
+                && let Some(meaning) = cells.next()
+            {
+                rows.push((name, meaning));
+            }
         }
     }
     rows
 }
 
+/// Removes backticks, and replaces each Markdown link by its text.
 fn without_markup(cell: &str) -> String {
     let mut text = cell.trim().replace('`', "");
     while let Some((before, rest)) = text.split_once("](") {
@@ -122,8 +130,10 @@ fn key_sections(keys: &[&DeclaredKey]) -> Vec<Section> {
     groups.iter().map(|places| key_section(places)).collect()
 }
 
+/// Explains one key, which is declared in all these places.
 fn key_section(places: &[&DeclaredKey]) -> Section {
-    let (first, key) = (places[0], &places[0].declaration);
+    let first = places[0];
+    let key = &places[0].declaration;
     let mut paths = Vec::from_iter(places.iter().map(|place| place.path()));
     paths.dedup();
 
@@ -153,13 +163,15 @@ fn facts(places: &[&DeclaredKey]) -> Vec<(String, String)> {
     let in_first_table = places.iter().filter(|place| place.table == places[0].table);
     let kinds = Vec::from_iter(in_first_table.filter_map(|place| place.kind));
 
-    let facts = [
-        ("value", Some(value_type.to_string())),
-        ("default", Some(default)),
-        ("only with", needs.map(str::to_owned)),
-        ("for kind", (!kinds.is_empty()).then(|| list_text(&kinds))),
-    ];
-    facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
+    let mut facts =
+        vec![("value".to_owned(), value_type.to_string()), ("default".to_owned(), default)];
+    if let Some(needs) = *needs {
+        facts.push(("only with".to_owned(), needs.to_owned()));
+    }
+    if !kinds.is_empty() {
+        facts.push(("for kind".to_owned(), list_text(&kinds)));
+    }
+    facts
 }
 
 /// A kind, such as `phi` or `pause`, with its keys.
@@ -185,22 +197,20 @@ fn unknown_name(name: &str) -> Error {
     let last_step = name.rsplit('.').next().unwrap_or(name);
     let names = ALL_KEYS.iter().flat_map(|key| key.kind.into_iter().chain([key.declaration.name]));
     let has_setting = |system: &&BuiltIn| system.text.contains(&format!("]]\nname = \"{name}\""));
-    let help = match (
-        SYSTEMS.iter().find(has_setting).map(BuiltIn::name),
-        closest_match(last_step, names.chain(Metric::ALL.iter().map(|metric| metric.name()))),
-    ) {
-        (Some(system), _) => format!("it is a setting of a real system; see hbsim show {system}"),
-        (_, Some(meant)) => format!("did you mean `{meant}`?"),
-        _ => "hbsim help lists the commands, and hbsim help TABLE the keys of cluster, topology, \
-            detector, verdict, network, faults, clients or actions; there are also hbsim help \
-            metrics and hbsim help selectors"
-            .to_owned(),
+    let metrics = Metric::ALL.iter().map(|metric| metric.name());
+
+    let help = if let Some(system) = SYSTEMS.iter().find(has_setting) {
+        format!("it is a setting of a real system; see hbsim show {}", system.name())
+    } else if let Some(meant) = closest_match(last_step, names.chain(metrics)) {
+        format!("did you mean `{meant}`?")
+    } else {
+        "hbsim help lists the commands, and hbsim help TABLE the keys of cluster, topology, \
+         detector, verdict, network, faults, clients or actions; there are also hbsim help \
+         metrics and hbsim help selectors"
+            .to_owned()
     };
-    Error::invalid(format!(
-        "`{}` is no command, key, metric, selector or scenario",
-        printable(name)
-    ))
-    .with_help(help)
+    let reason = format!("`{}` is no command, key, metric, selector or scenario", printable(name));
+    Error::invalid(reason).with_help(help)
 }
 
 #[cfg(test)]

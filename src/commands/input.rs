@@ -13,7 +13,7 @@ use hbsim_sim::scenario::{
 use hbsim_sim::sweep::Sweep;
 use serde::{Deserialize, Serialize};
 
-use super::{Protocols, list_presets};
+use super::{ConditionsInput, Protocols, list_presets};
 use crate::built_in;
 
 /// The text of a scenario, and the changes to it. It is checked when a request is answered.
@@ -47,27 +47,6 @@ pub struct ScenarioInput {
     pub protocols: Protocols,
 }
 
-/// How the network and the processes behave.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", deny_unknown_fields)]
-pub enum ConditionsInput {
-    /// `quiet`, `rack`, `zone`, `busy` or `wan`.
-    BuiltIn(String),
-    /// A conditions file.
-    File(InputFile),
-    /// What [`ConditionsInput::from_logs`] has found. The logs themselves can be too large to keep.
-    Measured {
-        /// The names of the ping logs.
-        ping: Vec<String>,
-        /// The names of the logs with pauses.
-        gc: Vec<String>,
-        /// The name of the conditions that the logs were added to, if it was given.
-        base: Option<String>,
-        /// The conditions as TOML.
-        text: String,
-    },
-}
-
 impl ScenarioInput {
     /// A scenario with this name and TOML text.
     pub fn new(name: &str, text: &str) -> ScenarioInput {
@@ -87,7 +66,7 @@ impl ScenarioInput {
         self
     }
 
-    /// The same with the full path of each changed key, so that [`Self::overwrite`] finds it.
+    /// Gives each changed key its full path, so that [`Self::overwrite`] finds it.
     pub(super) fn with_full_paths(mut self, document: &Document) -> ScenarioInput {
         for set in &mut self.set {
             set.key = full_path(document, &set.key).unwrap_or_else(|_| set.key.clone());
@@ -108,7 +87,8 @@ impl ScenarioInput {
             .document)
     }
 
-    /// The same for commands that set further values. Its keys may not fit its kinds yet.
+    /// Like [`Self::document`], for commands that set further values. If a kind was changed, the
+    /// other keys are not adapted to it yet.
     pub(super) fn base_document(&self) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.text)
             .map_err(|error| foreign_file(&self.name).unwrap_or(error))?;
@@ -116,18 +96,22 @@ impl ScenarioInput {
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?, &self.set)?;
         }
+
         for set in &self.set {
             let source = format!("--set {set}");
             let path = full_path(&document, &set.key)
                 .map_err(|reason| Error::in_argument(&source, reason))?;
             set_from_argument(&mut document, &source, &path, &set.value)?;
         }
-        for (key, number) in
-            [("seed", self.seed), ("replications", self.replications.map(u64::from))]
-        {
-            if let Some(number) = number {
-                document.set_value(&format!("--{key} {number}"), key, &number.to_string())?;
-            }
+        if let Some(seed) = self.seed {
+            document.set_value(&format!("--seed {seed}"), "seed", &seed.to_string())?;
+        }
+        if let Some(runs) = self.replications {
+            document.set_value(
+                &format!("--replications {runs}"),
+                "replications",
+                &runs.to_string(),
+            )?;
         }
         if let Some(nodes) = self.nodes {
             set_from_argument(
@@ -137,6 +121,7 @@ impl ScenarioInput {
                 &nodes.to_string(),
             )?;
         }
+
         remove_empty_tables(&mut document);
         Ok(document)
     }
@@ -157,14 +142,16 @@ impl ScenarioInput {
         let files = self.input_files();
         sweep.cells(&document, &files).check()?;
         let first = sweep.cells(&document, &files).next();
-        Ok(first.expect("a sweep has a cell, or an error")?.1)
+        let (_, scenario) = first.expect("a sweep has a cell, or an error")?;
+        Ok(scenario)
     }
 
     /// The same scenario with all changes and all defaults in its text.
     pub(crate) fn resolved(&self) -> Result<ScenarioInput, Error> {
         let scenario = self.read()?;
         let text = scenario.to_resolved_toml()?;
-        let (files, protocols) = (scenario.files, self.protocols.clone());
+        let files = scenario.files;
+        let protocols = self.protocols.clone();
         Ok(ScenarioInput { files, protocols, ..ScenarioInput::new(&self.name, &text) })
     }
 
@@ -192,7 +179,8 @@ fn set_from_argument(
         .map_err(|reason| Error::in_argument(source, reason))
 }
 
-/// The configuration of a real system would have an error in every line.
+/// One error for a file that seems to configure a real system. As a scenario, it would have an
+/// error in every line.
 fn foreign_file(name: &str) -> Option<Error> {
     const ENDINGS: [&str; 7] = [".yaml", ".yml", ".json", ".xml", ".cfg", ".conf", ".properties"];
     let reason = format!(
@@ -218,40 +206,20 @@ fn no_such_scenario(name: &str) -> Error {
     if let Some(note) = built_in::note_without_preset(name) {
         return Error::invalid(format!("{name} is not modelled: {note}")).with_help(OWN_SYSTEM);
     }
+
     // The name may be a path to a file that has moved, or one word of longer names.
     let stem = name.rsplit('/').next().unwrap_or(name).trim_end_matches(".toml");
     let similar = built_in::names_with_word(stem);
-    let help = match closest_match(name, built_in::all_names()) {
-        _ if built_in::scenarios_in(name).next().is_some() => {
-            format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")
-        }
-        _ if Conditions::built_in_text(name).is_some() => {
-            format!("{name} are conditions; use hbsim run SCENARIO --in {name}")
-        }
-        _ if !similar.is_empty() => format!("did you mean {}?", similar.join(" or ")),
-        Some(meant) => format!("did you mean {meant}?"),
-        None => format!("hbsim list shows the built-in scenarios; {OWN_SYSTEM}"),
+    let help = if built_in::scenarios_in(name).next().is_some() {
+        format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")
+    } else if Conditions::built_in_text(name).is_some() {
+        format!("{name} are conditions; use hbsim run SCENARIO --in {name}")
+    } else if !similar.is_empty() {
+        format!("did you mean {}?", similar.join(" or "))
+    } else if let Some(meant) = closest_match(name, built_in::all_names()) {
+        format!("did you mean {meant}?")
+    } else {
+        format!("hbsim list shows the built-in scenarios; {OWN_SYSTEM}")
     };
     Error::invalid(format!("there is no scenario {name}")).with_help(help)
-}
-
-impl ConditionsInput {
-    pub(crate) fn name(&self) -> &str {
-        match self {
-            ConditionsInput::BuiltIn(name) | ConditionsInput::File(InputFile { name, .. }) => name,
-            ConditionsInput::Measured { .. } => "measured",
-        }
-    }
-
-    pub(crate) fn text(&self) -> Result<&str, Error> {
-        match self {
-            ConditionsInput::BuiltIn(name) => Conditions::built_in_text(name).ok_or_else(|| {
-                let names = Conditions::built_in_names();
-                Error::invalid(format!("there are no conditions {}", printable(name)))
-                    .with_help(format!("use a file, or one of {}", names.join(", ")))
-            }),
-            ConditionsInput::File(file) => Ok(&file.text),
-            ConditionsInput::Measured { text, .. } => Ok(text),
-        }
-    }
 }

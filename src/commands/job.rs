@@ -88,6 +88,7 @@ impl Job {
             let names = Vec::from_iter(workspace.shown.iter().map(|metric| metric.name()));
             command_line += &format!(" --show {}", names.join(","));
         }
+
         let report = match &self.command {
             Command::Run(run) => run.execute(workspace),
             Command::Sweep(sweep) => sweep.execute(workspace, &command_line),
@@ -110,7 +111,7 @@ impl Job {
                 self.experiment.request.scenarios()[failed.cell as usize].clone()
             }
             Command::Sweep(sweep) => sweep.input_of(failed.cell),
-            // They make up scenarios that no command line names.
+            // These commands make up scenarios that no command line names.
             Command::Topologies(_) | Command::Tune(_) => return None,
         };
         Some(format!("{} --run {}", command_about("why", &scenario), failed.run))

@@ -15,7 +15,7 @@ use crate::analysis::settings::axis::{Axis, leading_digits};
 const HALF_AND_DOUBLE: [f64; 3] = [0.5, 1.0, 2.0];
 /// One timeout is only slightly longer, which is enough if a heartbeat races the deadline.
 const TIMEOUT_FACTORS: [f64; 4] = [0.8, 1.0, 1.15, 2.0];
-/// The same for a timeout that is a formula.
+/// What is added to a timeout that is a formula.
 const FORMULA_MARGINS: [&str; 3] = ["", "+interval/2", "+2*interval"];
 /// The first three digits of the values that people would try.
 const ROUND_DIGITS: [u32; 12] = [100, 120, 150, 200, 250, 300, 350, 400, 500, 600, 700, 800];
@@ -26,6 +26,7 @@ const TIMEOUT: &str = "detector.timeout";
 #[derive(Default)]
 struct Choices {
     key: String,
+    /// The value of the file.
     own: String,
     /// In ascending order, with the file's own value.
     all: Vec<String>,
@@ -49,6 +50,7 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
         timeouts.all = FORMULA_MARGINS.map(|margin| format!("{}{margin}", timeouts.own)).into();
     }
 
+    // Drop the values that are invalid or get a warning, except for the file's own.
     let works =
         |changed: ScenarioInput| changed.read().is_ok_and(|one| one.timeout_warnings().is_empty());
     timeouts.all.retain(|one| *one == timeouts.own || works(input.clone().set(&timeouts.key, one)));
@@ -59,21 +61,25 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
     });
 
     let mut axes = Vec::new();
-    for Choices { key, all, .. } in
-        [intervals, timeouts].into_iter().filter(|one| one.all.len() > 1)
-    {
+    for Choices { key, all, .. } in [intervals, timeouts] {
+        if all.len() <= 1 {
+            continue;
+        }
         input.set.retain(|set| full_path(&document, &set.key).as_ref() != Ok(&key));
 
         let short = key.rsplit('.').next().unwrap_or(&key);
-        let is_clear = settings.current.parameters.is_empty()
+        let can_shorten = settings.current.parameters.is_empty()
             && full_path(&document, short).as_ref() == Ok(&key);
+
+        // Values that are lists themselves, such as ranges, are written as a list of lists.
         let values = all.join(",");
         let values = if values.starts_with('[') { format!("[{values}]") } else { values };
-        axes.push(Assignment::new(if is_clear { short } else { &key }, values));
+        axes.push(Assignment::new(if can_shorten { short } else { &key }, values));
     }
     Ok(axes)
 }
 
+/// The values to try for the key that decides how long the detector waits.
 fn timeout_choices(settings: &Settings) -> Choices {
     let scenario = &settings.current;
     let mut axis = settings.timeouts.clone();
@@ -120,8 +126,10 @@ fn misses_as_timeout(scenario: &Scenario) -> Option<Span> {
 pub(super) fn own_setting(input: &ScenarioInput) -> Vec<String> {
     let Ok(scenario) = input.read() else { return Vec::new() };
     let mut texts = Vec::from_iter(scenario.to_resolved_toml());
-    if let Some(timeout) = misses_as_timeout(&scenario) {
-        texts.extend(input.clone().set(TIMEOUT, timeout).resolved().map(|same| same.text));
+    if let Some(timeout) = misses_as_timeout(&scenario)
+        && let Ok(same) = input.clone().set(TIMEOUT, timeout).resolved()
+    {
+        texts.push(same.text);
     }
     texts
 }
@@ -138,8 +146,8 @@ impl Choices {
         let mut all = Vec::new();
         for target in factors.iter().map(|factor| factor * current) {
             let candidates = axis.values.iter().copied().filter(|value| {
-                value.total_cmp(&current) == target.total_cmp(&current)
-                    && ROUND_DIGITS.contains(&leading_digits(*value))
+                let is_on_side_of_target = value.total_cmp(&current) == target.total_cmp(&current);
+                is_on_side_of_target && ROUND_DIGITS.contains(&leading_digits(*value))
             });
             let nearest =
                 candidates.min_by(|a, b| (a - target).abs().total_cmp(&(b - target).abs()));

@@ -16,8 +16,8 @@ pub(super) fn replay(
 ) -> Result<Report, Error> {
     let scenario = &input.read()?;
     let duration = scenario.duration.seconds();
-    if let Some([from, until]) =
-        window.filter(|[from, until]| !(0.0 <= *from && *from < until.min(duration)))
+    if let Some([from, until]) = window
+        && !(0.0..until.min(duration)).contains(&from)
     {
         return Err(Error::invalid(format!(
             "the time from {from} s to {until} s is not a part of the run"
@@ -25,16 +25,15 @@ pub(super) fn replay(
         .with_help(format!("use a start and a later end between 0 and {duration}")));
     }
     let window = window.map(|[from, until]| TimeRange { from, until: until.min(duration) });
+
     // The first simulation finds the nodes and the time to show, the second records their events.
     let control = session.control_single_runs(scenario, 2)?;
-    let replay = Replay::new(
-        scenario,
-        run_alone(scenario, 0, &control).ok_or_else(|| control.reason_to_stop())?,
-        window,
-    );
+    let record = run_alone(scenario, 0, &control).ok_or_else(|| control.reason_to_stop())?;
+    let replay = Replay::new(scenario, record, window);
     let output = run_in_detail(scenario, 0, Some(replay.event_filter()), &control)
         .ok_or_else(|| control.reason_to_stop())?;
     let history = output.history.expect("a run that records events keeps its history");
+
     let same_run = Request::Run {
         scenario: ScenarioInput { replications: Some(1), ..input.clone() },
         traffic: false,

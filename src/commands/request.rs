@@ -285,7 +285,7 @@ impl Request {
         }
     }
 
-    /// The same, to change them.
+    /// The scenarios that it is about, for changing them.
     pub(super) fn scenarios_mut(&mut self) -> &mut [ScenarioInput] {
         match self {
             Request::Run { scenario, .. }

@@ -38,6 +38,7 @@ impl RunCommand {
     ) -> Result<RunCommand, Error> {
         let scenario = input.read()?;
         input.files.clone_from(&scenario.files);
+
         let mut assignments = input.set.clone();
         assignments.extend(input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
         let sweep =
@@ -61,6 +62,7 @@ impl RunCommand {
         let (result, mut remarks) = self.simulate_with_details(workspace, &mut chart_data)?;
         let CellResult { scenario, records } = &result;
         let summary = &Summary::of(scenario, records);
+
         let run = RunReport {
             assignments: &self.assignments,
             is_changed: self.is_changed,
@@ -71,6 +73,7 @@ impl RunCommand {
             shown: &workspace.shown.clone(),
             sweep_command: &self.sweep_command,
         };
+
         write_files(&result, summary, workspace)?;
         remarks.extend(summary.remarks());
         let mut report =
@@ -99,16 +102,18 @@ impl RunCommand {
         let create_files = |folder| RunFiles::create(folder, &self.scenario, self.counts_by_second);
         let mut files = workspace.folder.as_ref().map(create_files).transpose()?;
         workspace.finish_runs(Runner::new(&plan), &mut [&mut files, chart_data])?;
-        let left_out = files.as_ref().map_or(0, |files| files.wrong_opinions_left_out);
-        files.map_or(Ok(()), RunFiles::finish)?;
+
+        let mut left_out = 0;
+        if let Some(files) = files {
+            left_out = files.wrong_opinions_left_out;
+            files.finish()?;
+        }
         workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);
 
         let mut remarks = Vec::new();
         if left_out > 0 {
-            let why = match self.scenario.topology_properties().speed.follows_sample {
-                true => "; it only lists those about followed nodes",
-                false => "",
-            };
+            let is_sample = self.scenario.topology_properties().speed.follows_sample;
+            let why = if is_sample { "; it only lists those about followed nodes" } else { "" };
             remarks.push(Remark::new(format!(
                 "note: {left_out} wrong opinions were counted but are not listed in \
                  wrong_opinions.csv{why}"
@@ -129,6 +134,7 @@ fn write_files(
     workspace.lists_detections = true;
     workspace.write_tables(&summary.table(&workspace.shown), [(Vec::new(), result)])?;
     write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
+
     workspace.add_to_manifest("seed", scenario.seed as i64);
     workspace.add_to_manifest("replications", summary.replications);
     workspace.add_to_manifest("digest", summary.digest());
@@ -174,10 +180,11 @@ pub(crate) fn timeline<'a>(
     if messages > MAX_MESSAGES_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
         return Ok(None);
     }
-    let dullness = |run: &&RunRecord| {
+
+    // `false` sorts first, so this prefers runs with wrong opinions, and then runs with crashes.
+    let record = records.iter().min_by_key(|run| {
         (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty())
-    };
-    let record = records.iter().min_by_key(dullness);
+    });
     let run = record.map_or(0, |record| record.number);
     let repeat = |filter| {
         let output = run_in_detail(scenario, run, filter, control)

@@ -1,14 +1,19 @@
-//! How requests are answered: threads, memory and progress.
+//! How requests are answered: threads, memory, progress, and the user's own protocols.
 
 use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use hbsim_base::config::AddedKind;
 use hbsim_base::error::{Error, ErrorKind};
+use hbsim_sim::model::{Own, TopologyConfig};
+use hbsim_sim::own::Node;
 use hbsim_sim::runner::{Plan, Progress, ProgressCallback, RunControl, available_memory};
 use hbsim_sim::scenario::Scenario;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
-use super::Protocols;
+use super::{Request, ScenarioInput};
 
 /// Answers requests. Threads, memory and progress never change a result.
 #[derive(Clone, Default)]
@@ -58,6 +63,52 @@ impl Session {
         Session { on_progress: Some(Arc::new(callback)), ..self }
     }
 
+    /// Adds a protocol of your own. Scenarios can then name it as `kind` in `[topology]`.
+    ///
+    /// Change `version` when its behaviour changes. Stored runs of another version are not used.
+    ///
+    /// # Panics
+    ///
+    /// If there is already a topology with this name.
+    pub fn protocol<N: Node>(self, name: &'static str, version: &'static str) -> Session
+    where
+        N::Settings: Default + Serialize + DeserializeOwned,
+    {
+        let kind = AddedKind::new(name, version, &N::Settings::default(), |values| {
+            let settings = values.try_into().map_err(|error| error.message().to_owned())?;
+            Ok(Own::protocol_of::<N>(settings))
+        });
+        self.with_kind(kind).unwrap_or_else(|reason| panic!("{reason}"))
+    }
+
+    /// Adds a kind of topology, unless its name is taken.
+    pub(crate) fn with_kind(mut self, kind: AddedKind) -> Result<Session, String> {
+        let Protocols(added) = &mut self.protocols;
+        let name = kind.name;
+        if TopologyConfig::KINDS.contains(&name) || added.iter().any(|kind| kind.name == name) {
+            return Err(format!("there is already a topology {name}; choose another name"));
+        }
+        added.push(kind);
+        Ok(self)
+    }
+
+    pub(crate) fn has_protocols(&self) -> bool {
+        !self.protocols.0.is_empty()
+    }
+
+    /// Lets a scenario name the protocols of this session.
+    pub(crate) fn with_protocols(&self, scenario: ScenarioInput) -> ScenarioInput {
+        ScenarioInput { protocols: self.protocols.clone(), ..scenario }
+    }
+
+    /// Lets all scenarios of a request name the protocols of this session.
+    pub(crate) fn with_protocols_in(&self, mut request: Request) -> Request {
+        for scenario in request.scenarios_mut() {
+            scenario.protocols = self.protocols.clone();
+        }
+        request
+    }
+
     /// The control for the runs of one request.
     pub(super) fn control(&self) -> RunControl {
         RunControl::new(self.on_progress.clone())
@@ -89,18 +140,23 @@ impl Session {
     /// The number of threads for a plan. Returns an error if its runs need too much time or memory.
     /// `keeps_runs` says whether all finished runs stay in memory.
     pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
+        // A group has no runs if its messages are too large.
         let groups = || (0..plan.groups()).filter(|group| plan.replications(*group) > 0);
         if plan.cells() > 0 && groups().next().is_none() {
             return Err(plan.scenario(0)?.too_large_message().expect("it has no runs"));
         }
 
         let memory = self.memory.map_or_else(available_memory, |bytes| bytes as f64);
-        let units = groups().map(|group| plan.replications(group)).fold(0, u32::saturating_add);
-        let kept = if keeps_runs { units } else { 0 };
-        let fitting = |group: u32| plan.cost(group).max_parallel_runs(kept, memory);
-        let fitting = groups().map(fitting).min().unwrap_or(1);
+        let runs = groups().map(|group| plan.replications(group)).fold(0, u32::saturating_add);
+        let kept = if keeps_runs { runs } else { 0 };
+        let fit_in_memory = groups()
+            .map(|group| plan.cost(group).max_parallel_runs(kept, memory))
+            .min()
+            .unwrap_or(1);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let threads = self.threads.unwrap_or(cores.min(fitting)).clamp(1, units.max(1) as usize);
+        let threads =
+            self.threads.unwrap_or(cores.min(fit_in_memory)).clamp(1, runs.max(1) as usize);
+
         for group in groups() {
             let name =
                 || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
@@ -125,5 +181,16 @@ impl fmt::Debug for Session {
             .field("threads", &self.threads)
             .field("memory", &self.memory)
             .finish_non_exhaustive()
+    }
+}
+
+/// The protocols of a [`Session`].
+#[derive(Clone, Debug, Default)]
+pub struct Protocols(pub(super) Vec<AddedKind>);
+
+impl Protocols {
+    /// The values of `--protocol`.
+    pub(super) fn commands(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(|kind| kind.command.as_deref())
     }
 }

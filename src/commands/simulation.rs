@@ -60,8 +60,8 @@ pub(super) fn simulate_all(
     detector: Option<AnyDetector<'_>>,
     session: &Session,
 ) -> Result<Vec<RunRecord>, Error> {
-    let (plan, mut workspace) =
-        (Plan::of_scenarios(vec![scenario.clone()]), Workspace::new(session));
+    let plan = Plan::of_scenarios(vec![scenario.clone()]);
+    let mut workspace = Workspace::new(session);
     workspace.finish_runs(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
     Ok(workspace.result(&plan, 0)?.records)
 }

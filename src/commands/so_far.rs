@@ -21,16 +21,16 @@ pub(crate) struct AnswerSoFar {
     unfinished: Vec<String>,
 }
 
-impl Job {
+impl AnswerSoFar {
     /// `None` before the first run is finished, and for `tune`, whose trials are no answer yet.
-    pub(crate) fn answer_so_far(
-        &self,
+    pub(crate) fn of(
+        job: &Job,
         journal: &Journal,
         shown: &[Metric],
         detail: Detail,
         session: &Session,
     ) -> Option<AnswerSoFar> {
-        let mut request = self.experiment.request.clone();
+        let mut request = job.experiment.request.clone();
         if matches!(request, Request::Tune { .. }) {
             return None;
         }
@@ -50,9 +50,7 @@ impl Job {
         let report = Job::prepare(request, session).ok()?.execute(&mut workspace).ok()?;
         Some(AnswerSoFar { report, runs, unfinished: workspace.unfinished? })
     }
-}
 
-impl AnswerSoFar {
     /// A sentence about the settings that the report lacks; empty if it has all.
     pub(crate) fn missing(&self) -> String {
         if self.unfinished.is_empty() {
@@ -67,7 +65,8 @@ impl AnswerSoFar {
     }
 }
 
-/// How many runs without a gap all settings have that have their first. `finished` is in order.
+/// The largest number n for which each setting has finished its first n runs. Settings that lack
+/// even their first run do not count. `finished` must be sorted.
 fn common_runs(finished: impl Iterator<Item = RunId>) -> Option<u32> {
     let mut counts = BTreeMap::new();
     for RunId { combination, run } in finished {

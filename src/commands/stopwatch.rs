@@ -22,6 +22,8 @@ pub(super) fn seconds_of(plan: &Plan, group: u32, clock: Clock) -> Result<f64, E
     let scenarios = plan.scenarios_of(group)?;
     let runs = plan.replications(group);
 
+    // After the warm-up, `watch` measures how fast the progress grows, extrapolates that
+    // to all runs, and stops them.
     let started = clock();
     let after_warm_up = OnceLock::new();
     let estimate = Arc::new(OnceLock::new());
@@ -48,5 +50,7 @@ pub(super) fn seconds_of(plan: &Plan, group: u32, clock: Clock) -> Result<f64, E
             return estimate.get().copied().ok_or_else(|| control.reason_to_stop());
         }
     }
+
+    // The runs were so short that all of them have finished.
     Ok(clock() - started)
 }

@@ -25,8 +25,9 @@ const MAX_SHOWN_CELLS: usize = 10_000;
 
 pub(crate) struct SweepCommand {
     pub(super) plan: Plan,
-    /// The scenario without the swept values, and whether the request changes its file.
+    /// The scenario without the swept values.
     base: ScenarioInput,
+    /// Whether the request changes what the file says.
     is_changed: bool,
     /// See [`own_setting`].
     own_setting: Vec<String>,
@@ -65,6 +66,7 @@ impl SweepCommand {
             // Nobody needs a warning about hbsim's own choices.
             plan.notes = BTreeSet::from_iter(input.read()?.notes());
         }
+
         input.files = plan.files().to_vec();
         let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
         Ok(SweepCommand {
@@ -90,9 +92,12 @@ impl SweepCommand {
         /// A note can name a swept value, so each cell can have its own.
         const MAX_NOTES: usize = 12;
         let notes = &self.plan.notes;
-        let more = (notes.len() > MAX_NOTES)
-            .then(|| format!("{} more notes are not shown", notes.len() - MAX_NOTES));
-        notes.iter().take(MAX_NOTES).cloned().chain(more).chain(self.timeout_warning()).collect()
+        let mut warnings = Vec::from_iter(notes.iter().take(MAX_NOTES).cloned());
+        if notes.len() > MAX_NOTES {
+            warnings.push(format!("{} more notes are not shown", notes.len() - MAX_NOTES));
+        }
+        warnings.extend(self.timeout_warning());
+        warnings
     }
 
     /// One warning for all cells whose timeout is too short for their interval.
@@ -101,9 +106,13 @@ impl SweepCommand {
         let cells: Vec<u32> =
             (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();
         let first = cells.first()?;
-        let settings = plan.columns().into_iter().zip(plan.labels(*first));
-        let settings = settings.filter(|(_, value)| !value.is_empty());
-        let settings: String = settings.map(|(key, value)| format!(", {key}={value}")).collect();
+
+        let mut settings = String::new();
+        for (key, value) in plan.columns().into_iter().zip(plan.labels(*first)) {
+            if !value.is_empty() {
+                settings += &format!(", {key}={value}");
+            }
+        }
         Some(format!(
             "the timeout is too short for the interval in {} of {} (first in cell \
              {first}{settings}): living nodes will be declared dead; --where can leave such \
@@ -136,6 +145,7 @@ impl SweepCommand {
         self.simulate_shard(Shard::ALL, workspace)?;
         let (report, totals) = self.report(workspace)?;
         let Some(folder) = &workspace.folder else { return Ok(report) };
+
         // The stored file is unchanged, so the command line with all changes is added as a comment.
         let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.base.text);
         write_scenario(folder, "scenario.toml", &text, self.plan.files())?;
@@ -143,6 +153,7 @@ impl SweepCommand {
         let details =
             DetailFiles::create(folder, &report.data, workspace.csv, workspace.lists_detections)?;
         self.write_rows(workspace, writer, Some(details))?;
+
         workspace.add_to_manifest("cells", self.plan.cells());
         workspace.add_to_manifest("groups", self.plan.groups());
         workspace.add_to_manifest("runs", totals.runs as i64);
@@ -151,13 +162,17 @@ impl SweepCommand {
     }
 
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
-        let (plan, columns) = (&self.plan, self.columns());
-        let (mut shown, mut row_count) = (Vec::new(), 0);
+        let plan = &self.plan;
+        let columns = self.columns();
+        let mut alternatives = Vec::new();
+        let mut row_count = 0;
         let mut data = Summary::empty_table(&columns.names(), &workspace.shown);
         let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
         let mut totals = SweepTotals::default();
+
+        // Each row has texts for the data table, and an alternative for the readable report.
         for (labels, row) in plan.rows() {
-            let (cells, mut alternative) = match row {
+            let (texts, mut alternative) = match row {
                 Row::Cell(cell)
                     if workspace.leaves_out(plan, cell, || columns.setting_text(&labels)) =>
                 {
@@ -168,29 +183,34 @@ impl SweepCommand {
                     let summary = Summary::of(&scenario, &records);
                     totals.runs += records.len() as u64;
                     totals.digest.add_digest(summary.digest);
-                    let cells = [columns.cells(&labels), summary.cells()].concat();
+
+                    let texts = [columns.cells(&labels), summary.cells()].concat();
                     let mut alternative = Alternative::new(labels, &scenario, &summary);
                     alternative.is_own = row_count < MAX_ROWS
                         && !self.own_setting.is_empty()
                         && self.own_setting.contains(&scenario.to_resolved_toml()?);
-                    (cells, alternative)
+                    (texts, alternative)
                 }
                 Row::Impossible(reason) => (
                     columns.impossible_row(&labels, reason),
                     Alternative::without_result(labels, impossible_text(reason)),
                 ),
             };
-            data.note_values(&cells);
-            if keeps_rows && !cells.is_empty() {
-                data.rows.push(cells);
+
+            data.note_values(&texts);
+            if keeps_rows && !texts.is_empty() {
+                data.rows.push(texts);
             }
             alternative.keep_what_is_shown(row_count, &workspace.shown);
-            shown.extend((row_count < MAX_SHOWN_CELLS).then_some(alternative));
+            if row_count < MAX_SHOWN_CELLS {
+                alternatives.push(alternative);
+            }
             row_count += 1;
         }
 
         let first = &plan.scenario(0)?;
-        let mut report = sweep_report(shown, &workspace.shown, plan.axes(), first, self.is_changed);
+        let mut report =
+            sweep_report(alternatives, &workspace.shown, plan.axes(), first, self.is_changed);
         if row_count > MAX_SHOWN_CELLS {
             report.setup += &format!(" This only describes the first {MAX_SHOWN_CELLS} settings.");
         }
@@ -227,7 +247,10 @@ impl SweepCommand {
             }
             writer.add(&[keys, Summary::of(&scenario, &records).cells()].concat())?;
         }
-        details.map_or(Ok(()), DetailFiles::finish)?;
+
+        if let Some(details) = details {
+            details.finish()?;
+        }
         Ok(writer.finish()?)
     }
 

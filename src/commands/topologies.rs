@@ -20,6 +20,7 @@ use crate::answers::TopologiesReport;
 
 /// The results of short runs are stored under a number that no plain run has.
 const SHORT_RUNS: u32 = u32::MAX;
+/// Where the detection time is stored that all topologies should reach.
 const GOAL: RunId = RunId { combination: u32::MAX, run: SHORT_RUNS };
 
 pub(super) struct TopologiesCommand {
@@ -46,7 +47,8 @@ impl TopologiesCommand {
     }
 
     fn read(input: ScenarioInput, kinds: &[String]) -> Result<TopologiesCommand, Error> {
-        let (document, files) = (input.base_document()?, input.input_files());
+        let document = input.base_document()?;
+        let files = input.input_files();
         let kinds = if kinds.is_empty() { &USUAL_TOPOLOGIES.map(str::to_owned)[..] } else { kinds };
 
         // The scenario's own kinds are simulated, too, as the reference.
@@ -111,10 +113,14 @@ impl TopologiesCommand {
         Ok(report)
     }
 
+    /// Gives each topology the timeout with which it is as fast as the scenario itself, and then
+    /// simulates all of them. The rows are in the order of the variants.
     fn simulate(&self, workspace: &mut Workspace) -> Result<Vec<ComparedTopology<'_>>, Error> {
         // What needs too much memory is refused before the user has waited for the others.
-        for variant in self.variants.iter().filter(|_| !workspace.is_read_only) {
-            workspace.session.threads_for_trials(variant.scenario())?;
+        if !workspace.is_read_only {
+            for variant in &self.variants {
+                workspace.session.threads_for_trials(variant.scenario())?;
+            }
         }
         let own = self.variants[0].scenario();
         let goal = with_short_runs(workspace, GOAL, own, |simulate| Goal::of(own, simulate))?;
@@ -130,6 +136,8 @@ impl TopologiesCommand {
                 Runner { preview: Some(1), marks_too_large: true, ..Runner::new(&cheaper) };
             workspace.finish_runs(preview, &mut [])?;
 
+            // An answer so far simulates nothing. It ends before the first topology whose timeout
+            // is not known yet.
             let id = RunId { combination: cell, run: SHORT_RUNS };
             if let Some(unfinished) = &mut workspace.unfinished
                 && (!unfinished.is_empty() || !workspace.journal.contains(id))
@@ -137,6 +145,7 @@ impl TopologiesCommand {
                 unfinished.push(variant.name.to_owned());
                 continue;
             }
+
             let calibration = with_short_runs(workspace, id, variant.scenario(), |simulate| {
                 goal.calibrate(variant, simulate)
             })?;

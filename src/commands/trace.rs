@@ -75,15 +75,20 @@ pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<Written
 /// events in the time window, but not against a missing state at its start.
 fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
     let RecordedEvents { active_before, events, omitted, omitted_before } = trace.event_log;
-    let (written, all) = (events.len(), events.len() as u64 + omitted);
+
+    let written = events.len();
+    let all = written as u64 + omitted;
     let until = exact_seconds(trace.complete_until().since_start());
     let in_window =
         format!("note: the trace contains the first {written} of {all} events, up to {until} s");
-    let (written, all) = (active_before.len(), active_before.len() as u64 + omitted_before);
+
+    let written = active_before.len();
+    let all = written as u64 + omitted_before;
     let before_window = format!(
         "note: the trace contains {written} of {all} earlier events that describe the state at its \
          start"
     );
+
     match (omitted, omitted_before) {
         (0, 0) => None,
         (_, 0) => Some(format!(
@@ -101,8 +106,8 @@ fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
 }
 
 fn time_window(request: &TraceRequest, duration: Span) -> Result<TimeRange<Time>, Error> {
-    let (from, until) =
-        (request.from.unwrap_or(Span::ZERO), request.until.unwrap_or(duration).min(duration));
+    let from = request.from.unwrap_or(Span::ZERO);
+    let until = request.until.unwrap_or(duration).min(duration);
     if from > duration {
         let reason = format!("--from {from} is after the end of the run at {duration}");
         return Err(Error::invalid(reason).with_help("use an earlier time"));

@@ -32,7 +32,7 @@ impl TuneCommand {
     ) -> Result<TuneCommand, Error> {
         let mut judged = with_own_packet_loss(input)?;
         let scenario = judged.read()?;
-        if !has_own_world(input, &scenario) {
+        if !has_own_conditions(input, &scenario) {
             // On a perfect network, any timeout looks safe. Unlike with --in, the latency that the
             // scenario states itself stays.
             judged = judged.set("conditions", "zone");
@@ -92,7 +92,7 @@ impl TuneCommand {
 }
 
 /// Whether the user has said in which conditions the cluster runs.
-fn has_own_world(input: &ScenarioInput, scenario: &Scenario) -> bool {
+fn has_own_conditions(input: &ScenarioInput, scenario: &Scenario) -> bool {
     input.conditions.is_some()
         || input.set.iter().any(|set| set.key == "conditions")
         || scenario.conditions.as_ref().is_some_and(|conditions| conditions.name != "quiet")

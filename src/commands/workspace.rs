@@ -85,6 +85,7 @@ impl Workspace {
         if self.is_read_only {
             return runner.deliver_finished(&mut self.journal, sinks);
         }
+
         runner.threads = self.session.threads_for(runner.plan, !self.journal.is_on_disk())?;
         self.threads = self.threads.max(runner.threads);
         match runner.run(&mut self.journal, &self.control, sinks) {
@@ -108,6 +109,7 @@ impl Workspace {
         if self.is_read_only {
             return Err(missing_runs());
         }
+
         let threads = self.session.threads_for_trials(scenario)?;
         self.threads = self.threads.max(threads);
         let result = simulate(&self.control, threads);
@@ -162,9 +164,11 @@ impl Workspace {
             return Ok(());
         }
         let runs = self.journal.runs().len();
-        let saved = self.journal.path().filter(|_| runs > 0 && !self.is_read_only);
         let error = self.control.reason_to_stop();
-        let Some(path) = saved else { return Err(error) };
+        let Some(path) = self.journal.path() else { return Err(error) };
+        if runs == 0 || self.is_read_only {
+            return Err(error);
+        }
 
         let path = printable(&path.to_string_lossy());
         let note = format!("{runs} finished runs are saved in {path}: continue with --resume");

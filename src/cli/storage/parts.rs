@@ -19,15 +19,16 @@ pub(crate) struct Parts<'a> {
 impl Parts<'_> {
     pub(crate) fn open<'a>(folder: &'a Path, session: &Session) -> Result<Parts<'a>, Error> {
         let paths = part_files(folder)?;
-        let first = paths.iter().find_map(|path| ShardFile::read(path).transpose()).transpose()?;
-        let first = first.ok_or_else(|| {
-            Error::invalid(format!("there are no part files in {}", shown(folder)))
-        })?;
-        check_revision(&first.experiment, folder, session)?;
-        Ok(Parts { folder, paths, first })
+        for path in &paths {
+            if let Some(first) = ShardFile::read(path)? {
+                check_revision(&first.experiment, folder, session)?;
+                return Ok(Parts { folder, paths, first });
+            }
+        }
+        Err(Error::invalid(format!("there are no part files in {}", shown(folder))))
     }
 
-    /// The sweep that they belong to.
+    /// The sweep that the parts belong to.
     pub(crate) fn request(&self) -> Request {
         self.first.experiment.request.clone()
     }
@@ -41,11 +42,13 @@ impl Parts<'_> {
     ) -> Result<(), Error> {
         let sweep = job.as_sweep()?;
         workspace.is_read_only = true;
+
         // One file after the other, because a process can open only a limited number.
         for path in &self.paths {
             let Some(mut part) = ShardFile::read(path)? else { continue };
             part.check_belongs_to(&self.first)?;
-            let (name, lost) = (&part.name, part.journal.lost_bytes());
+            let name = &part.name;
+            let lost = part.journal.lost_bytes();
             if lost > 0 {
                 notify(format!(
                     "note: the last {lost} bytes of {name} are incomplete or damaged, and are \
@@ -54,22 +57,20 @@ impl Parts<'_> {
             }
             workspace.journal.import(&mut part.journal)?;
         }
+
         let missing = sweep.unfinished_shards(self.first.shard.count, &workspace.journal);
         let count = match missing.len() {
             0 => return Ok(()),
             1 => "1 shard is".to_owned(),
             count => format!("{count} shards are"),
         };
-        let (command, folder) =
-            (job.experiment.command(), quote_for_shell(&self.folder.to_string_lossy()));
-        let commands: String = missing
-            .iter()
-            .map(|shard| format!("\n  {command} --shard {shard} --out {folder} --resume"))
-            .collect();
-        Err(Error::new(
-            ErrorKind::Incomplete,
-            format!("{count} not finished; to finish, run:{commands}"),
-        ))
+        let command = job.experiment.command();
+        let folder = quote_for_shell(&self.folder.to_string_lossy());
+        let mut reason = format!("{count} not finished; to finish, run:");
+        for shard in missing {
+            reason += &format!("\n  {command} --shard {shard} --out {folder} --resume");
+        }
+        Err(Error::new(ErrorKind::Incomplete, reason))
     }
 }
 
@@ -94,13 +95,13 @@ struct ShardFile {
 impl ShardFile {
     /// Opens a part; `None` if it has no runs yet.
     fn read(path: &Path) -> Result<Option<ShardFile>, Error> {
-        let name = shown(path);
-        let part = |(experiment, shard, journal)| ShardFile { name, experiment, shard, journal };
-        Ok(Journal::read(path)?.map(part))
+        let Some((experiment, shard, journal)) = Journal::read(path)? else { return Ok(None) };
+        Ok(Some(ShardFile { name: shown(path), experiment, shard, journal }))
     }
 
     fn check_belongs_to(&self, first: &ShardFile) -> Result<(), Error> {
-        let (name, other) = (&self.name, &first.name);
+        let name = &self.name;
+        let other = &first.name;
         let text = match self.experiment.difference(&first.experiment) {
             Some(difference) => {
                 format!("{name} belongs to another experiment than {other}: {difference}")

@@ -29,6 +29,7 @@ impl StoredResults {
                 "use a folder that hbsim run, sweep, merge, compare or tune wrote with --out",
             ));
         }
+
         let path = folder.join(RECORDS);
         let damaged = || {
             Error::system(format!("{} is damaged", shown(&path)))
@@ -39,6 +40,7 @@ impl StoredResults {
         if journal.lost_bytes() > 0 {
             return Err(damaged());
         }
+
         let request = session.with_protocols_in(experiment.request);
         Ok(StoredResults { folder: folder.to_path_buf(), request, journal })
     }
@@ -48,7 +50,7 @@ impl StoredResults {
         self.report_with(Vec::new(), session)
     }
 
-    /// The same with these metrics instead of the usual ones.
+    /// Like [`Self::report`], but with these metrics instead of the usual ones.
     pub(crate) fn report_with(
         self,
         shown: Vec<Metric>,
@@ -64,9 +66,10 @@ impl StoredResults {
         session: &Session,
     ) -> Result<Report, Error> {
         let mut journal = Journal::in_memory();
-        (0..)
-            .zip(&mut *all)
-            .try_for_each(|(cell, results)| results.copy_runs(cell, &mut journal))?;
+        for (cell, results) in (0..).zip(&mut *all) {
+            results.copy_runs(cell, &mut journal)?;
+        }
+
         let scenarios = all.iter().map(StoredResults::scenario).collect::<Result<_, _>>()?;
         let sources =
             all.iter().map(|results| results.folder.to_string_lossy().into_owned()).collect();
@@ -88,10 +91,10 @@ impl StoredResults {
     /// Adds the runs to the journal of a comparison, as those of this cell.
     pub(crate) fn copy_runs(&mut self, cell: u32, to: &mut Journal) -> Result<(), Error> {
         let plan = Plan::of_scenarios(vec![self.scenario()?.read()?]);
-        let records = CellResult::read(&plan, 0, &mut self.journal)?.records;
-        records
-            .iter()
-            .try_for_each(|record| to.add(RunId { combination: cell, run: record.number }, record))
+        for record in CellResult::read(&plan, 0, &mut self.journal)?.records {
+            to.add(RunId { combination: cell, run: record.number }, &record)?;
+        }
+        Ok(())
     }
 }
 
@@ -124,6 +127,7 @@ pub(super) fn check_revision(
             )
         });
     }
+
     let there = format!(
         "version {} (engine revision {})",
         printable(&experiment.version),

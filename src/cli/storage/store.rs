@@ -46,6 +46,7 @@ impl Store<'_> {
             workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
         }
         self.open_journal(workspace, &self.folder.with_file_name(name), Shard::ALL)?;
+
         match self.earlier_runs()? {
             // Finished results are not simulated again.
             Some(mut earlier) if self.resume => workspace.journal.import(&mut earlier),
@@ -74,17 +75,20 @@ impl Store<'_> {
             return Err(Error::invalid(format!("{name} is left from an interrupted command"))
                 .with_help("use --resume to continue, or delete the file to start again"));
         }
+
         let mut is_waiting = false;
         workspace.journal = loop {
             if let Some(journal) = Journal::open(path, self.experiment, shard)? {
                 break journal;
             }
-            if !std::mem::replace(&mut is_waiting, true) {
+            if !is_waiting {
+                is_waiting = true;
                 (self.notify)(format!("another process is writing {name}; waiting until it ends"));
             }
             std::thread::sleep(RETRY_INTERVAL);
             workspace.check_interrupted()?;
         };
+
         let lost = workspace.journal.lost_bytes();
         if lost > 0 {
             (self.notify)(format!(
@@ -116,6 +120,7 @@ impl Store<'_> {
             },
             _ => "its records cannot be read".to_owned(),
         };
+
         if self.replace {
             return Ok(None);
         }
@@ -131,6 +136,7 @@ impl Store<'_> {
             return Ok(());
         };
         workspace.journal.write_in_order(self.experiment, &mut folder.file(RECORDS)?)?;
+
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
         workspace.add_to_manifest("version", self.experiment.version.as_str());
         workspace.add_to_manifest("engine_revision", self.experiment.engine_revision);
@@ -143,6 +149,7 @@ impl Store<'_> {
             "machine",
             format!("{} {}", std::env::consts::ARCH, std::env::consts::OS),
         );
+
         folder.finish(std::mem::take(&mut workspace.manifest))?;
         workspace.journal.delete();
         Ok(())

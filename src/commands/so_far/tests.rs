@@ -35,16 +35,18 @@ fn answers_so_far(request: Request) -> Vec<AnswerSoFar> {
     for last in 0.. {
         let calls = AtomicU32::new(0);
         let session = Session::new().threads(1).on_progress(move |_| {
-            match calls.fetch_add(1, Ordering::Relaxed) < last {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
+            if calls.fetch_add(1, Ordering::Relaxed) < last {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
             }
         });
         let mut workspace = Workspace::new(&session);
         if job.execute(&mut workspace).is_ok() {
             break;
         }
-        answers.extend(job.answer_so_far(
+        answers.extend(AnswerSoFar::of(
+            &job,
             &workspace.journal,
             &[],
             Detail::Overview,

@@ -42,7 +42,8 @@ fn sweep(folder: &Path, session: &Session) -> Result<usize, Error> {
     let scenario = ScenarioInput::new("idle.toml", text);
     let axes = vec![Assignment::new("is_large", "false,true")];
     let job = Job::prepare(Request::Sweep { scenario, axes, filters: Vec::new() }, session)?;
-    let (experiment, started) = (&job.experiment, Instant::now());
+    let experiment = &job.experiment;
+    let started = Instant::now();
     let store = Store { experiment, folder, resume: true, replace: false, started, notify: drop };
 
     let mut workspace = Workspace::new(session);
@@ -68,7 +69,8 @@ fn a_panic_of_a_protocol_loses_no_finished_run() {
 #[test]
 fn runs_of_another_version_of_a_protocol_are_not_used() {
     let scratch = tempfile::tempdir().unwrap();
-    let (interrupted, finished) = (scratch.path().join("first"), scratch.path().join("second"));
+    let interrupted = scratch.path().join("first");
+    let finished = scratch.path().join("second");
     sweep(&interrupted, &session::<true>("1")).unwrap_err();
     sweep(&finished, &session::<false>("1")).unwrap();
 
