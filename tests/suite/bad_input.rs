@@ -199,7 +199,8 @@ fn stored_messages() -> (String, Vec<String>) {
 
 #[test]
 fn some_messages_are_stored_word_for_word() {
-    let (cases, (stored, names)) = (cases(), stored_messages());
+    let cases = cases();
+    let (stored, names) = stored_messages();
     let of_case = |name: &String| {
         let text = cases.get(name).unwrap_or_else(|| panic!("there is no case {name}"));
         format!("== {name}\n{}\n", errors_of(name, text))
@@ -215,7 +216,8 @@ fn some_messages_are_stored_word_for_word() {
 
 #[test]
 fn the_program_prints_these_messages_and_exits_with_2() {
-    let (cases, (_, names)) = (cases(), stored_messages());
+    let cases = cases();
+    let (_, names) = stored_messages();
     let folder = scratch("bad-input");
     let mut count = 0;
     for name in &names {

@@ -82,7 +82,8 @@ fn row(scenario: &Scenario, opinion: &WrongOpinion) -> String {
     let [start, end] = [start, end].map(|time| seconds(time.nanos()));
     let last_heartbeat = last_heartbeat.map_or("-".to_owned(), |time| seconds(time.nanos()));
     let late = late.map_or("-".to_owned(), |span| seconds(span.nanos()));
-    let (ending, cause) = (ending.name(), cause.name());
+    let ending = ending.name();
+    let cause = cause.name();
     let [lost, blocked, waiting, not_sent] =
         [missing.lost, missing.blocked, missing.waiting(), missing.not_sent];
     format!(

@@ -48,7 +48,8 @@ fn simulate(topology: &str, rest: &str) -> RunRecord {
 /// The mean time until a leave is known. It must be neither a crash nor a reason for a wrong
 /// opinion or a restart.
 fn time_of_leaves(run: &RunRecord, expected: u64) -> f64 {
-    let (outcome, counts) = (&run.outcome, run.leaves_and_joins());
+    let outcome = &run.outcome;
+    let counts = run.leaves_and_joins();
     assert_eq!(
         (outcome.crashes.len(), outcome.wrong_opinions_total(), run.restarts().count),
         (0, 0, 0)
@@ -238,7 +239,8 @@ fn a_node_that_starts_too_slowly_for_its_check_is_killed_again_unless_the_check_
 #[test]
 fn each_layer_of_checks_finds_one_more_kind_of_failure() {
     let table = hbsim_ok(&["sweep", "layers", "--format", "csv", "--replications", "200"]).stdout;
-    let (rows, never) = (CsvTable::parse(&table), f64::INFINITY);
+    let rows = CsvTable::parse(&table);
+    let never = f64::INFINITY;
     // A dead machine, a crashed process and a hang; each with a check of the machine, the process
     // and the service.
     let known = [6.0, 6.0, 6.0, never, 5.0, 5.0, never, never, 6.0];

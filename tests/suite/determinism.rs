@@ -37,7 +37,8 @@ at = { between = ["30s", "3m"] }
 /// The files of a run by name, and the report. The manifest is left out because it contains the
 /// date.
 fn results(folder: &Path, name: &str, options: &[&str]) -> BTreeMap<String, Vec<u8>> {
-    let (file, out) = (folder.join("lossy.toml"), folder.join(name));
+    let file = folder.join("lossy.toml");
+    let out = folder.join(name);
     fs::write(&file, LOSSY).expect("the scenario can be written");
     let run = ["run", utf8(&file), "--quiet", "--all-columns", "--traffic", "--out", utf8(&out)];
     let report = hbsim_ok(&[&run[..], options].concat()).stdout;

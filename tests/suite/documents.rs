@@ -201,7 +201,8 @@ fn test_session(
     folder: &CommandFolder,
     selection: Selection,
 ) -> (Vec<String>, Vec<String>) {
-    let (mut errors, mut current) = (Vec::new(), Vec::new());
+    let mut errors = Vec::new();
+    let mut current = Vec::new();
     for command in &block.commands {
         current.extend(command.written.iter().cloned());
         if !selection.contains(&command.text) {

@@ -190,7 +190,8 @@ impl Feature {
 fn the_reference_gives_a_reason_for_each_feature_that_a_topology_lacks() {
     let kinds = TopologyConfig::KINDS;
     let mut table = format!("\n| | {} |\n|---|{}\n", kinds.join(" | "), "---|".repeat(kinds.len()));
-    let (mut reasons, mut wrong) = (vec![NOT_IMPLEMENTED], Vec::new());
+    let mut reasons = vec![NOT_IMPLEMENTED];
+    let mut wrong = Vec::new();
     for feature in FEATURES.iter().chain([&FAST_PATH]) {
         table += &format!("| {} |", feature.name);
         for kind in kinds {

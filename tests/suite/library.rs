@@ -34,7 +34,8 @@ fn answer(request: &Value, session: &Session) -> Result<Report, Error> {
 
 /// Commands that simulate, each with its request.
 fn simulating_requests() -> [(&'static str, Value); 5] {
-    let (scenario, axis) = (input(SMALL), json!({ "key": "detector.timeout", "value": "2s,4s" }));
+    let scenario = input(SMALL);
+    let axis = json!({ "key": "detector.timeout", "value": "2s,4s" });
     [
         ("run -", json!({ "run": { "scenario": scenario } })),
         (

@@ -61,7 +61,8 @@ fn a_datagram_is_lost_if_any_of_its_packets_is() {
     ] {
         let run = simulate(HEARTBEATS, &[network, &format!("topology.heartbeat_bytes={bytes}")]);
 
-        let (lost, sent) = (run.traffic.lost[0] as f64, run.sent() as f64);
+        let lost = run.traffic.lost[0] as f64;
+        let sent = run.sent() as f64;
         assert!(
             plausible_shares(lost, sent).contains(&share),
             "{network}, {bytes}: {lost} of {sent}"
@@ -104,7 +105,8 @@ fn over_tcp_a_large_message_is_late_instead() {
         let size = format!("topology.heartbeat_bytes={bytes}");
         let run = simulate(HEARTBEATS, &[network, &size, &format!("detector.timeout={timeout}")]);
 
-        let (late, sent) = (run.outcome.false_positives as f64, run.sent() as f64);
+        let late = run.outcome.false_positives as f64;
+        let sent = run.sent() as f64;
         assert!(plausible_shares(late, sent).contains(&share), "{bytes}, {timeout}: {late}");
         assert_eq!(run.traffic.lost[0], 0);
     }

@@ -53,7 +53,8 @@ fn the_charts_of_the_guide_are_those_of_its_commands() {
     let folder = scratch("outage-charts");
     for (name, metric) in OUTAGES {
         let file = format!("{name}.svg");
-        let (drawn, stored) = (folder.join(&file), project().join("docs/pictures").join(&file));
+        let drawn = folder.join(&file);
+        let stored = project().join("docs/pictures").join(&file);
         hbsim_ok(&["sweep", name, "--show", metric, "--report", utf8(&drawn)]);
         if is_rewriting() {
             fs::copy(&drawn, &stored).expect("it can be written");

@@ -49,7 +49,8 @@ fn answers_to_operators_change_only_what_misses_a_goal_and_hold_in_plain_runs() 
         assert_eq!(output.code, Some(0), "{command}\n{}", output.stderr);
 
         let result: Value = serde_json::from_str(&output.stdout).expect("JSON");
-        let (current, recommendation) = (&result["current"], &result["recommendation"]);
+        let current = &result["current"];
+        let recommendation = &result["recommendation"];
         let changes = texts(&recommendation["set"]);
         assert_eq!(changes.join(" "), expected, "{command}");
         assert_eq!(texts(&current["misses"]).is_empty(), changes.is_empty(), "{command}");
@@ -87,7 +88,9 @@ fn p99_of_500_crashes(scenario: ScenarioInput, nodes: u32, changes: &[&str], lim
     // An observer of Akka waits longer after its own start, until it has learned the intervals.
     let (start, distance) =
         if scenario.name == "akka-cluster" { (100.0 * limit, 16.0137) } else { (600.0, 4.0137) };
-    let (every, length, latest) = (distance * limit, 2.0 * limit, start + limit);
+    let every = distance * limit;
+    let length = 2.0 * limit;
+    let latest = start + limit;
 
     let mut changes = Vec::from_iter(changes.iter().map(ToString::to_string));
     changes.extend([

@@ -227,9 +227,10 @@ fn the_wait_in_a_backlog_grows_with_the_excess_of_requests() {
     let recording =
         answer(&Request::Replay { scenario: built_in("cascade"), window: Some([60.0, 70.0]) }).1;
     let [paused, other] = [0, 1].map(|number| &list(&recording, "nodes")[number]);
-    let (waits, removed) = (list(other, "waits"), seconds(&list(paused, "verdicts")[0], "from"));
-    let (first, last) =
-        (waits[0].as_f64().expect("a wait"), waits[waits.len() - 1].as_f64().expect("a wait"));
+    let waits = list(other, "waits");
+    let removed = seconds(&list(paused, "verdicts")[0], "from");
+    let first = waits[0].as_f64().expect("a wait");
+    let last = waits[waits.len() - 1].as_f64().expect("a wait");
     assert!(
         first == 0.0 && (last - 0.35 * (70.0 - removed)).abs() < 0.02,
         "{first} s, then {last} s"

@@ -27,8 +27,9 @@ fn folder_with_scenario(test: &str) -> (PathBuf, PathBuf) {
 /// Runs a command with `--out` and `--report`, and checks that `hbsim report` makes the same page
 /// from the folder.
 fn report_of(folder: &Path, arguments: &[&str]) -> String {
-    let (out, report, again) =
-        (folder.join("out"), folder.join("report.html"), folder.join("again.html"));
+    let out = folder.join("out");
+    let report = folder.join("report.html");
+    let again = folder.join("again.html");
     let files = ["--quiet", "--replace", "--out", utf8(&out), "--report", utf8(&report)];
     hbsim_ok(&[arguments, &files].concat());
     let page = fs::read_to_string(&report).expect("the report");
@@ -120,7 +121,8 @@ fn report_of_a_sweep() {
         &["for each setting", "against detection time", "<table", "metrics that differ"],
     );
     // A finished sweep can be reported again without simulating.
-    let (out, again) = (folder.join("out"), folder.join("resumed.html"));
+    let out = folder.join("out");
+    let again = folder.join("resumed.html");
     let resume = ["--quiet", "--out", utf8(&out), "--resume", "--report", utf8(&again)];
     hbsim_ok(&[&sweep[..], &resume].concat());
     assert!(fs::read_to_string(again).expect("the report") == page);
@@ -198,7 +200,8 @@ fn report_of_a_search() {
             "Harm against the length",
         ],
     );
-    let (out, report) = (folder.join("none"), folder.join("none.html"));
+    let out = folder.join("none");
+    let report = folder.join("none.html");
     let impossible =
         ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];
     assert_eq!(hbsim(&[&search[..], &impossible].concat()).code, Some(1));
@@ -396,7 +399,8 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
 
 #[test]
 fn a_chart_does_not_replace_a_picture_of_the_user() {
-    let (picture, mine) = (scratch("reports-own-picture").join("logo.svg"), "<svg></svg>");
+    let picture = scratch("reports-own-picture").join("logo.svg");
+    let mine = "<svg></svg>";
     fs::write(&picture, mine).expect("the picture can be written");
     let output = hbsim(&["run", "game", "--report", utf8(&picture)]);
     assert_eq!(output.code, Some(3), "{}", output.stderr);

@@ -96,7 +96,8 @@ fn studies_are_up_to_date() {
             continue;
         }
 
-        let (published, current) = (project().join("results").join(&name), scratch.join(&name));
+        let published = project().join("results").join(&name);
+        let current = scratch.join(&name);
         let arguments = command.replace(&format!("results/{name}"), utf8(&current));
         hbsim_ok(&arguments.split_whitespace().skip(1).chain(["--quiet"]).collect::<Vec<_>>());
         let files = files_in(&current);

@@ -22,7 +22,8 @@ fn scenario(seed: u64, [topology, detector, latency, loss, crashing]: [&str; 5])
 
 /// Fails if a claim disagrees. Returns the number of claims that agree.
 pub(crate) fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> usize {
-    let (mut agreeing, mut disagreements) = (0, Vec::new());
+    let mut agreeing = 0;
+    let mut disagreements = Vec::new();
     for text in scenarios {
         let output = hbsim_with_input(&text, &["explain", "-", "--run", "--format", "json"]);
         let json: serde_json::Value = serde_json::from_str(&output.stdout)
@@ -43,7 +44,8 @@ pub(crate) fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> us
 fn theory_agrees_in_special_cases() {
     let timeout = "kind = 'timeout', timeout = '2700ms'";
     let since_sent = "kind = 'timeout', timeout = '1500ms', timestamp = 'sent'";
-    let (fast, slow) = ("kind = 'constant', value = '1ms'", "kind = 'exponential', mean = '1s'");
+    let fast = "kind = 'constant', value = '1ms'";
+    let slow = "kind = 'exponential', mean = '1s'";
     for case in [
         // Heartbeats arrive after their own timeout.
         ["kind = 'centralized'", since_sent, slow, "0", "each"],

@@ -93,8 +93,8 @@ fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {
 fn assert_same_detection_time(text: &str, name: &str, options: &str) -> Value {
     let review = json(text, &format!("tune {name} --in {QUIET} {options}"))["current"].clone();
     let run = json(text, &format!("run {name} --in {QUIET} {options}"));
-    let (promised, counted) =
-        (number(&review["detection"]["value"]), number(&run[0]["detection_s_p99"]));
+    let promised = number(&review["detection"]["value"]);
+    let counted = number(&run[0]["detection_s_p99"]);
     assert!(
         (promised / counted - 1.0).abs() < 0.05,
         "{promised} s, but {counted} s in plain runs of {name}\n{text}"

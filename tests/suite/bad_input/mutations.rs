@@ -108,7 +108,8 @@ fn damage(bytes: &mut Vec<u8>, fragments: &[&str], random: &mut Random) {
             // Move or copy a whole line, so that keys are missing or duplicate.
             let mut lines: Vec<Vec<u8>> =
                 bytes.split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();
-            let (from, to) = (random.below(lines.len()), random.below(lines.len()));
+            let from = random.below(lines.len());
+            let to = random.below(lines.len());
             let line = if random.below(2) == 0 { lines.remove(from) } else { lines[from].clone() };
             lines.insert(to.min(lines.len()), line);
             *bytes = lines.join(&b'\n');

@@ -4,7 +4,8 @@ use crate::csv_table::CsvTable;
 use crate::program::{command, run};
 
 fn sweep(nodes: &str, cases: &str, more: &[&str]) -> String {
-    let (nodes, cases) = (format!("nodes={nodes}"), format!("case={cases}"));
+    let nodes = format!("nodes={nodes}");
+    let cases = format!("case={cases}");
     let arguments =
         ["sweep", "cluster-size", "--sweep", &nodes, "--sweep", &cases, "--replications", "2"];
     // In a wide table, each mark is at the end of its row.
@@ -24,7 +25,8 @@ fn overloaded(text: &str) -> Vec<&str> {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_overloaded_rows_are_marked() {
-    let (slow, mixed) = ("centralized at 2 ms", "centralized at 2 ms,hierarchical at 2 ms,swim");
+    let slow = "centralized at 2 ms";
+    let mixed = "centralized at 2 ms,hierarchical at 2 ms,swim";
     for (nodes, cases, expected) in [
         ("400,700", slow, &["700"][..]),
         ("495,505", slow, &["505"]),
@@ -74,7 +76,8 @@ fn the_main_columns_have_the_load_of_the_busiest_node() {
         ]
         .map(|column| row.number(column).expect("a number"));
         // All messages of each of these topologies have the same size.
-        let (own_size, usual_size) = (bytes / messages, all_bytes / all_messages);
+        let own_size = bytes / messages;
+        let usual_size = all_bytes / all_messages;
         assert!(
             (own_size / usual_size - 1.0).abs() < 1e-6,
             "{}: {own_size} B, not {usual_size} B",

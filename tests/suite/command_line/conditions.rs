@@ -84,10 +84,12 @@ fn measured_conditions_say_what_they_rest_on() {
 
 #[test]
 fn several_and_gzipped_logs_are_read() {
-    let (folder, text) = (scratch("several-logs"), fs::read(LOGS[3]).expect("the log"));
+    let folder = scratch("several-logs");
+    let text = fs::read(LOGS[3]).expect("the log");
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
     encoder.write_all(&text).expect("it is in memory");
-    let (packed, file) = (encoder.finish().expect("it is in memory"), folder.join("gc.log.1.gz"));
+    let packed = encoder.finish().expect("it is in memory");
+    let file = folder.join("gc.log.1.gz");
     fs::write(&file, &packed).expect("it can be written");
     for files in [&[LOGS[3], utf8(&file)][..], &[LOGS[3], "--gc", utf8(&file)]] {
         let notes = hbsim_ok(&[&["show", "--gc"], files].concat()).stderr;

@@ -104,7 +104,8 @@ fn means_of_runs_and_of_detections_equal_the_summary() {
 
 /// The mean of the cells that are not empty.
 fn mean<'a>(rows: impl Iterator<Item = Row<'a>>, column: &str, weight: Option<&str>) -> f64 {
-    let (mut sum, mut weights) = (0.0, 0.0);
+    let mut sum = 0.0;
+    let mut weights = 0.0;
     for row in rows {
         let Some(value) = row.number(column) else { continue };
         let weight = weight.and_then(|name| row.number(name)).unwrap_or(1.0);
@@ -146,7 +147,8 @@ fn no_cell_is_a_formula_for_a_spreadsheet() {
     for (name, cell) in
         [("=1+1", "'=1+1"), ("@SUM(A1)", "'@SUM(A1)"), ("-A1", "'-A1"), ("-2.5", "-2.5")]
     {
-        let (out, setting) = (scratch("csv-formulas").join("out"), format!("name='{name}'"));
+        let out = scratch("csv-formulas").join("out");
+        let setting = format!("name='{name}'");
         hbsim_ok(&[&["run", "first", "--set", &setting, "--out", utf8(&out)], &SMALL[..]].concat());
         for file in ["summary.csv", "runs.csv"] {
             assert_eq!(CsvTable::read(&out, file).first().text("scenario"), cell, "{file}");
@@ -213,8 +215,8 @@ fn a_swept_parameter_does_not_take_the_name_of_a_core_column() {
 
 #[test]
 fn a_table_never_replaces_the_scenario() {
-    let (file, scenario) =
-        (scratch("csv-input").join("mine.csv"), hbsim_ok(&["show", "first"]).stdout);
+    let file = scratch("csv-input").join("mine.csv");
+    let scenario = hbsim_ok(&["show", "first"]).stdout;
     fs::write(&file, &scenario).expect("the file can be written");
     let output = hbsim(&["run", utf8(&file), "--out", utf8(&file), "--replace"]);
     assert!(output.stderr.contains("the scenario reads it"), "{}", output.stderr);

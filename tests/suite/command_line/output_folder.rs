@@ -44,7 +44,8 @@ const FILES: [&str; 8] = [
 #[test]
 fn two_runs_give_the_same_files_except_for_the_manifest() {
     let folder = scratch("output-twice");
-    let (one, two) = (folder.join("one"), folder.join("two"));
+    let one = folder.join("one");
+    let two = folder.join("two");
     for target in [&one, &two] {
         assert_eq!(run_into(target, &[]).code, Some(0));
         assert_eq!(names_in(target), FILES);
@@ -124,7 +125,8 @@ fn files_that_the_scenario_names_are_copied_into_the_folder() {
     let run = |scenario: &Path, out: &Path| {
         hbsim(&["run", utf8(scenario), "--quiet", "--out", utf8(out)])
     };
-    let (out, again) = (folder.join("out"), folder.join("again"));
+    let out = folder.join("out");
+    let again = folder.join("again");
     assert_eq!(run(&folder.join("measured.toml"), &out).code, Some(0));
     // Each file once. The second of two equal names gets a number.
     assert_eq!(names_in(&out.join("files")), ["2-PING.log", "ping.log"]);

@@ -118,7 +118,8 @@ fn stored_results_give_the_same_report_and_only_all_prints_commands() {
 fn a_topology_gets_the_timeout_that_matches_even_if_a_run_warns_of_it() {
     let arguments = ["--set", "timeout=2s", "--topologies", "gossip", "--format", "csv"];
     let rows = CsvTable::parse(&compare(&arguments).stdout);
-    let (own, gossip) = (rows.first(), rows.rows().nth(1).expect("a row"));
+    let own = rows.first();
+    let gossip = rows.rows().nth(1).expect("a row");
     assert_eq!((gossip.text("unmatched"), gossip.text("finding")), ("", ""));
     // The table shows the price instead.
     let [few, many] = [own, gossip].map(|row| row.number("false_positives").expect("a count"));
@@ -266,7 +267,8 @@ fn with_a_majority_only_the_side_that_is_cut_off_counts_as_false_positives() {
         CsvTable::parse(&hbsim_with_input(CLUSTER, &arguments).stdout)
     };
     let [first, majority] = ["verdict_by=first", "verdict_by=majority"].map(run_with);
-    let (first, majority) = (first.first(), majority.first());
+    let first = first.first();
+    let majority = majority.first();
     assert!(
         first.number("false_positives_per_run") >= Some(40.0),
         "the four declare all others dead"

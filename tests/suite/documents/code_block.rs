@@ -208,7 +208,8 @@ fn session(from: usize, lines: &[&str]) -> Vec<Command> {
             command.output.push((*line).to_owned());
             continue;
         };
-        let (mut text, mut written) = (start.to_owned(), vec![(*line).to_owned()]);
+        let mut text = start.to_owned();
+        let mut written = vec![(*line).to_owned()];
         while text.ends_with('\\') {
             let (_, next) = lines.next().expect("the command continues");
             text = format!("{}{next}", text.trim_end_matches('\\'));

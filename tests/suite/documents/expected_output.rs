@@ -99,7 +99,9 @@ fn similar_lines(shown: &[String], lines: &[&str]) -> Vec<(usize, usize)> {
         }
     }
     let mut pairs = Vec::new();
-    let (mut at, mut to, mut is_bound) = (shown.len(), lines.len(), false);
+    let mut at = shown.len();
+    let mut to = lines.len();
+    let mut is_bound = false;
     while at > 0 && to > 0 {
         if is_bound || best[at][to] == paired[at][to] && paired[at][to] > 0 {
             pairs.push((at - 1, to - 1));
@@ -120,7 +122,8 @@ fn similar_lines(shown: &[String], lines: &[&str]) -> Vec<(usize, usize)> {
 /// similar.
 fn similarity(shown: &str, line: &str) -> u32 {
     let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
-    let (mut one, mut other) = (words(shown), words(line));
+    let mut one = words(shown);
+    let mut other = words(line);
     if shown.ends_with(" …") {
         one.pop();
         other.truncate(one.len());

@@ -26,7 +26,8 @@ fn anchor(line: &str) -> Option<String> {
 
 #[test]
 fn every_link_has_a_target() {
-    let (mut count, mut broken) = (0, Vec::new());
+    let mut count = 0;
+    let mut broken = Vec::new();
     for page in pages() {
         let path = project().join(&page.name);
         let text = prose(&path);

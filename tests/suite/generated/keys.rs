@@ -71,8 +71,8 @@ impl<'a> Keys<'a> {
 
     fn add_keys(&mut self, table_name: &str, table: &'a Value, value: Option<&toml::Value>) {
         for (key, allowed) in table["properties"].as_object().into_iter().flatten() {
-            let (name, inner) =
-                (format!("{table_name}.{key}"), value.and_then(|value| value.get(key)));
+            let name = format!("{table_name}.{key}");
+            let inner = value.and_then(|value| value.get(key));
             // Beside `kind`, the keys of all kinds are listed without a type.
             let has_type = ["type", "enum", "anyOf", "allOf", "$ref"]
                 .iter()

@@ -73,7 +73,8 @@ fn goals_between(current: &Value, changed: &Value) -> Vec<String> {
                 kinds.iter().map(|kind| seconds(&review["current"][format!("survives_{kind}_s")]));
             of_kinds.fold(f64::INFINITY, f64::min)
         };
-        let (before, after) = (survived(current), survived(changed) / SLACK);
+        let before = survived(current);
+        let after = survived(changed) / SLACK;
         goals.extend(
             (after > before && after.is_finite()).then(|| format!("--survive={goal}{after:.3}s")),
         );
@@ -83,7 +84,8 @@ fn goals_between(current: &Value, changed: &Value) -> Vec<String> {
 
 /// Returns the number of goals.
 fn check(systems: impl IntoIterator<Item = (u64, &'static built_in::BuiltIn)>) -> usize {
-    let (mut goals, mut failures) = (0, Vec::new());
+    let mut goals = 0;
+    let mut failures = Vec::new();
     for (seed, system) in systems {
         let generated = Generated::of_preset(system.text, seed);
         let (_, review) = tune("goals", &generated, &[]);

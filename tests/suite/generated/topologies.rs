@@ -57,7 +57,8 @@ fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
     // different timeouts then match it, and the row is marked.
     let works =
         |rows: &CsvTable| !["restart loop", "stuck down"].contains(&rows.first().text("finding"));
-    let (one, other) = (compared(1).filter(works)?, compared(2)?);
+    let one = compared(1).filter(works)?;
+    let other = compared(2)?;
     let moves = |column| {
         one.rows().zip(other.rows()).map(move |(one, other)| {
             Some((other.number(column)? / one.number(column)? - 1.0).abs())
@@ -137,7 +138,8 @@ fn timeout_in(words: &[String]) -> &str {
 
 /// Splits a command at the spaces outside of single quotes.
 fn shell_words(command: &str) -> Vec<String> {
-    let (mut words, mut is_quoted) = (vec![String::new()], false);
+    let mut words = vec![String::new()];
+    let mut is_quoted = false;
     for character in command.chars() {
         match character {
             '\'' => is_quoted = !is_quoted,

@@ -109,7 +109,8 @@ fn at_least(count: usize, trials: usize, chance: f64) -> f64 {
         return 1.0;
     }
     let exactly = |count: usize| {
-        let (hits, misses) = (count as f64, (trials - count) as f64);
+        let hits = count as f64;
+        let misses = (trials - count) as f64;
         let ways = libm::lgamma(hits + misses + 1.0)
             - libm::lgamma(hits + 1.0)
             - libm::lgamma(misses + 1.0);

@@ -88,8 +88,8 @@ impl Experiment<'_> {
 
 #[test]
 fn failover_times_failed_requests_and_lost_writes_are_within_15_percent() {
-    let (mut table, mut differences) =
-        ("experiment,metric,trials,real,simulated\n".to_owned(), Vec::new());
+    let mut table = "experiment,metric,trials,real,simulated\n".to_owned();
+    let mut differences = Vec::new();
     for (name, preset) in &presets() {
         let has_clients = file(&format!("samples/clients/{name}.csv")).exists();
         let samples =

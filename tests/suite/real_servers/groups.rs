@@ -19,7 +19,8 @@ impl Experiment<'_> {
     /// The duration and the faults of an experiment such as `quarter-pauses20`, whose pauses are
     /// 20 ms apart.
     pub(super) fn repeated_pauses(&self, start: f64) -> Option<[String; 2]> {
-        let (kind, length) = (self.fault.strip_prefix("quarter-")?, self.length_s);
+        let kind = self.fault.strip_prefix("quarter-")?;
+        let length = self.length_s;
         let gap =
             kind.trim_start_matches(char::is_alphabetic).parse::<f64>().expect("milliseconds")
                 / 1000.0;

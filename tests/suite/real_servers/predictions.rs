@@ -65,15 +65,17 @@ impl Scores {
 /// promise, and needs none.
 #[test]
 fn an_experiment_without_samples_has_predictions() {
-    let (stored, mut table) = (stored(), fs::read_to_string(file(FILE)).expect("it exists"));
+    let stored = stored();
+    let mut table = fs::read_to_string(file(FILE)).expect("it exists");
     for (name, preset) in &presets() {
         let measured = experiments(name, preset, samples_of(name));
         for (setting, values) in preset.settings.iter().filter(|(_, values)| values.tune.is_none())
         {
             for text in &values.faults {
                 let (fault, length) = text.split_once(' ').unwrap_or((text, "0"));
-                let (setting, fault, length_s) =
-                    (setting.clone(), fault.to_owned(), length.parse().expect("seconds"));
+                let setting = setting.clone();
+                let fault = fault.to_owned();
+                let length_s = length.parse().expect("seconds");
                 let experiment =
                     Experiment { name, preset, setting, fault, length_s, samples: Vec::new() };
                 let title = experiment.title();

@@ -40,7 +40,8 @@ pub fn for_each_scenario<T: Send>(
         outcomes.lock().expect("panics are caught").insert(seed, result.ok_or(file));
     });
 
-    let (mut results, mut failures) = (Vec::new(), String::new());
+    let mut results = Vec::new();
+    let mut failures = String::new();
     for (seed, outcome) in outcomes.into_inner().expect("panics are caught") {
         match outcome {
             Ok(result) => results.push(result),

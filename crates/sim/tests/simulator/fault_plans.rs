@@ -172,7 +172,8 @@ fn everybody_adds_the_monitors_and_keeps_the_times_of_the_members() {
             };
             starts(&plan).into_iter().map(when).collect::<Vec<_>>()
         };
-        let (mut all, each) = (of("everybody"), of("each"));
+        let mut all = of("everybody");
+        let each = of("each");
         for monitor in ["Node(NodeId(10))", "Node(NodeId(11))"] {
             assert!(
                 all.iter().filter(|(_, target)| target == monitor).count() > 2,
@@ -296,7 +297,8 @@ fn a_partition_may_start_again_before_it_ends() {
             .map(|(time, event)| (time.seconds() / 60.0, matches!(event, FaultEvent::Begin { .. })))
             .collect()
     };
-    let (starts, ends) = (true, false);
+    let starts = true;
+    let ends = false;
     assert_eq!(
         times("20m"),
         [(10.0, starts), (30.0, ends), (30.0, starts), (50.0, ends), (50.0, starts), (70.0, ends)]

@@ -88,7 +88,9 @@ impl Table {
 
 #[test]
 fn the_experiments_of_the_swim_paper_and_the_bounds_of_van_renesse_are_reproduced() {
-    let (mut table, runs, period) = (Table::default(), simulate("swim-2002", &[]), 2.0);
+    let mut table = Table::default();
+    let runs = simulate("swim-2002", &[]);
+    let period = 2.0;
     let [first, majority] = ["detection_first_s_mean", "detection_majority_s_mean"]
         .map(|name| estimate(&runs, name) / period);
     table.near(
@@ -130,7 +132,8 @@ fn the_elections_of_the_raft_thesis_are_reproduced_except_for_the_documented_one
     let mut table = Table::default();
     // Its simulator starts with fresh timers, which is half a heartbeat interval later.
     let in_wan = |changes: &[String]| election_times("raft-wan", changes, 75.0);
-    let (one, two) = (in_wan(&[]), in_wan(&["faults.1={kind='crash',nodes='n4',at='0s'}".into()]));
+    let one = in_wan(&[]);
+    let two = in_wan(&["faults.1={kind='crash',nodes='n4',at='0s'}".into()]);
     table.near("its simulator of a WAN, one of five down: mean", 475.0, mean(&one));
     table.near("the same, p99.9", 1500.0, quantile(&one, 0.999));
     table.near("two of five down: mean", 650.0, mean(&two));
@@ -183,7 +186,8 @@ fn lifeguard_detects_blocked_members_as_fast_as_in_its_table_5() {
     for (name, lifeguard, published) in
         [("SWIM", false, [12.44, 16.96, 12.90]), ("Lifeguard", true, [12.45, 17.90, 12.91])]
     {
-        let (mut first, mut all) = (Vec::new(), Vec::new());
+        let mut first = Vec::new();
+        let mut all = Vec::new();
         for (blocked, length) in
             [4, 16, 28].into_iter().flat_map(|blocked| [(blocked, 16_384), (blocked, 32_768)])
         {
@@ -212,7 +216,8 @@ fn lifeguard_detects_blocked_members_as_fast_as_in_its_table_5() {
 fn detections_by_healthy(run: &RunRecord, blocked: u32) -> Vec<Vec<f64>> {
     let mut by_subject: BTreeMap<_, BTreeMap<_, f64>> = BTreeMap::new();
     for opinion in &run.outcome.wrong_opinions {
-        let (observer, subject) = (opinion.pair.observer.0, opinion.pair.subject.0);
+        let observer = opinion.pair.observer.0;
+        let subject = opinion.pair.subject.0;
         if subject < blocked && observer >= blocked {
             let time = opinion.start.seconds() - f64::from(START) / 1000.0;
             by_subject.entry(subject).or_default().entry(observer).or_insert(time);

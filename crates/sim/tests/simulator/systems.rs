@@ -272,7 +272,8 @@ impl Found {
             })
             .collect();
         let all = times.concat();
-        let (count, replications) = (all.len() as f64, runs.len() as f64);
+        let count = all.len() as f64;
+        let replications = runs.len() as f64;
         let mean = all.iter().sum::<f64>() / count;
         let differences =
             times.iter().map(|times| times.iter().map(|time| time - mean).sum::<f64>());

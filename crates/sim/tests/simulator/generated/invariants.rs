@@ -47,7 +47,8 @@ fn check(seeds: impl IntoIterator<Item = u64>) {
 
 /// Returns whether its messages could be counted.
 fn check_scenario(generated: &Generated) -> bool {
-    let (scenario, run) = (&generated.scenario, simulate(&generated.scenario));
+    let scenario = &generated.scenario;
+    let run = simulate(&generated.scenario);
     assert!(is_plausible(&run, scenario), "a journal would reject this run");
     assert_causes_sum_to_totals(&run);
     assert_each_false_positive_has_a_wrong_opinion(generated, &run);
@@ -76,8 +77,8 @@ fn assert_all_messages_are_counted(generated: &Generated) -> Option<()> {
     let traffic = simulate(&quiet_at_end.scenario).traffic;
     for (kind, name) in traffic.kinds.iter().enumerate() {
         let ends = [&traffic.delivered, &traffic.lost, &traffic.blocked, &traffic.dropped];
-        let (sent, ended) =
-            (traffic.sent[kind], ends.iter().map(|counts| counts[kind]).sum::<u64>());
+        let sent = traffic.sent[kind];
+        let ended = ends.iter().map(|counts| counts[kind]).sum::<u64>();
         assert_eq!(sent, ended, "{name}: {traffic:?}");
     }
     Some(())
@@ -127,8 +128,8 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
 fn assert_each_false_positive_has_a_wrong_opinion(generated: &Generated, run: &RunRecord) {
     let scenario = &generated.scenario;
     if scenario.topology.kind() != "lease" && scenario.warmup == Span::ZERO {
-        let (false_positives, opinions) =
-            (run.outcome.false_positives, run.outcome.wrong_opinions_total());
+        let false_positives = run.outcome.false_positives;
+        let opinions = run.outcome.wrong_opinions_total();
         // A verdict that needs several opinions can come after the node is back, although each of
         // them was right.
         let needs_several = scenario.topology_properties().authority != Authority::FirstObserver;

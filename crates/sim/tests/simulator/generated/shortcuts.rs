@@ -68,8 +68,8 @@ fn compare_exact_shortcuts(seeds: impl IntoIterator<Item = u64>) {
             let without = generated.changed(&["cluster.startup"], "").expect("nothing needs it");
             output = compare_both_ways(&without.scenario, "the fast path");
         }
-        let (counted_messages, wrong_opinions) =
-            (output.counted_messages, output.outcome.wrong_opinions_total());
+        let counted_messages = output.counted_messages;
+        let wrong_opinions = output.outcome.wrong_opinions_total();
         let work = Work {
             counted_messages,
             shared_runs: compare_shared_traffic(generated),
@@ -160,7 +160,8 @@ fn compare_followed_sample(generated: &Generated) -> Option<bool> {
             .changed(&removed, &format!("cluster.nodes = {NODES}\ntopology.follow = '{follow}'"))?;
         Some(simulate(&larger.scenario, 0))
     });
-    let (sample, all) = (sample?, all?);
+    let sample = sample?;
+    let all = all?;
     assert_eq!(format!("{:?}", sample.outcome.crashes), format!("{:?}", all.outcome.crashes));
     let upper_limit = Bounds::from(Estimates::of(&[sample]).get(Metric::FalsePositives)).high;
     let counted = all.outcome.false_positives as f64;

@@ -55,7 +55,8 @@ fn detection_time_of_chens_detector() {
     const LATENCY: f64 = 0.02;
     let mut answers = AnswerTable::new("chen-detection");
     for (seed, (margin, window)) in (8751..).zip([(1.03, 1), (1.03, 4), (0.98, 32)]) {
-        let (detector, latency) = (chen(margin, window), Exponential(LATENCY));
+        let detector = chen(margin, window);
+        let latency = Exponential(LATENCY);
         let crashes =
             Experiment { seed, detector, latency, ..Experiment::default() }.crashes(40, 10.0);
         answers.case(parameters!(margin, window, latency));
@@ -85,7 +86,8 @@ fn detected_after_the_first_change(detector: &str) -> Vec<f64> {
 /// detection time shows which happened: the timeout of 12 s becomes 18 s or 9 s.
 #[test]
 fn the_percentile_detector_changes_its_timeout_by_chance() {
-    let (raised, lowered) = (0.334_538_5, 0.044_216_59);
+    let raised = 0.334_538_5;
+    let lowered = 0.044_216_59;
     let times = detected_after_the_first_change(
         "kind = 'percentile', timeout = '12s', min = '1s', max = '30s', window = '59s', \
          hold = '60s'",

@@ -98,7 +98,8 @@ impl AnswerTable {
     /// Compares a share: `hits` of `count` independent observations. Small counts get exact
     /// binomial limits.
     pub(super) fn share(&mut self, quantity: &str, known: f64, hits: usize, count: usize) {
-        let (all, simulated) = (count as f64, hits as f64 / count as f64);
+        let all = count as f64;
+        let simulated = hits as f64 / count as f64;
         if all * known.min(1.0 - known) >= 25.0 {
             return self.estimate(
                 quantity,
@@ -116,7 +117,8 @@ impl AnswerTable {
     /// whose ranks are four standard errors of a binomial count away.
     pub(super) fn quantile(&mut self, level: f64, known: f64, ascending: &[f64]) {
         let count = ascending.len() as f64;
-        let (rank, allowed) = (count * level, ERRORS * (count * level * (1.0 - level)).sqrt());
+        let rank = count * level;
+        let allowed = ERRORS * (count * level * (1.0 - level)).sqrt();
         let at = |rank: f64| ascending[rank.ceil().clamp(1.0, count) as usize - 1];
         let limits = (at((rank - allowed).floor()), at(rank + allowed + 1.0));
         self.within(
@@ -140,7 +142,8 @@ impl AnswerTable {
         let parts: Vec<(f64, f64)> = runs.iter().map(parts).collect();
         let (above, below) =
             parts.iter().fold((0.0, 0.0), |(a, b), (above, below)| (a + above, b + below));
-        let (value, count) = (above / below, parts.len() as f64);
+        let value = above / below;
+        let count = parts.len() as f64;
         let squares: f64 = parts.iter().map(|(a, b)| (a - value * b) * (a - value * b)).sum();
         let sd = (squares / (count - 1.0)).sqrt() / (below / count);
         self.estimate(quantity, known, value, sd, runs.len());

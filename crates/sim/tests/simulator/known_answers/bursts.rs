@@ -25,7 +25,8 @@ fn timeout_with_bursts_of_loss() {
     for (seed, row) in (5601..).zip(BURSTS) {
         let (good_to_bad, bad_to_good, loss_good, loss_bad, losses, rate, duration) = row;
         let timeout = f64::from(losses) + 0.5;
-        let (detector, latency) = (timeout_detector(timeout), Constant(0.01));
+        let detector = timeout_detector(timeout);
+        let latency = Constant(0.01);
         let bursts = format!(
             "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, \
              loss_good = {loss_good:?}, loss_bad = {loss_bad:?} }}"

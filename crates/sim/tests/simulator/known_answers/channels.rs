@@ -67,7 +67,8 @@ fn detection_time_with_three_channels() {
     for (seed, (interval, timeout, latencies, mean)) in (5801..).zip(DETECTION) {
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, ..Experiment::default() };
-        let (from, to) = (20.0 * interval, 24.0 * interval);
+        let from = 20.0 * interval;
+        let to = 24.0 * interval;
         let channels = channels(latencies.map(|latency| (0.0, latency)), 2);
         let lines = runs(10, 0.0, to + 40.0) + &channels + &crash("each", &between(from, to));
         let times = detection_times(&experiment.run(1000, &lines));

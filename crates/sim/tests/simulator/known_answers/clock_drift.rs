@@ -33,7 +33,8 @@ fn a_fast_clock_sends_more_heartbeats_and_a_slow_monitor_detects_later() {
     let nanos = |seconds: f64| (seconds * 1e9).round();
     let mut answers = AnswerTable::new("clock-drift");
     for (node_drift, monitor_drift) in DRIFTS {
-        let (topology, latency) = (push_aligned(), Constant(LATENCY));
+        let topology = push_aligned();
+        let latency = Constant(LATENCY);
         let experiment = Experiment { topology, latency, ..Experiment::default() };
         let lines =
             runs(1, 0.0, 1020.0) + &clocks(node_drift, monitor_drift) + &crash("n0", &s(CRASH));

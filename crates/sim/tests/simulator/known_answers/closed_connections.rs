@@ -51,7 +51,8 @@ fn a_paused_monitor_detects_closed_connections_when_it_resumes() {
     let guard = "verdict.local_pause_guard = { over = '5s', hold = '20s' }\n";
     let partition = "[[faults]]\nkind = 'partition'\nisolate = 'n0'\nat = '32s'\n";
     for (verdict, fault, known) in [("", "", 5.0), ("", partition, 5.0), (guard, "", 25.0)] {
-        let (detector, latency) = (timeout_detector(60.0), Constant(LATENCY));
+        let detector = timeout_detector(60.0);
+        let latency = Constant(LATENCY);
         let experiment =
             Experiment { seed: 5, interval: 10.0, detector, latency, ..Experiment::default() };
         let pause = "[[faults]]\nkind = 'pause'\nnodes = 'm0'\nat = '25s'\nfor = '10s'\n";

@@ -98,7 +98,8 @@ impl Crashes {
     /// Compares the longest time with a bound that none may exceed. Times are uniform over a
     /// `cycle`, so some must be close to the bound.
     pub(super) fn compare_max(&self, answers: &mut AnswerTable, bound: f64, cycle: f64) {
-        let (longest, count) = (self.longest(), self.times.len());
+        let longest = self.longest();
+        let count = self.times.len();
         // The known answers have seven digits. The distance to the bound is exponential.
         let distance = cycle * libm::log(32_000.0) / count as f64;
         let limits = (longest - 1e-6 * bound, longest + distance);

@@ -62,7 +62,8 @@ pub(super) struct Experiment {
 impl Default for Experiment {
     /// Heartbeats to one monitor every second, without latency or packet loss.
     fn default() -> Experiment {
-        let (topology, detector) = (push(), timeout_detector(3.0));
+        let topology = push();
+        let detector = timeout_detector(3.0);
         Experiment { seed: 1, interval: 1.0, topology, detector, latency: Constant(0.0), loss: 0.0 }
     }
 }

@@ -51,7 +51,8 @@ fn wrong_opinions() {
         let sample =
             experiment.wrong_opinions("", shift + 20.0 * interval, horizon(interval, recurrence));
         answers.case(parameters!(interval, shift, loss, latency));
-        let (rate, accuracy) = (1.0 / recurrence, Some(accuracy));
+        let rate = 1.0 / recurrence;
+        let accuracy = Some(accuracy);
         sample.compare(&mut answers, &Expected { rate, duration, accuracy, ..Expected::default() });
     }
     answers.close();
@@ -109,10 +110,12 @@ fn timeout_with_a_cutoff() {
     let mut answers = AnswerTable::new("freshness-cutoff");
     for (seed, (cutoff, timeout, recurrence, duration, accuracy)) in (8401..).zip(CUTOFF) {
         let detector = format!("{}, cutoff = {}", timeout_detector(timeout), s(cutoff));
-        let (latency, loss) = (Exponential(0.02), 0.01);
+        let latency = Exponential(0.02);
+        let loss = 0.01;
         let experiment = Experiment { seed, detector, latency, loss, ..Experiment::default() };
         answers.case(parameters!(cutoff, timeout, loss, latency));
-        let (rate, accuracy) = (1.0 / recurrence, Some(accuracy));
+        let rate = 1.0 / recurrence;
+        let accuracy = Some(accuracy);
         let expected = Expected { rate, duration, accuracy, ..Expected::default() };
         experiment
             .wrong_opinions("", 20.0, horizon(1.0, recurrence))
@@ -128,7 +131,9 @@ fn timeout_with_a_cutoff() {
 fn the_calculated_interval_meets_the_requirements() {
     const DETECTION: f64 = 5.0;
     const RECURRENCE: f64 = 3600.0;
-    let (interval, loss, latency) = (1.634897, 0.05, Exponential(0.05));
+    let interval = 1.634897;
+    let loss = 0.05;
+    let latency = Exponential(0.05);
     let detector = freshness(interval, DETECTION - interval);
     let experiment =
         Experiment { seed: 8501, interval, detector, latency, loss, ..Experiment::default() };

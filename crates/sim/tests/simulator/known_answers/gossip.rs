@@ -25,7 +25,8 @@ const LATENCY: f64 = 0.01;
 
 fn experiment(seed: u64, topology: &str, latency: f64, loss: f64) -> Experiment {
     let topology = format!("kind = 'gossip', verdict_by = 'first', {topology}");
-    let (detector, latency) = (timeout_detector(TIMEOUT), Constant(latency));
+    let detector = timeout_detector(TIMEOUT);
+    let latency = Constant(latency);
     Experiment { seed, interval: 1.0, topology, detector, latency, loss }
 }
 

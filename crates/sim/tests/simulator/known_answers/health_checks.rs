@@ -43,7 +43,10 @@ impl Counter {
 
     /// The checks at which the status changes, given the checks at which the result changes.
     fn expected_changes(self, flips: &[u64], checks: u64) -> Vec<u64> {
-        let (mut changes, mut failed, mut succeeded, mut fails) = (Vec::new(), 0, 0, false);
+        let mut changes = Vec::new();
+        let mut failed = 0;
+        let mut succeeded = 0;
+        let mut fails = false;
         for check in 0..checks {
             fails ^= flips.binary_search(&check).is_ok();
             let down = changes.len() % 2 == 1;
@@ -89,10 +92,11 @@ impl Periods {
     /// The last period counts although no change ends it. Otherwise long periods would be
     /// underrepresented.
     fn of(changes: &[u64], checks: u64) -> Periods {
-        let (mut periods, mut from) = (Periods::default(), 0);
+        let mut periods = Periods::default();
+        let mut from = 0;
         for (index, change) in changes.iter().map(|change| change + 1).chain([checks]).enumerate() {
-            let (length, ends) =
-                ((change - from) as f64, f64::from(u8::from(index < changes.len())));
+            let length = (change - from) as f64;
+            let ends = f64::from(u8::from(index < changes.len()));
             let Periods { up, falls, down, rises } = &mut periods;
             let (sum, count) = if index % 2 == 0 { (up, falls) } else { (down, rises) };
             (*sum, *count) = (*sum + length, *count + ends);

@@ -116,7 +116,8 @@ fn detection_time_of_the_global_monitor() {
             ..Hierarchy::of(MEMBERS, MEMBERS, intervals)
         };
         let (local, report) = intervals;
-        let (from, to) = (10.0 * local, 14.0 * local);
+        let from = 10.0 * local;
+        let to = 14.0 * local;
         let lines =
             runs(40, 0.0, to + timeout + 20.0 * report) + &crash("each", &between(from, to));
         let records = hierarchy.run(&lines);

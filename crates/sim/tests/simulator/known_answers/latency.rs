@@ -23,7 +23,8 @@ fn wrong_opinions_without_packet_loss() {
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         let distribution = experiment.scenario(1, "").network.default.latency;
         let all_late = |first: f64| {
-            let (mut all, mut sent) = (1.0, interval);
+            let mut all = 1.0;
+            let mut sent = interval;
             while sent < timeout + first {
                 all *= 1.0 - distribution.cdf(timeout + first - sent);
                 sent += interval;
@@ -49,7 +50,8 @@ const WITH_LOSS: [(f64, f64, f64); 2] = [(0.1, 5.5e-05, 11.22334), (0.05, 3.2812
 fn wrong_opinions_with_a_loss_of_5_and_10_percent() {
     let mut answers = AnswerTable::new("latency-packet-loss");
     for &(loss, per_heartbeat, hours) in &WITH_LOSS {
-        let (detector, latency) = (timeout_detector(10.0), LogNormal(0.05, 0.02));
+        let detector = timeout_detector(10.0);
+        let latency = LogNormal(0.05, 0.02);
         let experiment = Experiment {
             seed: 1011,
             interval: 2.0,

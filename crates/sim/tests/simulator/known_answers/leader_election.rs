@@ -18,7 +18,8 @@ fn experiment(
     more: &str,
 ) -> Experiment {
     let topology = format!("kind = 'leader', election_timeout = [{}, {}]{more}", s(min), s(max));
-    let (detector, latency) = (timeout_detector(100.0 * min), Constant(latency));
+    let detector = timeout_detector(100.0 * min);
+    let latency = Constant(latency);
     Experiment { seed, interval, topology, detector, latency, loss: 0.0 }
 }
 
@@ -85,7 +86,8 @@ fn an_isolated_leader_steps_down_after_the_election_timeout() {
     for (seed, (interval, timeout, latency)) in (1351..).zip(CHECK_QUORUM) {
         let experiment =
             experiment(seed, interval, (timeout, 2.0 * timeout), latency, ", check_quorum = true");
-        let (warmup, horizon) = (20.0 * timeout, 20.0 * timeout);
+        let warmup = 20.0 * timeout;
+        let horizon = 20.0 * timeout;
         let mut steps_down = Vec::new();
         // Any of the three nodes may lead.
         for others in ["'n1', 'n2'", "'n0', 'n2'", "'n0', 'n1'"] {
@@ -101,7 +103,8 @@ fn an_isolated_leader_steps_down_after_the_election_timeout() {
         }
         assert!(steps_down.len() > 1200, "one of three leads: {}", steps_down.len());
         answers.case(parameters!(interval, timeout, latency));
-        let (quantity, max) = ("time until the leader steps down (s)", timeout + latency);
+        let quantity = "time until the leader steps down (s)";
+        let max = timeout + latency;
         answers.mean(
             &format!("mean {quantity}"),
             max - interval / 2.0,

@@ -8,7 +8,8 @@ use super::experiment::{
 
 /// The messages that are sent in `horizon` seconds after a warm-up.
 fn sent(topology: String, nodes: u32, interval: f64, warmup: f64, horizon: f64) -> f64 {
-    let (detector, latency) = (misses_detector(3), Constant(0.001));
+    let detector = misses_detector(3);
+    let latency = Constant(0.001);
     let experiment = Experiment { seed: 701, interval, topology, detector, latency, loss: 0.0 };
     experiment.run(nodes, &runs(1, warmup, horizon))[0].sent() as f64
 }
@@ -63,7 +64,8 @@ fn heartbeats_until_the_end_of_a_run() {
 fn every_message_is_delivered_lost_blocked_or_dropped() {
     let capacity = "cluster.capacity = { per_message = '10ms', queue = 12 }\n";
     let topology = format!("{}, acknowledge = true", push_aligned());
-    let (detector, latency) = (misses_detector(3), Constant(0.001));
+    let detector = misses_detector(3);
+    let latency = Constant(0.001);
     let experiment =
         Experiment { seed: 702, interval: 1.0, topology, detector, latency, loss: 0.2 };
     let crashes =

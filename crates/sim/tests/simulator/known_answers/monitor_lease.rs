@@ -21,8 +21,8 @@ fn a_new_monitor_starts_all_timeouts_again() {
         ("exits_after", OUTAGE, 30.0, 0, 40.0),
         ("exits_after", PAUSE, 30.0, 2, 30.0),
     ] {
-        let (topology, detector) =
-            (format!("{}, {key} = '4s'", push_aligned()), timeout_detector(10.0));
+        let topology = format!("{}, {key} = '4s'", push_aligned());
+        let detector = timeout_detector(10.0);
         let faults = crash("n0", &s(20.5))
             + &format!("[[faults]]\n{fault}\nat = '20.5s'\nfor = {}", s(length));
         let latency = super::experiment::Distribution::Constant(0.0);

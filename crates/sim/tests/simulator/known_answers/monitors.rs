@@ -14,7 +14,9 @@ fn quorum_s(run: &RunRecord, quorum: u32) -> f64 {
     let mut steps: Vec<(Time, i32)> =
         wrong.flat_map(|wrong| [(wrong.start, 1), (wrong.end, -1)]).collect();
     steps.sort_unstable();
-    let (mut agreeing, mut since, mut seconds) = (0, Time::ZERO, 0.0);
+    let mut agreeing = 0;
+    let mut since = Time::ZERO;
+    let mut seconds = 0.0;
     for (time, step) in steps {
         if agreeing >= quorum as i32 {
             seconds += (time - since).seconds();
@@ -50,7 +52,8 @@ fn a_quorum_of_monitors_that_probe() {
         let failing = ((1.0f64 + 8.0 * each).sqrt() - 1.0) / 2.0;
         let loss = 1.0 - (1.0 - failing).sqrt();
         let topology = format!("kind = 'pull', monitors = {monitors}, quorum = {quorum}");
-        let (detector, latency) = (timeout_detector(1.5), Constant(0.001));
+        let detector = timeout_detector(1.5);
+        let latency = Constant(0.001);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         answers.case(parameters!(monitors, quorum, each));
         compare_quorum(&mut answers, &experiment, quorum, known);
@@ -75,7 +78,8 @@ fn a_quorum_of_monitors_that_receive_heartbeats() {
     let mut answers = AnswerTable::new("monitors-heartbeats");
     for (seed, (timeout, loss, monitors, quorum, known)) in (201..).zip(HEARTBEATS) {
         let topology = format!("kind = 'centralized', monitors = {monitors}, quorum = {quorum}");
-        let (detector, latency) = (timeout_detector(timeout), Constant(0.001));
+        let detector = timeout_detector(timeout);
+        let latency = Constant(0.001);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         answers.case(parameters!(timeout, loss, monitors, quorum));
         compare_quorum(&mut answers, &experiment, quorum, known);
@@ -110,7 +114,8 @@ fn nodes_are_unmonitored_until_a_standby_takes_over() {
                 latency: Constant(latency),
                 loss: 0.0,
             };
-            let (from, to) = (10.0 * interval, 14.0 * interval);
+            let from = 10.0 * interval;
+            let to = 14.0 * interval;
             let max = latency + takeover_timeout + election_delay;
             let lines =
                 runs(2000, 0.0, to + max + 10.0 * interval) + &crash("m0", &between(from, to));

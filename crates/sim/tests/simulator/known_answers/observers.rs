@@ -26,7 +26,8 @@ fn crashed_members_without_a_live_observer() {
             let topology = format!(
                 "kind = 'peers', observers = {observers}, observer_choice = '{observer_choice}'"
             );
-            let (detector, latency) = (timeout_detector(3.5), Constant(0.001));
+            let detector = timeout_detector(3.5);
+            let latency = Constant(0.001);
             let experiment =
                 Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 };
             let lines =

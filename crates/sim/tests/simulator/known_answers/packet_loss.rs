@@ -73,7 +73,8 @@ fn timeout_with_constant_latency() {
             Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let sample = experiment.wrong_opinions("", timeout + 20.0 * interval, 300.0 / rate);
         answers.case(parameters!(interval, timeout, loss, silence));
-        let (duration_sd, accuracy) = (Some(sd), Some(accuracy));
+        let duration_sd = Some(sd);
+        let accuracy = Some(accuracy);
         sample.compare(&mut answers, &Expected { rate, duration, duration_sd, accuracy });
         sample.compare_good_periods(&mut answers, good[0], good[1], good[2]);
     }
@@ -135,7 +136,8 @@ fn misses_counted_by_ticks() {
         // Heartbeats are sent at multiples of the interval and arrive one latency later.
         let phase = s(LATENCY + tick_after);
         let detector = format!("{}, count_by = 'ticks', phase = {phase}", misses_detector(misses));
-        let (topology, latency) = (push_aligned(), Constant(LATENCY));
+        let topology = push_aligned();
+        let latency = Constant(LATENCY);
         let experiment = Experiment { seed, interval, topology, detector, latency, loss };
         answers.case(parameters!(interval, misses, loss, tick_after));
         let expected = Expected { rate, duration, duration_sd: Some(sd), accuracy: None };

@@ -31,7 +31,8 @@ impl Mesh {
         (at, length): (f64, f64),
     ) -> Vec<RunRecord> {
         let topology = format!("kind = 'peers', observers = 'all'{topology}");
-        let (detector, latency) = (timeout_detector(self.timeout), Constant(self.latency));
+        let detector = timeout_detector(self.timeout);
+        let latency = Constant(self.latency);
         let experiment =
             Experiment { seed, interval: self.interval, topology, detector, latency, loss: 0.0 };
         let mut end = 0;
@@ -156,7 +157,8 @@ fn both_sides_act_without_quorum_and_only_the_majority_with_it() {
     let declared = 10.0 + FIVE.latency + FIVE.timeout + NANOSECOND;
     let trusted_again = 31.0 + FIVE.latency;
     // With a quorum, the nodes of a side first exchange their votes.
-    let (alone, with_quorum) = (trusted_again - declared, trusted_again - declared - FIVE.latency);
+    let alone = trusted_again - declared;
+    let with_quorum = trusted_again - declared - FIVE.latency;
     for (quorum, false_downtime, split_brain) in
         [("", 5.0 * alone, alone), (", quorum = 3", 2.0 * with_quorum, 0.0)]
     {

@@ -10,7 +10,8 @@ use super::wrong_opinions::corrected_durations;
 
 /// Heartbeats to one monitor, each node with its own phase.
 fn heartbeats(seed: u64, interval: f64, timeout: f64, more: &str) -> Experiment {
-    let (topology, detector) = (format!("{}{more}", push()), timeout_detector(timeout));
+    let topology = format!("{}{more}", push());
+    let detector = timeout_detector(timeout);
     Experiment { seed, interval, topology, detector, latency: Constant(0.01), loss: 0.0 }
 }
 
@@ -50,7 +51,8 @@ fn single_pauses_of_nodes() {
         for (catch_up, (share, duration)) in
             [("none", skipped), ("one", sent_on_resume), ("all", sent_on_resume)]
         {
-            let (from, to) = (10.0 * interval, 14.0 * interval);
+            let from = 10.0 * interval;
+            let to = 14.0 * interval;
             let lines = runs(replications, 0.0, to + rest + timeout)
                 + &paused_nodes("each", pause)
                 + &format!("at = {}", between(from, to));

@@ -66,7 +66,8 @@ fn checks_aligned_with_heartbeats() {
         {
             let check = format!("check = {{ every = {}, phase = {} }}", s(every), s(phase));
             let detector = format!("{}, {check}", timeout_detector(configured));
-            let (topology, latency) = (push_aligned(), Constant(latency));
+            let topology = push_aligned();
+            let latency = Constant(latency);
             let experiment =
                 Experiment { interval, topology, detector, latency, ..Experiment::default() };
             // The crashes are spread evenly over the interval after the tenth heartbeat.

@@ -21,7 +21,8 @@ const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
 fn probes_at_a_fixed_rate() {
     let mut answers = AnswerTable::new("probes");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (601..).zip(FIXED_RATE) {
-        let (topology, detector) = (pull(probe_timeout), misses_detector(misses));
+        let topology = pull(probe_timeout);
+        let detector = misses_detector(misses);
         let latency = Constant(latency);
         let experiment = Experiment { seed, interval, topology, detector, latency, loss: 0.0 };
         let crashes = experiment.crashes(10, f64::from(misses + 3) * interval);
@@ -49,7 +50,8 @@ fn probes_with_a_fixed_delay() {
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (651..).zip(FIXED_DELAY) {
         let cycle = interval + 2.0 * latency;
         let topology = format!("{}, schedule = 'fixed-delay'", pull(probe_timeout));
-        let (detector, latency) = (misses_detector(misses), Constant(latency));
+        let detector = misses_detector(misses);
+        let latency = Constant(latency);
         let experiment = Experiment { seed, interval, topology, detector, latency, loss: 0.0 };
         let wait = f64::from(misses + 3) * (interval + probe_timeout);
         let crashes = experiment.crashes_by_cycle(10, cycle, wait);
@@ -81,7 +83,8 @@ fn wrong_opinions_of_probes_with_packet_loss() {
             row;
         let latency = Exponential(mean_latency);
         let sample = |seed, misses, horizon| {
-            let (topology, detector) = (pull(probe_timeout), misses_detector(misses));
+            let topology = pull(probe_timeout);
+            let detector = misses_detector(misses);
             let experiment = Experiment { seed, interval, topology, detector, latency, loss };
             experiment.wrong_opinions("", 20.0 * interval, horizon)
         };

@@ -23,8 +23,9 @@ impl Queue {
 fn queue(seed: u64, topology: &str, service: f64, queue: u32) -> Queue {
     let capacity =
         format!("cluster.capacity = {{ per_message = {}, queue = {queue} }}", s(service));
-    let (topology, detector, latency) =
-        (topology.to_owned(), timeout_detector(1.9), Constant(0.001));
+    let topology = topology.to_owned();
+    let detector = timeout_detector(1.9);
+    let latency = Constant(0.001);
     Queue {
         experiment: Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 },
         capacity,
@@ -159,7 +160,8 @@ fn number_of_nodes_that_saturates_a_monitor() {
         monitor.experiment.interval = interval;
         for (nodes, known) in [(saturating, 0.0), (saturating + saturating / 10, 1.0 / 11.0)] {
             let run = monitor.run(nodes, &runs(1, 20.0 * interval, 20.0 * interval)).remove(0);
-            let (share, allowed) = (share_dropped(&run), 1.0 / run.sent() as f64);
+            let share = share_dropped(&run);
+            let allowed = 1.0 / run.sent() as f64;
             answers.case(parameters!(per_message_ms, interval, nodes));
             let limits = (share - allowed, share + allowed);
             answers.within(

@@ -26,7 +26,8 @@ fn runs_shorter_than_a_good_period() {
     let mut answers = AnswerTable::new("short-runs");
     for (seed, (interval, timeout, loss, horizon, known)) in (8801..).zip(SHORT) {
         let [recurrence, duration, good, accuracy] = known;
-        let (detector, latency) = (timeout_detector(timeout), Constant(0.1));
+        let detector = timeout_detector(timeout);
+        let latency = Constant(0.1);
         let experiment =
             Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let records = experiment.run(2000, &runs(40, 20.0 * interval, horizon));

@@ -57,7 +57,8 @@ impl Group {
              lifeguard = false, gossip_interval = '0s', push_pull_interval = '0s'",
             s(interval / 2.0)
         );
-        let (detector, latency) = (String::new(), Constant(0.0001));
+        let detector = String::new();
+        let latency = Constant(0.0001);
         Experiment { seed, interval, topology, detector, latency, loss }
             .run(self.members as u32, lines)
     }
@@ -250,7 +251,8 @@ fn messages_after_a_crash() {
         let group = Group { seed, members, indirect_probes, aligned: true, ..Group::default() };
         let records = group.run(&(runs(RUNS, 0.95, 1.0) + &crash("random:1", &s(0.95))));
         let sent: Vec<f64> = records.iter().map(|run| run.sent() as f64).collect();
-        let (others, failed_probe) = ((members - 1) as f64, f64::from(1 + 2 * indirect_probes));
+        let others = (members - 1) as f64;
+        let failed_probe = f64::from(1 + 2 * indirect_probes);
         let sd = (failed_probe - 2.0).abs() * (1.0 - 1.0 / others).sqrt();
         answers.case(parameters!(members, indirect_probes));
         answers.mean(

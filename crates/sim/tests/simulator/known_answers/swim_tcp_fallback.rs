@@ -33,7 +33,8 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
              indirect_probes = {indirect_probes}, suspicion_mult = 0, lifeguard = false, \
              gossip_interval = '0s', push_pull_interval = '0s'{fallback}"
         );
-        let (detector, latency) = (String::new(), Constant(0.001));
+        let detector = String::new();
+        let latency = Constant(0.001);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         let records = experiment.run(MEMBERS, &runs(RUNS, 0.0, 1.0));
         let reported_by_others = records

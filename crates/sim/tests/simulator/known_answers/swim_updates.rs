@@ -15,8 +15,8 @@ const BARE: &str = "order = 'random', phase = 'aligned', suspicion_mult = 0, lif
 
 /// `kind = "swim"` with more keys.
 fn experiment(seed: u64, interval: f64, topology: &str, latency: Distribution) -> Experiment {
-    let (topology, detector) =
-        (format!("kind = 'swim', verdict_by = 'first'{topology}"), String::new());
+    let topology = format!("kind = 'swim', verdict_by = 'first'{topology}");
+    let detector = String::new();
     Experiment { seed, interval, topology, detector, latency, loss: 0.0 }
 }
 
@@ -73,7 +73,8 @@ fn updates_in_gossip_messages() {
             25 * fanout
         );
         let experiment = experiment(seed, INTERVAL, &topology, Constant(0.001));
-        let (crash, end) = (INTERVAL / 2.0, 16.0 * INTERVAL);
+        let crash = INTERVAL / 2.0;
+        let end = 16.0 * INTERVAL;
         let found = Verdicts::of(&experiment, members, replications, crash, end);
         let others = members - 1;
         let share = |count: usize| count as f64 / others as f64;

@@ -108,8 +108,9 @@ fn the_use_of_connections_decides_when_an_outage_ends() {
         ("reconnect_after = '5s'\nconnect_timeout = '8600ms'", LONG, 24.63, no_slot),
         ("connection = 'per-request'", LONG, 25.03, no_slot),
     ] {
-        let (topology, detector, latency) =
-            (push_aligned(), timeout_detector(1.5), Constant(LATENCY));
+        let topology = push_aligned();
+        let detector = timeout_detector(1.5);
+        let latency = Constant(LATENCY);
         let mut lines = runs(1, 0.0, 60.0) + "network.transport = 'tcp'\n";
         lines.extend(keys.lines().map(|key| format!("network.{key}\n")));
         lines += &format!("[[faults]]\nkind = 'partition'\nisolate = 'n0'\nat = '10.5s'\n{outage}");
@@ -128,7 +129,9 @@ fn the_use_of_connections_decides_when_an_outage_ends() {
 /// eight slots of that length.
 #[test]
 fn long_retransmissions_are_late_by_a_random_time() {
-    let (topology, detector, latency) = (push_aligned(), timeout_detector(1.5), Constant(LATENCY));
+    let topology = push_aligned();
+    let detector = timeout_detector(1.5);
+    let latency = Constant(LATENCY);
     let outage = "network.transport = 'tcp'\n\
         faults = [{ kind = 'partition', isolate = 'm0', at = '10.5s', for = '40s' }]\n";
     let experiment = Experiment { topology, detector, latency, ..Experiment::default() };
@@ -150,7 +153,8 @@ fn long_retransmissions_are_late_by_a_random_time() {
 #[test]
 fn lost_acknowledgements_delay_later_heartbeats() {
     const LOSS: f64 = 0.2;
-    let (detector, latency) = (timeout_detector(1.1), Constant(LATENCY));
+    let detector = timeout_detector(1.1);
+    let latency = Constant(LATENCY);
     let links = format!("network.links = [{{ from = 'm0', to = 'all', loss = {LOSS} }}]\n");
     let experiment =
         Experiment { seed: 5951, interval: 1.0, detector, latency, ..Experiment::default() };
@@ -189,7 +193,8 @@ fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
             ("tcp", tcp(rto), resent, lateness, 120.0),
             ("udp", String::new(), next, 0.0, 120.0 - (next - 11.0)),
         ] {
-            let (topology, detector) = (push_aligned(), timeout_detector(TIMEOUT));
+            let topology = push_aligned();
+            let detector = timeout_detector(TIMEOUT);
             let latency = Constant(LATENCY);
             let experiment = Experiment { topology, detector, latency, ..Experiment::default() };
             let partition = format!(

@@ -169,7 +169,8 @@ fn rare_wrong_opinions() {
     let mut answers = AnswerTable::new("theory-rare");
     for (loss, per_heartbeat) in PACKET_LOSS {
         let latency = Toml("{ kind = 'log-normal', mean = '50ms', deviation = '20ms' }");
-        let (interval, detector) = (2.0, timeout_detector(10.0));
+        let interval = 2.0;
+        let detector = timeout_detector(10.0);
         let experiment = Experiment { interval, detector, latency, loss, ..Experiment::default() };
         compare_rare(
             &mut answers,

@@ -117,7 +117,10 @@ fn packet_loss() {
 #[ignore = "long: run by .ci/all"]
 fn heartbeats_that_overtake_one_another() {
     let mut answers = AnswerTable::new("timeout-late-heartbeats");
-    let (seed, interval, timeout, latency) = (1104, 1.0, 5.0, Exponential(1.0));
+    let seed = 1104;
+    let interval = 1.0;
+    let timeout = 5.0;
+    let latency = Exponential(1.0);
     let detector = timeout_detector(timeout);
     let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
     let crashes = experiment.crashes(60, timeout + 100.0 * interval);

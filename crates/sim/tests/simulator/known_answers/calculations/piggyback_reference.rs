@@ -31,7 +31,8 @@ impl Piggyback {
     /// member dead, and until all have.
     pub(crate) fn rounds(&self, random: &mut SplitMix) -> [f64; 2] {
         let mut knows = vec![false; self.members];
-        let (mut since_first, mut until_half) = (0.0, None);
+        let mut since_first = 0.0;
+        let mut until_half = None;
         loop {
             let count = knows.iter().filter(|knows| **knows).count();
             if 2 * count >= self.members {

@@ -76,7 +76,8 @@ impl PushRounds {
     /// left out.
     pub(crate) fn rounds_until(&self, start: &[f64], enough: usize) -> (f64, f64) {
         let steps = self.steps();
-        let (mut means, mut squares) = (vec![0.0; steps.len()], vec![0.0; steps.len()]);
+        let mut means = vec![0.0; steps.len()];
+        let mut squares = vec![0.0; steps.len()];
         for informed in (1..enough).rev() {
             let step = &steps[informed];
             let next = |values: &[f64]| -> f64 {

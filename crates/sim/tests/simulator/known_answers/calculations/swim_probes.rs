@@ -44,7 +44,9 @@ impl FirstProbe {
     /// If all members probe at the same time: mean and standard deviation of the number of rounds
     /// until the crashed member is probed, and the probability of the first round.
     pub(crate) fn rounds(&self) -> (f64, f64, f64) {
-        let (mut mean, mut square, mut rounds) = (0.0, 0.0, 0);
+        let mut mean = 0.0;
+        let mut square = 0.0;
+        let mut rounds = 0;
         loop {
             let not_probed = power(self.missed(rounds), self.probers);
             if not_probed < 1e-20 {
@@ -60,23 +62,29 @@ impl FirstProbe {
     /// With random phases: the probability that it has not been probed by this time. In j + x
     /// intervals each member has probed j times, and once more with probability x.
     pub(crate) fn not_probed(&self, time: f64) -> f64 {
-        let (whole, part) = (time.max(0.0).floor(), time.max(0.0).fract());
-        let (now, next) = (self.missed(whole as usize), self.missed(whole as usize + 1));
+        let whole = time.max(0.0).floor();
+        let part = time.max(0.0).fract();
+        let now = self.missed(whole as usize);
+        let next = self.missed(whole as usize + 1);
         power((1.0 - part) * now + part * next, self.probers)
     }
 
     /// With random phases: mean and standard deviation of the time to the first probe. Within an
     /// interval, the probability of one prober is linear in time, so its powers can be integrated.
     pub(crate) fn wait(&self) -> (f64, f64) {
-        let (mut mean, mut square, mut interval) = (0.0, 0.0, 0);
+        let mut mean = 0.0;
+        let mut square = 0.0;
+        let mut interval = 0;
         loop {
-            let (now, next) = (self.missed(interval), self.missed(interval + 1));
+            let now = self.missed(interval);
+            let next = self.missed(interval + 1);
             if power(now, self.probers) < 1e-20 {
                 return (mean, (square - mean * mean).sqrt());
             }
             let integral =
                 |exponent: usize| (power(now, exponent) - power(next, exponent)) / exponent as f64;
-            let (first, second) = (integral(self.probers + 1), integral(self.probers + 2));
+            let first = integral(self.probers + 1);
+            let second = integral(self.probers + 2);
             let change = now - next;
             mean += first / change;
             square += 2.0
@@ -92,7 +100,8 @@ impl FirstProbe {
         while self.missed(interval + 1) > missed {
             interval += 1;
         }
-        let (now, next) = (self.missed(interval), self.missed(interval + 1));
+        let now = self.missed(interval);
+        let next = self.missed(interval + 1);
         interval as f64 + (now - missed) / (now - next)
     }
 }
@@ -109,13 +118,15 @@ pub(crate) fn false_suspicion(loss: f64, indirect_probes: u32) -> f64 {
 /// ack; if either is lost, up to four messages for each indirect probe, each of which is sent if
 /// the one before has arrived.
 pub(crate) fn messages(loss: f64, indirect_probes: u32) -> (f64, f64) {
-    let (arrives, indirect_probes) = (1.0 - loss, f64::from(indirect_probes));
+    let arrives = 1.0 - loss;
+    let indirect_probes = f64::from(indirect_probes);
     // The probabilities that an indirect probe takes at least 1, 2, 3, 4 messages.
     let at_least = [0, 1, 2, 3].map(|lost| power(arrives, lost));
     let mean: f64 = at_least.iter().sum();
     let square: f64 =
         at_least.iter().zip([1.0, 3.0, 5.0, 7.0]).map(|(share, step)| share * step).sum();
-    let (all, variance) = (indirect_probes * mean, indirect_probes * (square - mean * mean));
+    let all = indirect_probes * mean;
+    let variance = indirect_probes * (square - mean * mean);
     // The ping is lost, the ack is lost, neither.
     let cases = [
         (loss, 1.0 + all, variance),
