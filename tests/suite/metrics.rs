@@ -188,11 +188,29 @@ fn time_without_an_observer_does_not_lower_the_rate_of_false_positives() {
 
 #[test]
 fn with_a_quorum_only_its_verdicts_are_false_positives() {
-    for (groups, quorum, false_positives, wrong_opinions) in [
-        ("['n0..n6','n7..n9']", 1, 10.0, 42.0),
-        ("['n0..n6','n7..n9']", 5, 3.0, 42.0),
-        ("['n0','n1']", 2, 0.0, 2.0),
-    ] {
+    struct Case {
+        groups: &'static str,
+        quorum: u32,
+        false_positives: f64,
+        wrong_opinions: f64,
+    }
+
+    let cases = [
+        Case {
+            groups: "['n0..n6','n7..n9']",
+            quorum: 1,
+            false_positives: 10.0,
+            wrong_opinions: 42.0,
+        },
+        Case {
+            groups: "['n0..n6','n7..n9']",
+            quorum: 5,
+            false_positives: 3.0,
+            wrong_opinions: 42.0,
+        },
+        Case { groups: "['n0','n1']", quorum: 2, false_positives: 0.0, wrong_opinions: 2.0 },
+    ];
+    for Case { groups, quorum, false_positives, wrong_opinions } in cases {
         assert_values(
             &[
                 &format!("topology={{kind='peers',observers='all',quorum={quorum}}}"),

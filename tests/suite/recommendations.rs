@@ -8,41 +8,127 @@ use serde_json::Value;
 use crate::library::summary_with;
 use crate::program::hbsim;
 
-/// A system, its nodes, its conditions, and the seconds within which a crash must be detected. Then
-/// the changes that `tune` recommends.
-const QUESTIONS: [(&str, u32, &str, f64, &str); 25] = [
-    ("kafka-consumer", 100, "zone", 40.0, "session.timeout.ms=38s"),
-    ("kafka-consumer", 30, "zone", 60.0, KEEP),
-    ("kafka-consumer", 30, "rack", 15.0, "session.timeout.ms=14s"),
-    ("kubernetes-node", 100, "zone", 60.0, KEEP),
-    ("kubernetes-liveness", 20, "zone", 60.0, KEEP),
-    ("kubernetes-liveness", 20, "busy", 30.0, "periodSeconds=5s failureThreshold=4"),
-    ("kafka-broker-kraft", 6, "zone", 15.0, KEEP),
-    ("elasticsearch", 12, "zone", 45.0, KEEP),
-    ("etcd-raft", 3, "rack", 5.0, KEEP),
-    ("etcd-raft", 5, "wan", 5.0, KEEP),
-    ("hdfs-datanode", 200, "rack", 600.0, "dfs.namenode.heartbeat.recheck-interval=180s"),
-    ("haproxy", 10, "rack", 10.0, "inter=1s fall=4"),
-    ("consul-check", 30, "zone", 60.0, KEEP),
-    ("aws-target", 12, "zone", 60.0, "HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=2"),
-    ("docker-swarm", 20, "rack", 30.0, KEEP),
-    ("memberlist-lan", 50, "rack", 30.0, KEEP),
-    ("ceph-osd", 36, "rack", 30.0, KEEP),
-    ("zookeeper-session", 20, "rack", 40.0, KEEP),
-    ("zookeeper-session", 20, "wan", 20.0, "sessionTimeout=17s"),
-    ("redis-sentinel", 3, "zone", 15.0, "down-after-milliseconds=13s"),
-    ("redis-sentinel", 6, "busy", 5.0, "down-after-milliseconds=3.6s"),
-    ("mongodb", 3, "zone", 15.0, KEEP),
-    ("cassandra", 6, "wan", 18.0, "phi_convict_threshold=6"),
-    ("bfd", 8, "rack", 1.0, KEEP),
-    ("akka-cluster", 9, "zone", 20.0, KEEP),
+#[derive(Clone, Copy)]
+struct Question {
+    system: &'static str,
+    nodes: u32,
+    conditions: &'static str,
+    /// The seconds within which a crash must be detected.
+    limit: f64,
+    /// The changes that `tune` recommends.
+    expected: &'static str,
+}
+
+#[rustfmt::skip]
+const QUESTIONS: [Question; 25] = [
+    Question {
+        system: "kafka-consumer", nodes: 100, conditions: "zone", limit: 40.0,
+        expected: "session.timeout.ms=38s",
+    },
+    Question {
+        system: "kafka-consumer", nodes: 30, conditions: "zone", limit: 60.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "kafka-consumer", nodes: 30, conditions: "rack", limit: 15.0,
+        expected: "session.timeout.ms=14s",
+    },
+    Question {
+        system: "kubernetes-node", nodes: 100, conditions: "zone", limit: 60.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "kubernetes-liveness", nodes: 20, conditions: "zone", limit: 60.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "kubernetes-liveness", nodes: 20, conditions: "busy", limit: 30.0,
+        expected: "periodSeconds=5s failureThreshold=4",
+    },
+    Question {
+        system: "kafka-broker-kraft", nodes: 6, conditions: "zone", limit: 15.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "elasticsearch", nodes: 12, conditions: "zone", limit: 45.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "etcd-raft", nodes: 3, conditions: "rack", limit: 5.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "etcd-raft", nodes: 5, conditions: "wan", limit: 5.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "hdfs-datanode", nodes: 200, conditions: "rack", limit: 600.0,
+        expected: "dfs.namenode.heartbeat.recheck-interval=180s",
+    },
+    Question {
+        system: "haproxy", nodes: 10, conditions: "rack", limit: 10.0,
+        expected: "inter=1s fall=4",
+    },
+    Question {
+        system: "consul-check", nodes: 30, conditions: "zone", limit: 60.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "aws-target", nodes: 12, conditions: "zone", limit: 60.0,
+        expected: "HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=2",
+    },
+    Question {
+        system: "docker-swarm", nodes: 20, conditions: "rack", limit: 30.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "memberlist-lan", nodes: 50, conditions: "rack", limit: 30.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "ceph-osd", nodes: 36, conditions: "rack", limit: 30.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "zookeeper-session", nodes: 20, conditions: "rack", limit: 40.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "zookeeper-session", nodes: 20, conditions: "wan", limit: 20.0,
+        expected: "sessionTimeout=17s",
+    },
+    Question {
+        system: "redis-sentinel", nodes: 3, conditions: "zone", limit: 15.0,
+        expected: "down-after-milliseconds=13s",
+    },
+    Question {
+        system: "redis-sentinel", nodes: 6, conditions: "busy", limit: 5.0,
+        expected: "down-after-milliseconds=3.6s",
+    },
+    Question {
+        system: "mongodb", nodes: 3, conditions: "zone", limit: 15.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "cassandra", nodes: 6, conditions: "wan", limit: 18.0,
+        expected: "phi_convict_threshold=6",
+    },
+    Question {
+        system: "bfd", nodes: 8, conditions: "rack", limit: 1.0,
+        expected: KEEP,
+    },
+    Question {
+        system: "akka-cluster", nodes: 9, conditions: "zone", limit: 20.0,
+        expected: KEEP,
+    },
 ];
 const KEEP: &str = "";
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn answers_to_operators_change_only_what_misses_a_goal_and_hold_in_plain_runs() {
-    for (system, nodes, conditions, limit, expected) in slice(8, QUESTIONS) {
+    for row in slice(8, QUESTIONS) {
+        let Question { system, nodes, conditions, limit, expected } = row;
         let cluster = format!("{system} --nodes {nodes} --in {conditions}");
         let command = format!("tune {cluster} --detect {limit}s --format json");
         let output = hbsim(&Vec::from_iter(command.split(' ')));

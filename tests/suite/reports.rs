@@ -176,7 +176,8 @@ fn report_of_a_comparison_under_conditions() {
     report_of(&folder, &compare);
     // The results can be replaced, but not if a file of the user is among them.
     report_of(&folder, &compare);
-    let (out, mine) = (folder.join("out"), folder.join("out/mine.txt"));
+    let out = folder.join("out");
+    let mine = folder.join("out/mine.txt");
     fs::write(&mine, "mine").expect("the file can be written");
     let output = hbsim(&[&compare[..], &["--quiet", "--replace", "--out", utf8(&out)]].concat());
     assert!(output.code == Some(3) && output.stderr.contains("mine.txt"), "{}", output.stderr);

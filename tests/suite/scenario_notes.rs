@@ -249,23 +249,62 @@ fn lifeguard_keeps_starved_nodes_from_evicting_healthy_ones() {
 #[test]
 fn connections_survive_what_their_rules_allow() {
     const STALL: &str = "kind='pause',scope='application'";
-    for (preset, change, fault, seconds, share) in [
+    struct Case {
+        preset: &'static str,
+        change: &'static str,
+        fault: &'static str,
+        seconds: f64,
+        share: f64,
+    }
+
+    let cases = [
         // A reply after the probe_timeout of 1 s counts. So the ping must come in the first 10 s of
         // the fault.
-        ("websocket", "seed=1", STALL, 19.0, 0.0),
-        ("websocket", "seed=1", STALL, 30.0, 0.5),
-        ("redis-cluster", "seed=1", STALL, 14.0, 0.0),
-        ("redis-cluster", "seed=1", STALL, 19.0, 1.0),
-        ("redis-cluster", "cluster.heartbeats_by=process", STALL, 19.0, 0.0),
-        ("grpc-keepalive", "seed=1", STALL, 400.0, 0.0),
-        ("worker-ttl", "seed=1", STALL, 46.0, 1.0),
-        ("worker-ttl", "cluster.heartbeats_by=process", STALL, 46.0, 0.0),
+        Case { preset: "websocket", change: "seed=1", fault: STALL, seconds: 19.0, share: 0.0 },
+        Case { preset: "websocket", change: "seed=1", fault: STALL, seconds: 30.0, share: 0.5 },
+        Case { preset: "redis-cluster", change: "seed=1", fault: STALL, seconds: 14.0, share: 0.0 },
+        Case { preset: "redis-cluster", change: "seed=1", fault: STALL, seconds: 19.0, share: 1.0 },
+        Case {
+            preset: "redis-cluster",
+            change: "cluster.heartbeats_by=process",
+            fault: STALL,
+            seconds: 19.0,
+            share: 0.0,
+        },
+        Case {
+            preset: "grpc-keepalive",
+            change: "seed=1",
+            fault: STALL,
+            seconds: 400.0,
+            share: 0.0,
+        },
+        Case { preset: "worker-ttl", change: "seed=1", fault: STALL, seconds: 46.0, share: 1.0 },
+        Case {
+            preset: "worker-ttl",
+            change: "cluster.heartbeats_by=process",
+            fault: STALL,
+            seconds: 46.0,
+            share: 0.0,
+        },
         // After a stall, pika reads first. After a pause, 80 to 110 s without a message can hold
         // two checks 65 s apart.
-        ("rabbitmq", "seed=1", STALL, 80.0, 0.0),
-        ("rabbitmq", "seed=1", "kind='pause'", 80.0, 30.0 / 65.0),
-        ("rabbitmq", "topology.on_resume=messages", "kind='pause'", 80.0, 0.0),
-    ] {
+        Case { preset: "rabbitmq", change: "seed=1", fault: STALL, seconds: 80.0, share: 0.0 },
+        Case {
+            preset: "rabbitmq",
+            change: "seed=1",
+            fault: "kind='pause'",
+            seconds: 80.0,
+            share: 30.0 / 65.0,
+        },
+        Case {
+            preset: "rabbitmq",
+            change: "topology.on_resume=messages",
+            fault: "kind='pause'",
+            seconds: 80.0,
+            share: 0.0,
+        },
+    ];
+    for Case { preset, change, fault, seconds, share } in cases {
         const RUNS: u32 = 400;
         let built_in = built_in::find(preset).expect("a preset");
         let mut document = Document::parse(preset, built_in.text).expect("it is TOML");

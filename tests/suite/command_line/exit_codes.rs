@@ -10,52 +10,133 @@ fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
     // Each run has five crashes. Detecting one takes 10.1 s to 15.1 s, 12.6 s on average.
     let faults =
         "faults=[{ kind = \"crash\", nodes = \"random:5\", at = { between = [\"2m\", \"25m\"] } }]";
-    for (metric, limit, replications, code, words) in [
-        ("detection_s_p99", "below = \"20s\"", "100", 0, "✓ detection_s_p99 below 20 s 15.0"),
-        ("detection_s_p99", "below = \"14s\"", "100", 1, "✗ detection_s_p99 below 14 s"),
-        (
-            "detection_s_mean",
-            "above = 5, below = 20",
-            "20",
-            0,
-            "✓ detection_s_mean above 5 s and below 20 s",
-        ),
+    struct Case {
+        metric: &'static str,
+        limit: &'static str,
+        replications: &'static str,
+        code: i32,
+        words: &'static str,
+    }
+
+    let cases = [
+        Case {
+            metric: "detection_s_p99",
+            limit: "below = \"20s\"",
+            replications: "100",
+            code: 0,
+            words: "✓ detection_s_p99 below 20 s 15.0",
+        },
+        Case {
+            metric: "detection_s_p99",
+            limit: "below = \"14s\"",
+            replications: "100",
+            code: 1,
+            words: "✗ detection_s_p99 below 14 s",
+        },
+        Case {
+            metric: "detection_s_mean",
+            limit: "above = 5, below = 20",
+            replications: "20",
+            code: 0,
+            words: "✓ detection_s_mean above 5 s and below 20 s",
+        },
         // The estimate meets these two, but its interval does not.
-        ("detection_s_mean", "below = \"12700ms\"", "4", 1, "interval contains the limit"),
-        ("detection_s_mean", "above = \"12400ms\"", "4", 1, "interval contains the limit"),
+        Case {
+            metric: "detection_s_mean",
+            limit: "below = \"12700ms\"",
+            replications: "4",
+            code: 1,
+            words: "interval contains the limit",
+        },
+        Case {
+            metric: "detection_s_mean",
+            limit: "above = \"12400ms\"",
+            replications: "4",
+            code: 1,
+            words: "interval contains the limit",
+        },
         // One run gives no interval for a mean. A count needs none.
-        ("detection_s_mean", "below = \"1h\"", "1", 1, "one run gives no interval"),
-        ("crashes", "above = 4, below = 6", "1", 0, "below 6 5"),
+        Case {
+            metric: "detection_s_mean",
+            limit: "below = \"1h\"",
+            replications: "1",
+            code: 1,
+            words: "one run gives no interval",
+        },
+        Case {
+            metric: "crashes",
+            limit: "above = 4, below = 6",
+            replications: "1",
+            code: 0,
+            words: "below 6 5",
+        },
         // If nothing was seen, the upper limit of the rate counts.
-        ("false_positives_per_node_day", "below = 1e-9", "2", 1, " 0 (0–1."),
-        ("false_positives_per_node_day", "below = 10", "2", 0, "below 10 0 (0–1."),
-        ("wrong_opinions", "below = 2", "2", 1, "below 2 in all runs 0 (0–2.996)"),
-        ("wrong_opinion_recurrence_s_mean", "above = \"1h\"", "2", 0, "–∞)"),
-        (
-            "good_period_s_mean",
-            "below = \"10000h\"",
-            "2",
-            1,
-            "there is no upper limit: simulate longer",
-        ),
+        Case {
+            metric: "false_positives_per_node_day",
+            limit: "below = 1e-9",
+            replications: "2",
+            code: 1,
+            words: " 0 (0–1.",
+        },
+        Case {
+            metric: "false_positives_per_node_day",
+            limit: "below = 10",
+            replications: "2",
+            code: 0,
+            words: "below 10 0 (0–1.",
+        },
+        Case {
+            metric: "wrong_opinions",
+            limit: "below = 2",
+            replications: "2",
+            code: 1,
+            words: "below 2 in all runs 0 (0–2.996)",
+        },
+        Case {
+            metric: "wrong_opinion_recurrence_s_mean",
+            limit: "above = \"1h\"",
+            replications: "2",
+            code: 0,
+            words: "–∞)",
+        },
+        Case {
+            metric: "good_period_s_mean",
+            limit: "below = \"10000h\"",
+            replications: "2",
+            code: 1,
+            words: "there is no upper limit: simulate longer",
+        },
         // Some metrics have no limit. The message names one that has.
-        (
-            "query_accuracy",
-            "above = 0.5",
-            "2",
-            1,
-            "set an expectation for wrong_opinions_per_pair_day",
-        ),
-        ("detection_s_p99", "below = \"1h\"", "2", 1, "needs at least 368 detected crashes"),
-        (
-            "detection_s_max",
-            "below = \"1h\"",
-            "100",
-            1,
-            "the longest observed time is no upper limit",
-        ),
-        ("wrong_opinion_s_mean", "below = \"1h\"", "2", 1, "there is nothing to measure"),
-    ] {
+        Case {
+            metric: "query_accuracy",
+            limit: "above = 0.5",
+            replications: "2",
+            code: 1,
+            words: "set an expectation for wrong_opinions_per_pair_day",
+        },
+        Case {
+            metric: "detection_s_p99",
+            limit: "below = \"1h\"",
+            replications: "2",
+            code: 1,
+            words: "needs at least 368 detected crashes",
+        },
+        Case {
+            metric: "detection_s_max",
+            limit: "below = \"1h\"",
+            replications: "100",
+            code: 1,
+            words: "the longest observed time is no upper limit",
+        },
+        Case {
+            metric: "wrong_opinion_s_mean",
+            limit: "below = \"1h\"",
+            replications: "2",
+            code: 1,
+            words: "there is nothing to measure",
+        },
+    ];
+    for Case { metric, limit, replications, code, words } in cases {
         let expect = format!("expect=[{{ metric = \"{metric}\", {limit} }}]");
         let sets = ["--set", "cluster.nodes=50", "--set", faults, "--set", &expect];
         let output =

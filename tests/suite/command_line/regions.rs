@@ -45,18 +45,56 @@ fn the_messages_within_and_between_regions_equal_a_count_by_hand() {
 
 #[test]
 fn each_design_pays_for_a_lost_region_in_its_own_way() {
-    for (faults, changes, detected, false_positives) in [
-        (CRASH, "", 0.0, 0.0),
-        (CUT, "", 0.0, 0.0),
-        (CRASH, "silent_region=dead", 150.0, 0.0),
-        (CUT, "silent_region=dead", 0.0, 150.0),
-        (CRASH, "silent_region=dead monitors_in=eu-central", 0.0, 0.0),
-        (CRASH, "topology=centralized", 150.0, 0.0),
-        (CUT, "topology=centralized", 0.0, 150.0),
-        (CUT, "topology=centralized monitors_in=eu-central", 0.0, 350.0),
+    struct Case {
+        faults: &'static str,
+        changes: &'static str,
+        detected: f64,
+        false_positives: f64,
+    }
+
+    let cases = [
+        Case { faults: CRASH, changes: "", detected: 0.0, false_positives: 0.0 },
+        Case { faults: CUT, changes: "", detected: 0.0, false_positives: 0.0 },
+        Case {
+            faults: CRASH,
+            changes: "silent_region=dead",
+            detected: 150.0,
+            false_positives: 0.0,
+        },
+        Case { faults: CUT, changes: "silent_region=dead", detected: 0.0, false_positives: 150.0 },
+        Case {
+            faults: CRASH,
+            changes: "silent_region=dead monitors_in=eu-central",
+            detected: 0.0,
+            false_positives: 0.0,
+        },
+        Case {
+            faults: CRASH,
+            changes: "topology=centralized",
+            detected: 150.0,
+            false_positives: 0.0,
+        },
+        Case {
+            faults: CUT,
+            changes: "topology=centralized",
+            detected: 0.0,
+            false_positives: 150.0,
+        },
+        Case {
+            faults: CUT,
+            changes: "topology=centralized monitors_in=eu-central",
+            detected: 0.0,
+            false_positives: 350.0,
+        },
         // On slow links, old votes would arrive after the partition, and add a few.
-        (CUT, "topology=centralized monitors=3 quorum=2 between_regions={}", 0.0, 150.0),
-    ] {
+        Case {
+            faults: CUT,
+            changes: "topology=centralized monitors=3 quorum=2 between_regions={}",
+            detected: 0.0,
+            false_positives: 150.0,
+        },
+    ];
+    for Case { faults, changes, detected, false_positives } in cases {
         let found = numbers(faults, changes, ["detected", "false_positives", "stuck_down"]);
         assert_eq!(found, [detected, false_positives, 0.0], "{faults} {changes}");
     }

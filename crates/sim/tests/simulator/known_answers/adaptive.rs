@@ -14,14 +14,44 @@ fn chen(margin: f64, window: u32) -> String {
 /// A value and its standard error.
 type Estimate = (f64, f64);
 
-/// margin, window, loss, latency; seconds between wrong opinions, their mean duration
-const CHEN: [(f64, u32, f64, Distribution, Estimate, Estimate); 6] = [
-    (0.98, 32, 0.01, Exponential(0.02), (108.5871, 0.58), (0.032_393_63, 0.000_48)),
-    (1.03, 32, 0.01, Exponential(0.02), (1117.585, 17.0), (0.119_646_1, 0.0052)),
-    (1.03, 1, 0.01, Exponential(0.02), (844.5861, 12.0), (0.098_435_51, 0.0041)),
-    (1.03, 4, 0.01, Exponential(0.02), (997.2177, 17.0), (0.109_324, 0.0049)),
-    (1.03, 1000, 0.01, Exponential(0.02), (1110.799, 18.0), (0.121_400_9, 0.0056)),
-    (0.1, 32, 0.05, Exponential(0.05), (10.754_48, 0.016), (0.512_104_7, 0.000_76)),
+#[derive(Clone, Copy)]
+struct Case {
+    margin: f64,
+    window: u32,
+    loss: f64,
+    latency: Distribution,
+    /// The mean seconds between wrong opinions.
+    recurrence: Estimate,
+    /// The mean duration of a wrong opinion.
+    duration: Estimate,
+}
+
+#[rustfmt::skip]
+const CHEN: [Case; 6] = [
+    Case {
+        margin: 0.98, window: 32, loss: 0.01, latency: Exponential(0.02),
+        recurrence: (108.5871, 0.58), duration: (0.032_393_63, 0.000_48),
+    },
+    Case {
+        margin: 1.03, window: 32, loss: 0.01, latency: Exponential(0.02),
+        recurrence: (1117.585, 17.0), duration: (0.119_646_1, 0.0052),
+    },
+    Case {
+        margin: 1.03, window: 1, loss: 0.01, latency: Exponential(0.02),
+        recurrence: (844.5861, 12.0), duration: (0.098_435_51, 0.0041),
+    },
+    Case {
+        margin: 1.03, window: 4, loss: 0.01, latency: Exponential(0.02),
+        recurrence: (997.2177, 17.0), duration: (0.109_324, 0.0049),
+    },
+    Case {
+        margin: 1.03, window: 1000, loss: 0.01, latency: Exponential(0.02),
+        recurrence: (1110.799, 18.0), duration: (0.121_400_9, 0.0056),
+    },
+    Case {
+        margin: 0.1, window: 32, loss: 0.05, latency: Exponential(0.05),
+        recurrence: (10.754_48, 0.016), duration: (0.512_104_7, 0.000_76),
+    },
 ];
 
 /// The detector NFD-E of Chen, Toueg and Aguilera. There is no formula, so the known answers come
@@ -29,7 +59,8 @@ const CHEN: [(f64, u32, f64, Distribution, Estimate, Estimate); 6] = [
 #[test]
 fn wrong_opinions_of_chens_detector() {
     let mut answers = AnswerTable::new("chen");
-    for (seed, (margin, window, loss, latency, recurrence, duration)) in (8701..).zip(CHEN) {
+    for (seed, row) in (8701..).zip(CHEN) {
+        let Case { margin, window, loss, latency, recurrence, duration } = row;
         let detector = chen(margin, window);
         let experiment = Experiment { seed, detector, latency, loss, ..Experiment::default() };
         let warmup = f64::from(window) * (1.0 + 2.0 * loss) + 20.0;

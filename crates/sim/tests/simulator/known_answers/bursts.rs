@@ -5,14 +5,42 @@ use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, timeout_detector};
 
-/// good_to_bad, bad_to_good, loss_good, loss_bad, heartbeats that must be lost in a row; wrong
-/// opinions per second, their mean duration
-const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
-    (0.01, 0.3, 0.0, 1.0, 3, 0.004741935, 2.833333),
-    (0.01, 0.3, 0.001, 0.5, 3, 0.001286491, 1.038471),
-    (0.02, 0.2, 0.0, 1.0, 4, 0.009309091, 4.5),
-    (0.05, 0.5, 0.01, 0.8, 2, 0.01795318, 1.165696),
-    (0.005, 0.1, 0.0, 0.9, 5, 0.003505233, 4.763158),
+#[derive(Clone, Copy)]
+struct Case {
+    good_to_bad: f64,
+    bad_to_good: f64,
+    loss_good: f64,
+    loss_bad: f64,
+    /// The heartbeats that must be lost in a row.
+    losses: u32,
+    /// Wrong opinions per second.
+    rate: f64,
+    /// The mean duration of a wrong opinion.
+    duration: f64,
+}
+
+#[rustfmt::skip]
+const BURSTS: [Case; 5] = [
+    Case {
+        good_to_bad: 0.01, bad_to_good: 0.3, loss_good: 0.0, loss_bad: 1.0, losses: 3,
+        rate: 0.004741935, duration: 2.833333,
+    },
+    Case {
+        good_to_bad: 0.01, bad_to_good: 0.3, loss_good: 0.001, loss_bad: 0.5, losses: 3,
+        rate: 0.001286491, duration: 1.038471,
+    },
+    Case {
+        good_to_bad: 0.02, bad_to_good: 0.2, loss_good: 0.0, loss_bad: 1.0, losses: 4,
+        rate: 0.009309091, duration: 4.5,
+    },
+    Case {
+        good_to_bad: 0.05, bad_to_good: 0.5, loss_good: 0.01, loss_bad: 0.8, losses: 2,
+        rate: 0.01795318, duration: 1.165696,
+    },
+    Case {
+        good_to_bad: 0.005, bad_to_good: 0.1, loss_good: 0.0, loss_bad: 0.9, losses: 5,
+        rate: 0.003505233, duration: 4.763158,
+    },
 ];
 
 /// With π the shares of the link's two states, P their transitions, L the diagonal matrix of
@@ -23,7 +51,7 @@ const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
 fn timeout_with_bursts_of_loss() {
     let mut answers = AnswerTable::new("bursts");
     for (seed, row) in (5601..).zip(BURSTS) {
-        let (good_to_bad, bad_to_good, loss_good, loss_bad, losses, rate, duration) = row;
+        let Case { good_to_bad, bad_to_good, loss_good, loss_bad, losses, rate, duration } = row;
         let timeout = f64::from(losses) + 0.5;
         let detector = timeout_detector(timeout);
         let latency = Constant(0.01);

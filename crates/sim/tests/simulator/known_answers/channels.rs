@@ -17,17 +17,25 @@ fn channels(each: [(f64, f64); 3], required_channels: u32) -> String {
     )
 }
 
-/// Share of time in which each of three channels is silent for too long, required channels; share
-/// of time with a wrong opinion; nodes
-const SILENT: [([f64; 3], u32, f64, u32); 8] = [
-    ([0.1, 0.1, 0.1], 2, 0.028, 10),
-    ([0.3, 0.3, 0.3], 1, 0.027, 5),
-    ([0.3, 0.3, 0.3], 2, 0.216, 5),
-    ([0.1, 0.1, 0.1], 1, 0.001, 10),
-    ([0.05, 0.1, 0.2], 2, 0.033, 10),
-    ([0.05, 0.1, 0.2], 1, 0.001, 10),
-    ([0.01, 0.01, 0.01], 2, 0.000298, 50),
-    ([0.01, 0.001, 0.02], 2, 0.0002296, 50),
+#[derive(Clone, Copy)]
+struct SilenceCase {
+    /// The share of the time in which each channel is silent for too long.
+    silent: [f64; 3],
+    required_channels: u32,
+    /// The share of the time with a wrong opinion.
+    known: f64,
+    nodes: u32,
+}
+
+const SILENT: [SilenceCase; 8] = [
+    SilenceCase { silent: [0.1, 0.1, 0.1], required_channels: 2, known: 0.028, nodes: 10 },
+    SilenceCase { silent: [0.3, 0.3, 0.3], required_channels: 1, known: 0.027, nodes: 5 },
+    SilenceCase { silent: [0.3, 0.3, 0.3], required_channels: 2, known: 0.216, nodes: 5 },
+    SilenceCase { silent: [0.1, 0.1, 0.1], required_channels: 1, known: 0.001, nodes: 10 },
+    SilenceCase { silent: [0.05, 0.1, 0.2], required_channels: 2, known: 0.033, nodes: 10 },
+    SilenceCase { silent: [0.05, 0.1, 0.2], required_channels: 1, known: 0.001, nodes: 10 },
+    SilenceCase { silent: [0.01, 0.01, 0.01], required_channels: 2, known: 0.000298, nodes: 50 },
+    SilenceCase { silent: [0.01, 0.001, 0.02], required_channels: 2, known: 0.0002296, nodes: 50 },
 ];
 
 /// With qᵢ the share of time in which channel i is silent for too long: if two of three channels
@@ -38,7 +46,8 @@ const SILENT: [([f64; 3], u32, f64, u32); 8] = [
 #[ignore = "long: run by .ci/all"]
 fn wrong_opinions_with_three_channels() {
     let mut answers = AnswerTable::new("channels");
-    for (seed, (silent, required_channels, known, nodes)) in (5701..).zip(SILENT) {
+    for (seed, row) in (5701..).zip(SILENT) {
+        let SilenceCase { silent, required_channels, known, nodes } = row;
         let experiment =
             Experiment { seed, detector: timeout_detector(2.0), ..Experiment::default() };
         let channels = channels(silent.map(|share| (share.sqrt(), 0.01)), required_channels);
@@ -50,12 +59,21 @@ fn wrong_opinions_with_three_channels() {
     answers.close();
 }
 
-/// interval, timeout, latency of each channel; mean detection time
-const DETECTION: [(f64, f64, [f64; 3], f64); 3] = [
-    (1.0, 2.0, [1.0, 1.0, 1.0], 2.5),
-    (5.0, 14.0, [1.0, 1.0, 1.0], 12.5),
+#[derive(Clone, Copy)]
+struct DetectionCase {
+    interval: f64,
+    timeout: f64,
+    /// One for each channel.
+    latencies: [f64; 3],
+    /// The mean detection time.
+    mean: f64,
+}
+
+const DETECTION: [DetectionCase; 3] = [
+    DetectionCase { interval: 1.0, timeout: 2.0, latencies: [1.0, 1.0, 1.0], mean: 2.5 },
+    DetectionCase { interval: 5.0, timeout: 14.0, latencies: [1.0, 1.0, 1.0], mean: 12.5 },
     // The ranges do not overlap, so the second channel always decides.
-    (2.0, 5.0, [0.0, 5.0, 22.0], 9.0),
+    DetectionCase { interval: 2.0, timeout: 5.0, latencies: [0.0, 5.0, 22.0], mean: 9.0 },
 ];
 
 /// Channel i is silent for too long from T + Lᵢ − U on. With two of three channels required, the
@@ -64,7 +82,8 @@ const DETECTION: [(f64, f64, [f64; 3], f64); 3] = [
 #[test]
 fn detection_time_with_three_channels() {
     let mut answers = AnswerTable::new("channels-detection");
-    for (seed, (interval, timeout, latencies, mean)) in (5801..).zip(DETECTION) {
+    for (seed, row) in (5801..).zip(DETECTION) {
+        let DetectionCase { interval, timeout, latencies, mean } = row;
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, ..Experiment::default() };
         let from = 20.0 * interval;

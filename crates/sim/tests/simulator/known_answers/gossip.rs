@@ -85,13 +85,20 @@ fn gossip_with_aligned_rounds() {
     answers.close();
 }
 
-/// members, exchange, fanout, latency
-const RANDOM_PHASES: [(usize, &str, usize, f64); 5] = [
-    (10, "push", 1, 0.02),
-    (32, "push", 1, 0.005),
-    (32, "push-pull", 1, 0.02),
-    (64, "push", 3, 0.1),
-    (100, "push", 1, 0.02),
+#[derive(Clone, Copy)]
+struct Case {
+    members: usize,
+    exchange: &'static str,
+    fanout: usize,
+    latency: f64,
+}
+
+const RANDOM_PHASES: [Case; 5] = [
+    Case { members: 10, exchange: "push", fanout: 1, latency: 0.02 },
+    Case { members: 32, exchange: "push", fanout: 1, latency: 0.005 },
+    Case { members: 32, exchange: "push-pull", fanout: 1, latency: 0.02 },
+    Case { members: 64, exchange: "push", fanout: 3, latency: 0.1 },
+    Case { members: 100, exchange: "push", fanout: 1, latency: 0.02 },
 ];
 
 /// No formula is known for random phases, so the times are compared with a reference simulation.
@@ -99,7 +106,8 @@ const RANDOM_PHASES: [(usize, &str, usize, f64); 5] = [
 #[ignore = "long: run by .ci/all"]
 fn gossip_with_random_phases() {
     let mut answers = AnswerTable::new("gossip-random-phases");
-    for (seed, &(members, exchange, fanout, latency)) in (2201..).zip(&RANDOM_PHASES) {
+    for (seed, row) in (2201..).zip(RANDOM_PHASES) {
+        let Case { members, exchange, fanout, latency } = row;
         let topology = format!("exchange = '{exchange}', fanout = {fanout}");
         let experiment = experiment(seed, &topology, latency, 0.0);
         let times = received(&experiment, members, 1000, &between(LAST_ROUND, LAST_ROUND + 1.0));

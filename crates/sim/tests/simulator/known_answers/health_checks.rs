@@ -106,15 +106,26 @@ impl Periods {
     }
 }
 
-/// probability that a check fails, fall, rise; checks until a node is marked down with on_success =
-/// reset and with decrement; checks of each node
-const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
-    (0.5, 3, 3, 14.0, 12.0, 5_000),
-    (0.2, 2, 3, 30.0, 30.0, 5_000),
-    (0.1, 3, 2, 1110.0, 1020.0, 15_000),
-    (0.05, 3, 2, 8420.0, 8040.0, 15_000),
-    (0.01, 2, 1, 10_100.0, 10_100.0, 15_000),
-    (0.3, 5, 4, 586.4609, 285.7202, 15_000),
+#[derive(Clone, Copy)]
+struct Case {
+    /// The probability that a check fails.
+    failure: f64,
+    fall: u32,
+    rise: u32,
+    /// The checks until a node is marked down, for both values of `on_success`.
+    reset: f64,
+    decrement: f64,
+    /// How many checks of each node are simulated.
+    checks: u64,
+}
+
+const COUNTERS: [Case; 6] = [
+    Case { failure: 0.5, fall: 3, rise: 3, reset: 14.0, decrement: 12.0, checks: 5_000 },
+    Case { failure: 0.2, fall: 2, rise: 3, reset: 30.0, decrement: 30.0, checks: 5_000 },
+    Case { failure: 0.1, fall: 3, rise: 2, reset: 1110.0, decrement: 1020.0, checks: 15_000 },
+    Case { failure: 0.05, fall: 3, rise: 2, reset: 8420.0, decrement: 8040.0, checks: 15_000 },
+    Case { failure: 0.01, fall: 2, rise: 1, reset: 10_100.0, decrement: 10_100.0, checks: 15_000 },
+    Case { failure: 0.3, fall: 5, rise: 4, reset: 586.4609, decrement: 285.7202, checks: 15_000 },
 ];
 
 /// With k = `fall`, r = `rise`, s = 1 − f: checks until down = (1 − fᵏ) / ((1 − f) fᵏ) if a success
@@ -124,7 +135,8 @@ const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
 #[ignore = "long: run by .ci/all"]
 fn checks_until_marked_down_and_up() {
     let mut answers = AnswerTable::new("health-checks");
-    for (seed, &(failure, fall, rise, reset, decrement, checks)) in (3101..).zip(&COUNTERS) {
+    for (seed, row) in (3101..).zip(COUNTERS) {
+        let Case { failure, fall, rise, reset, decrement, checks } = row;
         for (offset, on_success, until_down) in [(0, "reset", reset), (50, "decrement", decrement)]
         {
             let records =
@@ -150,7 +162,7 @@ fn checks_until_marked_down_and_up() {
 #[test]
 fn the_status_changes_at_the_expected_checks() {
     const CHECKS: u64 = 20_000;
-    for (seed, (failure, fall, rise, ..)) in (4201..).zip(COUNTERS) {
+    for (seed, Case { failure, fall, rise, .. }) in (4201..).zip(COUNTERS) {
         let every_check = Counter { fall: 1, rise: 1, on_success: "reset" };
         let results = changes(&every_check.simulate(seed, failure, CHECKS, 1)[0]);
         for on_success in ["reset", "decrement"] {

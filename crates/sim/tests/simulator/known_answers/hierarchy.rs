@@ -84,13 +84,43 @@ fn messages_per_second() {
     answers.close();
 }
 
-/// seconds between heartbeats and between reports, timeout, latency of both hops together, kind of
-/// report, loss; mean and standard deviation of the detection time
-const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
-    ((2.0, 5.0), 6.0, 0.081, ", report = 'event'", 0.0, (5.081, 0.577_350_3)),
-    ((2.0, 5.0), 6.0, 0.081, ", report = 'periodic'", 0.0, (7.581, 1.554_563)),
-    ((2.0, 5.0), 6.0, 0.081, ", report = 'periodic'", 0.1, (8.136_556, 2.345_866)),
-    ((1.0, 10.0), 3.0, 0.052, ", report = 'periodic'", 0.05, (8.078_316, 3.735_884)),
+#[derive(Clone, Copy)]
+struct Case {
+    /// The seconds between heartbeats, and between reports.
+    intervals: (f64, f64),
+    timeout: f64,
+    /// Of both hops together.
+    latency: f64,
+    /// The keys for the kind of report.
+    uplink: &'static str,
+    loss: f64,
+    /// The mean detection time, and its standard deviation.
+    mean: f64,
+    sd: f64,
+}
+
+#[rustfmt::skip]
+const DETECTION: [Case; 4] = [
+    Case {
+        intervals: (2.0, 5.0), timeout: 6.0, latency: 0.081, uplink: ", report = 'event'",
+        loss: 0.0,
+        mean: 5.081, sd: 0.577_350_3,
+    },
+    Case {
+        intervals: (2.0, 5.0), timeout: 6.0, latency: 0.081, uplink: ", report = 'periodic'",
+        loss: 0.0,
+        mean: 7.581, sd: 1.554_563,
+    },
+    Case {
+        intervals: (2.0, 5.0), timeout: 6.0, latency: 0.081, uplink: ", report = 'periodic'",
+        loss: 0.1,
+        mean: 8.136_556, sd: 2.345_866,
+    },
+    Case {
+        intervals: (1.0, 10.0), timeout: 3.0, latency: 0.052, uplink: ", report = 'periodic'",
+        loss: 0.05,
+        mean: 8.078_316, sd: 3.735_884,
+    },
 ];
 
 /// Detection time = T + L − η/2 + L′ on average with `report = "event"`. With `"periodic"` add
@@ -104,7 +134,8 @@ const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
 fn detection_time_of_the_global_monitor() {
     const MEMBERS: u32 = 1000;
     let mut answers = AnswerTable::new("hierarchy-detection");
-    for (seed, (intervals, timeout, latency, uplink, loss, (mean, sd))) in (1..).zip(DETECTION) {
+    for (seed, row) in (1..).zip(DETECTION) {
+        let Case { intervals, timeout, latency, uplink, loss, mean, sd } = row;
         // Only the sum of both hops matters.
         let latency = latency / 2.0;
         let hierarchy = Hierarchy {

@@ -1,5 +1,8 @@
 //! Leader election: when the first follower detects a crashed leader, and when an isolated leader
 //! steps down.
+//!
+//! In the formulas, η is the interval, T the shortest election timeout, L the latency, and U the
+//! time from the last heartbeat to the crash.
 
 use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::outcome::Leadership;
@@ -29,13 +32,21 @@ fn first_detections(records: &[RunRecord]) -> Vec<f64> {
     crashes.filter_map(|crash| Some(crash.detection(crash.first_detected)?.seconds())).collect()
 }
 
-/// interval, minimum election timeout (the maximum is twice as long), followers, latency
-const FIRST_FOLLOWER: [(f64, f64, u32, f64); 5] = [
-    (0.05, 0.15, 4, 0.01),
-    (0.1, 1.0, 2, 0.02),
-    (0.1, 1.0, 4, 0.02),
-    (0.05, 0.15, 2, 0.001),
-    (0.5, 2.0, 9, 0.05),
+#[derive(Clone, Copy)]
+struct CrashCase {
+    interval: f64,
+    /// The shortest election timeout. The longest is twice as long.
+    timeout: f64,
+    followers: u32,
+    latency: f64,
+}
+
+const FIRST_FOLLOWER: [CrashCase; 5] = [
+    CrashCase { interval: 0.05, timeout: 0.15, followers: 4, latency: 0.01 },
+    CrashCase { interval: 0.1, timeout: 1.0, followers: 2, latency: 0.02 },
+    CrashCase { interval: 0.1, timeout: 1.0, followers: 4, latency: 0.02 },
+    CrashCase { interval: 0.05, timeout: 0.15, followers: 2, latency: 0.001 },
+    CrashCase { interval: 0.5, timeout: 2.0, followers: 9, latency: 0.05 },
 ];
 
 /// The n followers draw their timeouts uniformly from T to 2T. Time to the first detection = L −
@@ -47,7 +58,8 @@ fn the_first_of_several_followers_detects_the_crash() {
     const CRASHES: u32 = 100;
     const RUNS: u32 = 80;
     let mut answers = AnswerTable::new("leader-detection");
-    for (seed, (interval, timeout, followers, latency)) in (1301..).zip(FIRST_FOLLOWER) {
+    for (seed, row) in (1301..).zip(FIRST_FOLLOWER) {
+        let CrashCase { interval, timeout, followers, latency } = row;
         // Enough for an election, for the restart of the old leader, and for all to follow the new
         // one. Each crash affects another leader, whose heartbeats have another phase.
         let every = 14.0 * timeout;
@@ -61,10 +73,12 @@ fn the_first_of_several_followers_detects_the_crash() {
         let lines = runs(RUNS, 0.0, f64::from(CRASHES + 1) * every) + &crashes;
         let times = first_detections(&experiment.run(followers + 1, &lines));
         assert!(times.len() >= (RUNS * (CRASHES - 1)) as usize, "{} crashes", times.len());
+
         let n = f64::from(followers);
         let mean = latency - interval / 2.0 + timeout * (1.0 + 1.0 / (n + 1.0));
         let variance = interval * interval / 12.0
             + timeout * timeout * n / ((n + 1.0) * (n + 1.0) * (n + 2.0));
+
         answers.case(parameters!(interval, timeout, followers, latency));
         answers.mean("mean time to the first detection (s)", mean, variance.sqrt(), &times);
         let squares: Vec<f64> = times.iter().map(|time| (time - mean) * (time - mean)).collect();
@@ -73,9 +87,19 @@ fn the_first_of_several_followers_detects_the_crash() {
     answers.close();
 }
 
-/// interval, minimum election timeout (the maximum is twice as long), latency
-const CHECK_QUORUM: [(f64, f64, f64); 3] =
-    [(0.1, 1.0, 0.02), (1.0, 3.0, 0.05), (0.05, 0.15, 0.001)];
+#[derive(Clone, Copy)]
+struct IsolationCase {
+    interval: f64,
+    /// The shortest election timeout. The longest is twice as long.
+    timeout: f64,
+    latency: f64,
+}
+
+const CHECK_QUORUM: [IsolationCase; 3] = [
+    IsolationCase { interval: 0.1, timeout: 1.0, latency: 0.02 },
+    IsolationCase { interval: 1.0, timeout: 3.0, latency: 0.05 },
+    IsolationCase { interval: 0.05, timeout: 0.15, latency: 0.001 },
+];
 
 /// All followers crash at once. The newest heartbeat that they acknowledged has the age L + U, so
 /// the leader steps down T + L − U after the crash: T + L − η/2 on average, and always within an
@@ -83,11 +107,13 @@ const CHECK_QUORUM: [(f64, f64, f64); 3] =
 #[test]
 fn an_isolated_leader_steps_down_after_the_election_timeout() {
     let mut answers = AnswerTable::new("leader-check-quorum");
-    for (seed, (interval, timeout, latency)) in (1351..).zip(CHECK_QUORUM) {
+    for (seed, row) in (1351..).zip(CHECK_QUORUM) {
+        let IsolationCase { interval, timeout, latency } = row;
         let experiment =
             experiment(seed, interval, (timeout, 2.0 * timeout), latency, ", check_quorum = true");
         let warmup = 20.0 * timeout;
         let horizon = 20.0 * timeout;
+
         let mut steps_down = Vec::new();
         // Any of the three nodes may lead.
         for others in ["'n1', 'n2'", "'n0', 'n2'", "'n0', 'n1'"] {
@@ -101,6 +127,7 @@ fn an_isolated_leader_steps_down_after_the_election_timeout() {
                 (led > 1e-6).then_some(led)
             }));
         }
+
         assert!(steps_down.len() > 1200, "one of three leads: {}", steps_down.len());
         answers.case(parameters!(interval, timeout, latency));
         let quantity = "time until the leader steps down (s)";
@@ -149,11 +176,13 @@ fn followers_count_only_replies_of_the_leader() {
         let at = |step| from + (to - from) * (f64::from(step) + 0.5) / f64::from(STEPS);
         (0..STEPS).map(|step| f(at(step))).sum::<f64>() / f64::from(STEPS)
     }
+
     let (min, max) = TIMEOUT;
     // The probability that one follower still waits at this time after the crash.
     let waits = |time: f64| {
         mean(0.0, INTERVAL, |reply_age| ((max - time - reply_age) / (max - min)).clamp(0.0, 1.0))
     };
+
     let mut answers = AnswerTable::new("leader-heartbeats-of-all");
     for (seed, nodes) in [(4901, 3), (4902, 7)] {
         let all_wait = |time: f64| libm::pow(waits(time), f64::from(nodes - 1));

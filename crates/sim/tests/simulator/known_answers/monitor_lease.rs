@@ -11,16 +11,66 @@ use super::experiment::{
 fn a_new_monitor_starts_all_timeouts_again() {
     const PAUSE: &str = "kind = 'pause'\nnodes = 'm0'";
     const OUTAGE: &str = "kind = 'partition'\nisolate = 'm0'";
-    // key, fault, its length, false positives, detection time
-    for (key, fault, length, false_positives, detection) in [
-        ("replaced_after", PAUSE, 3.0, 0, 9.5),
-        ("replaced_after", PAUSE, 30.0, 0, 14.0),
-        ("replaced_after", OUTAGE, 30.0, 0, 14.0),
-        ("replaced_after", "kind = 'crash'\nnodes = 'm0'", 30.0, 0, 14.0),
-        ("replaced_after", "kind = 'partition'\nisolate = 'all'", 30.0, 2, 9.5),
-        ("exits_after", OUTAGE, 30.0, 0, 40.0),
-        ("exits_after", PAUSE, 30.0, 2, 30.0),
-    ] {
+    struct Case {
+        key: &'static str,
+        fault: &'static str,
+        length: f64,
+        false_positives: u64,
+        detection: f64,
+    }
+
+    let cases = [
+        Case {
+            key: "replaced_after",
+            fault: PAUSE,
+            length: 3.0,
+            false_positives: 0,
+            detection: 9.5,
+        },
+        Case {
+            key: "replaced_after",
+            fault: PAUSE,
+            length: 30.0,
+            false_positives: 0,
+            detection: 14.0,
+        },
+        Case {
+            key: "replaced_after",
+            fault: OUTAGE,
+            length: 30.0,
+            false_positives: 0,
+            detection: 14.0,
+        },
+        Case {
+            key: "replaced_after",
+            fault: "kind = 'crash'\nnodes = 'm0'",
+            length: 30.0,
+            false_positives: 0,
+            detection: 14.0,
+        },
+        Case {
+            key: "replaced_after",
+            fault: "kind = 'partition'\nisolate = 'all'",
+            length: 30.0,
+            false_positives: 2,
+            detection: 9.5,
+        },
+        Case {
+            key: "exits_after",
+            fault: OUTAGE,
+            length: 30.0,
+            false_positives: 0,
+            detection: 40.0,
+        },
+        Case {
+            key: "exits_after",
+            fault: PAUSE,
+            length: 30.0,
+            false_positives: 2,
+            detection: 30.0,
+        },
+    ];
+    for Case { key, fault, length, false_positives, detection } in cases {
         let topology = format!("{}, {key} = '4s'", push_aligned());
         let detector = timeout_detector(10.0);
         let faults = crash("n0", &s(20.5))

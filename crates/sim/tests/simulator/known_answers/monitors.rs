@@ -35,9 +35,22 @@ fn compare_quorum(answers: &mut AnswerTable, experiment: &Experiment, quorum: u3
     });
 }
 
-/// monitors, quorum, share of time in which one monitor is wrong; share in which a quorum is
-const PROBES: [(u32, u32, f64, f64); 4] =
-    [(3, 2, 0.1, 0.028), (5, 3, 0.1, 0.00856), (5, 5, 0.3, 0.00243), (3, 3, 0.2, 0.008)];
+#[derive(Clone, Copy)]
+struct ProbeCase {
+    monitors: u32,
+    quorum: u32,
+    /// The share of the time in which one monitor is wrong.
+    each: f64,
+    /// The share of the time in which a quorum is wrong.
+    known: f64,
+}
+
+const PROBES: [ProbeCase; 4] = [
+    ProbeCase { monitors: 3, quorum: 2, each: 0.1, known: 0.028 },
+    ProbeCase { monitors: 5, quorum: 3, each: 0.1, known: 0.00856 },
+    ProbeCase { monitors: 5, quorum: 5, each: 0.3, known: 0.00243 },
+    ProbeCase { monitors: 3, quorum: 3, each: 0.2, known: 0.008 },
+];
 
 /// Monitors that probe with their own phases are independent: the share of time is P(at least k of
 /// m), a binomial probability.
@@ -45,7 +58,8 @@ const PROBES: [(u32, u32, f64, f64); 4] =
 #[ignore = "long: run by .ci/all"]
 fn a_quorum_of_monitors_that_probe() {
     let mut answers = AnswerTable::new("monitors-probes");
-    for (seed, &(monitors, quorum, each, known)) in (101..).zip(&PROBES) {
+    for (seed, row) in (101..).zip(PROBES) {
+        let ProbeCase { monitors, quorum, each, known } = row;
         // With a timeout of 1.5 intervals, one failed probe is enough half of the time, and
         // otherwise it takes two: q = (f + f²) / 2, where f is the probability that a probe or its
         // reply is lost.
@@ -61,12 +75,21 @@ fn a_quorum_of_monitors_that_probe() {
     answers.close();
 }
 
-/// timeout, loss, monitors, quorum; share of time in which a quorum is wrong
-const HEARTBEATS: [(f64, f64, u32, u32, f64); 4] = [
-    (1.5, 0.2, 3, 2, 0.054336),
-    (2.5, 0.3, 3, 2, 0.01249482),
-    (2.2, 0.3, 5, 3, 0.005110812),
-    (3.9, 0.4, 3, 2, 0.002915644),
+#[derive(Clone, Copy)]
+struct HeartbeatCase {
+    timeout: f64,
+    loss: f64,
+    monitors: u32,
+    quorum: u32,
+    /// The share of the time in which a quorum is wrong.
+    known: f64,
+}
+
+const HEARTBEATS: [HeartbeatCase; 4] = [
+    HeartbeatCase { timeout: 1.5, loss: 0.2, monitors: 3, quorum: 2, known: 0.054336 },
+    HeartbeatCase { timeout: 2.5, loss: 0.3, monitors: 3, quorum: 2, known: 0.01249482 },
+    HeartbeatCase { timeout: 2.2, loss: 0.3, monitors: 5, quorum: 3, known: 0.005110812 },
+    HeartbeatCase { timeout: 3.9, loss: 0.4, monitors: 3, quorum: 2, known: 0.002915644 },
 ];
 
 /// Monitors that receive the same heartbeats are not independent, because the time since the last
@@ -76,7 +99,8 @@ const HEARTBEATS: [(f64, f64, u32, u32, f64); 4] = [
 #[ignore = "long: run by .ci/all"]
 fn a_quorum_of_monitors_that_receive_heartbeats() {
     let mut answers = AnswerTable::new("monitors-heartbeats");
-    for (seed, (timeout, loss, monitors, quorum, known)) in (201..).zip(HEARTBEATS) {
+    for (seed, row) in (201..).zip(HEARTBEATS) {
+        let HeartbeatCase { timeout, loss, monitors, quorum, known } = row;
         let topology = format!("kind = 'centralized', monitors = {monitors}, quorum = {quorum}");
         let detector = timeout_detector(timeout);
         let latency = Constant(0.001);
@@ -87,9 +111,20 @@ fn a_quorum_of_monitors_that_receive_heartbeats() {
     answers.close();
 }
 
-/// interval, takeover_timeout, election_delay, latency
-const STANDBY: [(f64, f64, f64, f64); 4] =
-    [(1.0, 3.0, 0.0, 0.01), (1.0, 3.0, 2.0, 0.05), (5.0, 10.0, 1.0, 0.1), (2.0, 2.0, 0.5, 0.0)];
+#[derive(Clone, Copy)]
+struct StandbyCase {
+    interval: f64,
+    takeover_timeout: f64,
+    election_delay: f64,
+    latency: f64,
+}
+
+const STANDBY: [StandbyCase; 4] = [
+    StandbyCase { interval: 1.0, takeover_timeout: 3.0, election_delay: 0.0, latency: 0.01 },
+    StandbyCase { interval: 1.0, takeover_timeout: 3.0, election_delay: 2.0, latency: 0.05 },
+    StandbyCase { interval: 5.0, takeover_timeout: 10.0, election_delay: 1.0, latency: 0.1 },
+    StandbyCase { interval: 2.0, takeover_timeout: 2.0, election_delay: 0.5, latency: 0.0 },
+];
 
 /// Unmonitored time = L + takeover_timeout + election_delay − U, where U is the age of the active
 /// monitor's last message at its crash.
@@ -97,7 +132,8 @@ const STANDBY: [(f64, f64, f64, f64); 4] =
 fn nodes_are_unmonitored_until_a_standby_takes_over() {
     const NODES: u32 = 3;
     let mut answers = AnswerTable::new("monitors-standby");
-    for (seed, (interval, takeover_timeout, election_delay, latency)) in (901..).zip(STANDBY) {
+    for (seed, row) in (901..).zip(STANDBY) {
+        let StandbyCase { interval, takeover_timeout, election_delay, latency } = row;
         for kind in ["centralized", "pull"] {
             let topology = format!(
                 "kind = '{kind}', monitors = 3, redundancy = 'standby', takeover_timeout = {}, \

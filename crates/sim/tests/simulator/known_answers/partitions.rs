@@ -97,13 +97,41 @@ fn pairs_that_a_partition_separates() {
     answers.close();
 }
 
-/// groups, interval, timeout, duration of the partition; wrong opinions, their mean duration; runs
-const SHORT_PARTITIONS: [(&[u32], f64, f64, f64, f64, f64, u32); 5] = [
-    (&[3, 2], 1.0, 3.0, 2.4, 4.8, 1.0, 2000),
-    (&[3, 2], 1.0, 3.0, 10.0, 12.0, 8.0, 200),
-    (&[3, 2], 1.0, 2.5, 2.2, 12.0, 0.7, 2000),
-    (&[10, 10], 2.0, 6.0, 5.0, 100.0, 2.0, 200),
-    (&[250, 250], 1.0, 3.0, 2.5, 62_500.0, 1.0, 3),
+#[derive(Clone, Copy)]
+struct Case {
+    groups: &'static [u32],
+    interval: f64,
+    timeout: f64,
+    /// How long the partition lasts.
+    length: f64,
+    wrong_opinions: f64,
+    /// The mean duration of a wrong opinion.
+    duration: f64,
+    replications: u32,
+}
+
+#[rustfmt::skip]
+const SHORT_PARTITIONS: [Case; 5] = [
+    Case {
+        groups: &[3, 2], interval: 1.0, timeout: 3.0, length: 2.4,
+        wrong_opinions: 4.8, duration: 1.0, replications: 2000,
+    },
+    Case {
+        groups: &[3, 2], interval: 1.0, timeout: 3.0, length: 10.0,
+        wrong_opinions: 12.0, duration: 8.0, replications: 200,
+    },
+    Case {
+        groups: &[3, 2], interval: 1.0, timeout: 2.5, length: 2.2,
+        wrong_opinions: 12.0, duration: 0.7, replications: 2000,
+    },
+    Case {
+        groups: &[10, 10], interval: 2.0, timeout: 6.0, length: 5.0,
+        wrong_opinions: 100.0, duration: 2.0, replications: 200,
+    },
+    Case {
+        groups: &[250, 250], interval: 1.0, timeout: 3.0, length: 2.5,
+        wrong_opinions: 62_500.0, duration: 1.0, replications: 3,
+    },
 ];
 
 /// A partition of P seconds causes a wrong opinion of a separated pair with probability (P + η −
@@ -114,7 +142,15 @@ const SHORT_PARTITIONS: [(&[u32], f64, f64, f64, f64, f64, u32); 5] = [
 fn wrong_opinions_during_a_partition() {
     let mut answers = AnswerTable::new("partitions-wrong-opinions");
     for (seed, row) in (5501..).zip(SHORT_PARTITIONS) {
-        let (groups, interval, timeout, length, number, duration, replications) = row;
+        let Case {
+            groups,
+            interval,
+            timeout,
+            length,
+            wrong_opinions: number,
+            duration,
+            replications,
+        } = row;
         for latency in [0.0, 0.2] {
             let mesh = Mesh { groups, interval, timeout, latency };
             if latency > 0.0 && mesh.nodes() > 20 {

@@ -20,19 +20,64 @@ fn paused_nodes(nodes: &str, length: Distribution) -> String {
     format!("[[faults]]\nkind = 'pause'\nnodes = '{nodes}'\nfor = {length}\n")
 }
 
-/// interval, timeout, duration of the pause; share of pauses that cause a wrong opinion and its
-/// mean duration if missed heartbeats are skipped, and if a heartbeat is sent on resume; runs, and
-/// seconds until pauses are over
-const SINGLE: [(f64, f64, Distribution, (f64, f64), (f64, f64), u32, f64); 8] = [
-    (1.0, 3.0, Constant(2.5), (0.5, 1.0), (0.5, 0.25), 40, 5.0),
-    (1.0, 3.0, Exponential(1.0), (0.08554821, 1.581977), (0.08554821, 1.0), 50, 20.0),
-    (1.0, 2.5, Exponential(0.5), (0.05850982, 0.6565176), (0.02152456, 0.5), 100, 10.0),
-    (1.0, 2.5, Uniform(0.0, 4.0), (0.625, 1.3), (0.5, 1.020833), 40, 6.0),
-    (2.0, 6.0, Exponential(2.0), (0.08554821, 3.163953), (0.08554821, 2.0), 50, 40.0),
-    (1.0, 3.0, LogNormal(0.5, 1.0), (0.02940359, 2.635907), (0.02940359, 2.075651), 100, 60.0),
-    (2.0, 10.0, LogNormal(1.0, 3.0), (0.01378457, 9.967168), (0.01378457, 8.904656), 40, 200.0),
+#[derive(Clone, Copy)]
+struct SingleCase {
+    interval: f64,
+    timeout: f64,
+    pause: Distribution,
+    /// The share of the pauses that cause a wrong opinion, and its mean duration, if missed
+    /// heartbeats are skipped.
+    skipped: (f64, f64),
+    /// That share and that duration if a heartbeat is sent on resume.
+    sent_on_resume: (f64, f64),
+    replications: u32,
+    /// The seconds until all pauses are over.
+    rest: f64,
+}
+
+#[rustfmt::skip]
+const SINGLE: [SingleCase; 8] = [
+    SingleCase {
+        interval: 1.0, timeout: 3.0, pause: Constant(2.5),
+        skipped: (0.5, 1.0), sent_on_resume: (0.5, 0.25),
+        replications: 40, rest: 5.0,
+    },
+    SingleCase {
+        interval: 1.0, timeout: 3.0, pause: Exponential(1.0),
+        skipped: (0.08554821, 1.581977), sent_on_resume: (0.08554821, 1.0),
+        replications: 50, rest: 20.0,
+    },
+    SingleCase {
+        interval: 1.0, timeout: 2.5, pause: Exponential(0.5),
+        skipped: (0.05850982, 0.6565176), sent_on_resume: (0.02152456, 0.5),
+        replications: 100, rest: 10.0,
+    },
+    SingleCase {
+        interval: 1.0, timeout: 2.5, pause: Uniform(0.0, 4.0),
+        skipped: (0.625, 1.3), sent_on_resume: (0.5, 1.020833),
+        replications: 40, rest: 6.0,
+    },
+    SingleCase {
+        interval: 2.0, timeout: 6.0, pause: Exponential(2.0),
+        skipped: (0.08554821, 3.163953), sent_on_resume: (0.08554821, 2.0),
+        replications: 50, rest: 40.0,
+    },
+    SingleCase {
+        interval: 1.0, timeout: 3.0, pause: LogNormal(0.5, 1.0),
+        skipped: (0.02940359, 2.635907), sent_on_resume: (0.02940359, 2.075651),
+        replications: 100, rest: 60.0,
+    },
+    SingleCase {
+        interval: 2.0, timeout: 10.0, pause: LogNormal(1.0, 3.0),
+        skipped: (0.01378457, 9.967168), sent_on_resume: (0.01378457, 8.904656),
+        replications: 40, rest: 200.0,
+    },
     // The mean duration has a heavy tail and is not compared.
-    (1.0, 6.0, PARETO, (0.01426756, f64::NAN), (0.01426756, f64::NAN), 100, 20.0),
+    SingleCase {
+        interval: 1.0, timeout: 6.0, pause: PARETO,
+        skipped: (0.01426756, f64::NAN), sent_on_resume: (0.01426756, f64::NAN),
+        replications: 100, rest: 20.0,
+    },
 ];
 const PARETO: Distribution = Toml("{ kind = 'pareto', scale = '1s', shape = 2.5 }");
 
@@ -45,9 +90,9 @@ const PARETO: Distribution = Toml("{ kind = 'pareto', scale = '1s', shape = 2.5 
 fn single_pauses_of_nodes() {
     const NODES: u32 = 1000;
     let mut answers = AnswerTable::new("pauses");
-    for (seed, &(interval, timeout, pause, skipped, sent_on_resume, replications, rest)) in
-        (5101..).zip(&SINGLE)
-    {
+    for (seed, row) in (5101..).zip(SINGLE) {
+        let SingleCase { interval, timeout, pause, skipped, sent_on_resume, replications, rest } =
+            row;
         for (catch_up, (share, duration)) in
             [("none", skipped), ("one", sent_on_resume), ("all", sent_on_resume)]
         {
@@ -73,9 +118,23 @@ fn single_pauses_of_nodes() {
     answers.close();
 }
 
-/// interval, timeout, mean duration of a pause, mean time until the next pause; seconds of each run
-const RANDOM: [(f64, f64, f64, f64, f64); 3] =
-    [(1.0, 2.0, 0.5, 5.0, 1500.0), (1.0, 3.0, 1.0, 60.0, 2500.0), (2.0, 6.0, 2.0, 120.0, 5000.0)];
+#[derive(Clone, Copy)]
+struct RandomCase {
+    interval: f64,
+    timeout: f64,
+    /// The mean duration of a pause.
+    pause: f64,
+    /// The mean time until the next pause.
+    mtbf: f64,
+    /// The seconds of each run.
+    horizon: f64,
+}
+
+const RANDOM: [RandomCase; 3] = [
+    RandomCase { interval: 1.0, timeout: 2.0, pause: 0.5, mtbf: 5.0, horizon: 1500.0 },
+    RandomCase { interval: 1.0, timeout: 3.0, pause: 1.0, mtbf: 60.0, horizon: 2500.0 },
+    RandomCase { interval: 2.0, timeout: 6.0, pause: 2.0, mtbf: 120.0, horizon: 5000.0 },
+];
 
 /// Exponential pauses with mean g, and running times with mean m.
 ///
@@ -88,7 +147,8 @@ const RANDOM: [(f64, f64, f64, f64, f64); 3] =
 fn random_pauses_of_nodes() {
     const STEPS: u32 = 2000;
     let mut answers = AnswerTable::new("pauses-random");
-    for (seed, (interval, timeout, pause, mtbf, horizon)) in (5201..).zip(RANDOM) {
+    for (seed, row) in (5201..).zip(RANDOM) {
+        let RandomCase { interval, timeout, pause, mtbf, horizon } = row;
         let paused = pause / (mtbf + pause);
         let probability = |x: f64| {
             let unchanged = libm::exp(-x / mtbf - x / pause);
@@ -114,13 +174,21 @@ fn random_pauses_of_nodes() {
     answers.close();
 }
 
-/// nodes, interval, timeout, duration of the monitor's pause; nodes that it suspects when it
-/// resumes
-const MONITOR: [(u32, f64, f64, f64, f64); 4] = [
-    (100, 1.0, 3.0, 2.5, 50.0),
-    (100, 1.0, 3.0, 3.5, 100.0),
-    (1000, 2.0, 6.0, 5.0, 500.0),
-    (50, 1.0, 3.0, 1.9, 0.0),
+#[derive(Clone, Copy)]
+struct MonitorCase {
+    nodes: u32,
+    interval: f64,
+    timeout: f64,
+    pause: f64,
+    /// The nodes that the monitor suspects when it resumes.
+    suspected: f64,
+}
+
+const MONITOR: [MonitorCase; 4] = [
+    MonitorCase { nodes: 100, interval: 1.0, timeout: 3.0, pause: 2.5, suspected: 50.0 },
+    MonitorCase { nodes: 100, interval: 1.0, timeout: 3.0, pause: 3.5, suspected: 100.0 },
+    MonitorCase { nodes: 1000, interval: 2.0, timeout: 6.0, pause: 5.0, suspected: 500.0 },
+    MonitorCase { nodes: 50, interval: 1.0, timeout: 3.0, pause: 1.9, suspected: 0.0 },
 ];
 
 /// If timers come first when the monitor resumes after X, it suspects N (X + η − T) / η of N nodes,
@@ -129,7 +197,8 @@ const MONITOR: [(u32, f64, f64, f64, f64); 4] = [
 #[test]
 fn pauses_of_the_monitor() {
     let mut answers = AnswerTable::new("pauses-monitor");
-    for (seed, (nodes, interval, timeout, pause, known)) in (5301..).zip(MONITOR) {
+    for (seed, row) in (5301..).zip(MONITOR) {
+        let MonitorCase { nodes, interval, timeout, pause, suspected: known } = row;
         let suspected = |on_resume: &str, guard: &str| -> Vec<f64> {
             let from = 4.0 * interval + timeout;
             let to = from + 4.0 * interval;

@@ -1,4 +1,7 @@
 //! Detection time of detectors that check periodically.
+//!
+//! In the formulas, η is the interval, T the timeout, s the time between checks, and U the time
+//! from the last heartbeat to the crash. The latency is D, or L if it is constant.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Exponential, LogNormal};
@@ -7,15 +10,46 @@ use super::experiment::{
     timeout_detector,
 };
 
-/// interval, timeout, time between checks, latency; mean, standard deviation, quantiles at 5, 50
-/// and 95 %
-const RANDOM_PHASE: [(f64, f64, f64, Distribution, f64, f64, [f64; 3]); 6] = [
-    (2.0, 6.0, 1.0, Constant(0.05), 5.55, 0.6454972, [4.497214, 5.55, 6.602786]),
-    (10.0, 40.0, 5.0, Constant(0.01), 37.51, 3.227486, [32.24607, 37.51, 42.77393]),
-    (10.0, 50.0, 5.0, Constant(0.01), 47.51, 3.227486, [42.24607, 47.51, 52.77393]),
-    (5.0, 15.0, 2.5, Exponential(0.1), 13.85, 1.616838, [11.21355, 13.85, 16.48645]),
-    (1.0, 3.0, 0.5, LogNormal(0.05, 0.02), 2.8, 0.3233677, [2.272711, 2.8, 3.327289]),
-    (2.0, 10.0, 1.0, LogNormal(0.05, 0.02), 9.55, 0.645807, [8.496766, 9.55, 10.60323]),
+#[derive(Clone, Copy)]
+struct RandomPhaseCase {
+    interval: f64,
+    timeout: f64,
+    /// The time between two checks.
+    every: f64,
+    latency: Distribution,
+    /// The mean detection time, and its standard deviation.
+    mean: f64,
+    sd: f64,
+    /// At 5, 50 and 95 %.
+    quantiles: [f64; 3],
+}
+
+#[rustfmt::skip]
+const RANDOM_PHASE: [RandomPhaseCase; 6] = [
+    RandomPhaseCase {
+        interval: 2.0, timeout: 6.0, every: 1.0, latency: Constant(0.05),
+        mean: 5.55, sd: 0.6454972, quantiles: [4.497214, 5.55, 6.602786],
+    },
+    RandomPhaseCase {
+        interval: 10.0, timeout: 40.0, every: 5.0, latency: Constant(0.01),
+        mean: 37.51, sd: 3.227486, quantiles: [32.24607, 37.51, 42.77393],
+    },
+    RandomPhaseCase {
+        interval: 10.0, timeout: 50.0, every: 5.0, latency: Constant(0.01),
+        mean: 47.51, sd: 3.227486, quantiles: [42.24607, 47.51, 52.77393],
+    },
+    RandomPhaseCase {
+        interval: 5.0, timeout: 15.0, every: 2.5, latency: Exponential(0.1),
+        mean: 13.85, sd: 1.616838, quantiles: [11.21355, 13.85, 16.48645],
+    },
+    RandomPhaseCase {
+        interval: 1.0, timeout: 3.0, every: 0.5, latency: LogNormal(0.05, 0.02),
+        mean: 2.8, sd: 0.3233677, quantiles: [2.272711, 2.8, 3.327289],
+    },
+    RandomPhaseCase {
+        interval: 2.0, timeout: 10.0, every: 1.0, latency: LogNormal(0.05, 0.02),
+        mean: 9.55, sd: 0.645807, quantiles: [8.496766, 9.55, 10.60323],
+    },
 ];
 
 /// With V the time to the next check, uniform from 0 to s: detection time = T + D − U + V. Mean T +
@@ -24,9 +58,8 @@ const RANDOM_PHASE: [(f64, f64, f64, Distribution, f64, f64, [f64; 3]); 6] = [
 #[ignore = "long: run by .ci/all"]
 fn checks_with_a_random_phase() {
     let mut answers = AnswerTable::new("periodic-checks");
-    for (seed, (interval, timeout, every, latency, mean, sd, quantiles)) in
-        (301..).zip(RANDOM_PHASE)
-    {
+    for (seed, row) in (301..).zip(RANDOM_PHASE) {
+        let RandomPhaseCase { interval, timeout, every, latency, mean, sd, quantiles } = row;
         // All nodes of a run share the times of the checks. Their heartbeats have different phases,
         // and an interval is a multiple of s, so the waits for a check are independent
         // nevertheless.
@@ -40,17 +73,52 @@ fn checks_with_a_random_phase() {
     answers.close();
 }
 
-/// interval, timeout, time between checks, latency, phase of the checks; time from the last
-/// heartbeat to the verdict if a silence must be longer than the timeout, and if it must be at
-/// least as long
-const ALIGNED: [(f64, f64, f64, f64, f64, f64, f64); 7] = [
-    (2.0, 6.0, 1.0, 0.0, 0.0, 7.0, 6.0),
-    (2.0, 6.0, 1.0, 0.05, 0.0, 7.0, 7.0),
-    (2.0, 6.0, 1.0, 0.05, 0.5, 6.5, 6.5),
-    (2.0, 6.0, 1.0, 0.5, 0.5, 7.5, 6.5),
-    (5.0, 15.0, 5.0, 0.1, 0.0, 20.0, 20.0),
-    (10.0, 40.0, 5.0, 0.01, 0.0, 45.0, 45.0),
-    (10.0, 40.0, 5.0, 0.0, 0.0, 45.0, 40.0),
+#[derive(Clone, Copy)]
+struct AlignedCase {
+    interval: f64,
+    timeout: f64,
+    /// The time between two checks.
+    every: f64,
+    latency: f64,
+    /// The phase of the checks.
+    phase: f64,
+    /// The time from the last heartbeat to the verdict, if a silence must be longer than the
+    /// timeout.
+    longer: f64,
+    /// That time if a silence must be at least as long as the timeout.
+    at_least: f64,
+}
+
+#[rustfmt::skip]
+const ALIGNED: [AlignedCase; 7] = [
+    AlignedCase {
+        interval: 2.0, timeout: 6.0, every: 1.0, latency: 0.0, phase: 0.0,
+        longer: 7.0, at_least: 6.0,
+    },
+    AlignedCase {
+        interval: 2.0, timeout: 6.0, every: 1.0, latency: 0.05, phase: 0.0,
+        longer: 7.0, at_least: 7.0,
+    },
+    AlignedCase {
+        interval: 2.0, timeout: 6.0, every: 1.0, latency: 0.05, phase: 0.5,
+        longer: 6.5, at_least: 6.5,
+    },
+    AlignedCase {
+        interval: 2.0, timeout: 6.0, every: 1.0, latency: 0.5, phase: 0.5,
+        longer: 7.5, at_least: 6.5,
+    },
+    AlignedCase {
+        interval: 5.0, timeout: 15.0, every: 5.0, latency: 0.1, phase: 0.0,
+        longer: 20.0, at_least: 20.0,
+    },
+    AlignedCase {
+        interval: 10.0, timeout: 40.0, every: 5.0, latency: 0.01, phase: 0.0,
+        longer: 45.0, at_least: 45.0,
+    },
+    AlignedCase {
+        interval: 10.0, timeout: 40.0, every: 5.0, latency: 0.0, phase: 0.0,
+        longer: 45.0, at_least: 40.0,
+    },
 ];
 
 /// All crashes between two heartbeats are declared by the same check: the first one at which the
@@ -59,7 +127,8 @@ const ALIGNED: [(f64, f64, f64, f64, f64, f64, f64); 7] = [
 fn checks_aligned_with_heartbeats() {
     const NODES: u32 = 16;
     let mut answers = AnswerTable::new("periodic-checks-aligned");
-    for (interval, timeout, every, latency, phase, longer, at_least) in ALIGNED {
+    for row in ALIGNED {
+        let AlignedCase { interval, timeout, every, latency, phase, longer, at_least } = row;
         // "At least as long" is a timeout that is shorter by a nanosecond.
         for (silence, configured, known) in
             [(">", timeout, longer), (">=", timeout - 1e-9, at_least)]
@@ -70,6 +139,7 @@ fn checks_aligned_with_heartbeats() {
             let latency = Constant(latency);
             let experiment =
                 Experiment { interval, topology, detector, latency, ..Experiment::default() };
+
             // The crashes are spread evenly over the interval after the tenth heartbeat.
             let last_heartbeat = 10.0 * interval;
             let mut lines = runs(1, 0.0, last_heartbeat + 10.0 * timeout);
@@ -77,6 +147,7 @@ fn checks_aligned_with_heartbeats() {
                 let at = last_heartbeat + interval * (f64::from(node) + 0.5) / f64::from(NODES);
                 lines += &crash(&format!("n{node}"), &s(at));
             }
+
             let records = experiment.run(NODES, &lines);
             let declared = records[0].outcome.crashes.iter().filter_map(|crash| crash.declared);
             let declared: Vec<f64> = declared.map(|time| time.seconds() - last_heartbeat).collect();
@@ -84,6 +155,7 @@ fn checks_aligned_with_heartbeats() {
                 declared.iter().all(|time| *time == declared[0]),
                 "one check declares all: {declared:?}"
             );
+
             answers.case(parameters!(interval, timeout, every, latency, phase, silence));
             answers.exact("from the last heartbeat to the verdict (s)", known, declared[0]);
             let mean = detection_times(&records).iter().sum::<f64>() / f64::from(NODES);
@@ -93,15 +165,45 @@ fn checks_aligned_with_heartbeats() {
     answers.close();
 }
 
-/// interval, misses, latency, time from an arrival to the next tick if it is fixed; mean, quantiles
-/// at 5 and 95 %
-const TICKS: [(f64, u32, f64, Option<f64>, f64, [f64; 2]); 6] = [
-    (1.0, 3, 0.1, None, 3.1, [2.416228, 3.783772]),
-    (5.0, 3, 0.1, None, 15.1, [11.68114, 18.51886]),
-    (2.0, 5, 0.05, None, 10.05, [8.682456, 11.41754]),
-    (10.0, 4, 0.01, None, 40.01, [33.17228, 46.84772]),
-    (5.0, 3, 0.1, Some(0.5), 13.1, [10.85, 15.35]),
-    (1.0, 3, 0.05, Some(0.2), 2.75, [2.3, 3.2]),
+#[derive(Clone, Copy)]
+struct TickCase {
+    interval: f64,
+    misses: u32,
+    latency: f64,
+    /// The time from an arrival to the next tick, if it is fixed.
+    tick_after: Option<f64>,
+    /// The mean detection time.
+    mean: f64,
+    /// At 5 and 95 %.
+    quantiles: [f64; 2],
+}
+
+#[rustfmt::skip]
+const TICKS: [TickCase; 6] = [
+    TickCase {
+        interval: 1.0, misses: 3, latency: 0.1, tick_after: None,
+        mean: 3.1, quantiles: [2.416228, 3.783772],
+    },
+    TickCase {
+        interval: 5.0, misses: 3, latency: 0.1, tick_after: None,
+        mean: 15.1, quantiles: [11.68114, 18.51886],
+    },
+    TickCase {
+        interval: 2.0, misses: 5, latency: 0.05, tick_after: None,
+        mean: 10.05, quantiles: [8.682456, 11.41754],
+    },
+    TickCase {
+        interval: 10.0, misses: 4, latency: 0.01, tick_after: None,
+        mean: 40.01, quantiles: [33.17228, 46.84772],
+    },
+    TickCase {
+        interval: 5.0, misses: 3, latency: 0.1, tick_after: Some(0.5),
+        mean: 13.1, quantiles: [10.85, 15.35],
+    },
+    TickCase {
+        interval: 1.0, misses: 3, latency: 0.05, tick_after: Some(0.2),
+        mean: 2.75, quantiles: [2.3, 3.2],
+    },
 ];
 
 /// A tick every η; k ticks in a row without a new heartbeat. With g the time from an arrival to the
@@ -111,7 +213,8 @@ const TICKS: [(f64, u32, f64, Option<f64>, f64, [f64; 2]); 6] = [
 #[ignore = "long: run by .ci/all"]
 fn misses_counted_by_ticks() {
     let mut answers = AnswerTable::new("periodic-ticks");
-    for (seed, (interval, misses, latency, tick_after, mean, quantiles)) in (501..).zip(TICKS) {
+    for (seed, row) in (501..).zip(TICKS) {
+        let TickCase { interval, misses, latency, tick_after, mean, quantiles } = row;
         let mut experiment = Experiment { seed, interval, ..Experiment::default() };
         experiment.latency = Constant(latency);
         experiment.detector = format!("{}, count_by = 'ticks'", misses_detector(misses));
@@ -122,6 +225,7 @@ fn misses_counted_by_ticks() {
             experiment.detector += &format!(", phase = {}", s(latency + after));
             sd = interval / 12f64.sqrt();
         }
+
         let crashes = experiment.crashes(10, f64::from(misses + 3) * interval);
         answers.case(parameters!(interval, misses, latency, tick_after));
         crashes.compare_mean(&mut answers, mean, sd);

@@ -6,14 +6,45 @@ use super::experiment::Distribution::{Constant, Toml};
 use super::experiment::{Experiment, s};
 use super::wrong_opinions::Expected;
 
-/// interval, min_deviation, threshold, distribution, latency; mean and maximum of the detection
-/// time
-const REGULAR: [(f64, Option<f64>, f64, &str, f64, f64, f64); 5] = [
-    (1.0, Some(0.1), 8.0, "normal", 0.05, 1.1112, 1.6112),
-    (1.0, Some(0.1), 8.0, "logistic", 0.05, 1.072599, 1.572599),
-    (1.0, None, 8.0, "exponential", 0.05, 17.97068, 18.47068),
-    (1.0, None, 12.0, "exponential", 0.05, 27.18102, 27.68102),
-    (5.0, Some(0.5), 3.0, "normal", 0.1, 4.145116, 6.645116),
+#[derive(Clone, Copy)]
+struct Case {
+    interval: f64,
+    min_deviation: Option<f64>,
+    threshold: f64,
+    distribution: &'static str,
+    latency: f64,
+    /// The mean detection time, and the longest.
+    mean: f64,
+    max: f64,
+}
+
+#[rustfmt::skip]
+const REGULAR: [Case; 5] = [
+    Case {
+        interval: 1.0, min_deviation: Some(0.1), threshold: 8.0, distribution: "normal",
+        latency: 0.05,
+        mean: 1.1112, max: 1.6112,
+    },
+    Case {
+        interval: 1.0, min_deviation: Some(0.1), threshold: 8.0, distribution: "logistic",
+        latency: 0.05,
+        mean: 1.072599, max: 1.572599,
+    },
+    Case {
+        interval: 1.0, min_deviation: None, threshold: 8.0, distribution: "exponential",
+        latency: 0.05,
+        mean: 17.97068, max: 18.47068,
+    },
+    Case {
+        interval: 1.0, min_deviation: None, threshold: 12.0, distribution: "exponential",
+        latency: 0.05,
+        mean: 27.18102, max: 27.68102,
+    },
+    Case {
+        interval: 5.0, min_deviation: Some(0.5), threshold: 3.0, distribution: "normal",
+        latency: 0.1,
+        mean: 4.145116, max: 6.645116,
+    },
 ];
 
 /// Detection time = t + L − U, where t is the silence at which φ reaches the threshold. All
@@ -23,7 +54,7 @@ const REGULAR: [(f64, Option<f64>, f64, &str, f64, f64, f64); 5] = [
 fn detection_time_after_regular_heartbeats() {
     let mut answers = AnswerTable::new("phi-detection");
     for (seed, row) in (2801..).zip(REGULAR) {
-        let (interval, min_deviation, threshold, distribution, latency, mean, max) = row;
+        let Case { interval, min_deviation, threshold, distribution, latency, mean, max } = row;
         let deviation =
             min_deviation.map_or(String::new(), |sd| format!(", min_deviation = {}", s(sd)));
         let detector = format!(

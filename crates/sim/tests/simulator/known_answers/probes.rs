@@ -5,13 +5,24 @@ use super::experiment::Distribution::{Constant, Exponential};
 use super::experiment::{Experiment, misses_detector, pull};
 use super::wrong_opinions::Expected;
 
-/// interval, probe timeout, misses, latency each way; mean and maximum of the detection time
-const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
-    (10.0, 5.0, 3, 0.01, 29.99, 34.99),
-    (10.0, 3.0, 3, 0.02, 27.98, 32.98),
-    (2.0, 2.0, 3, 0.001, 6.999, 7.999),
-    (5.0, 1.0, 1, 0.05, 3.45, 5.95),
-    (1.0, 0.5, 2, 0.02, 1.98, 2.48),
+#[derive(Clone, Copy)]
+struct Case {
+    interval: f64,
+    probe_timeout: f64,
+    misses: u32,
+    /// Each way.
+    latency: f64,
+    /// The mean detection time, and the longest.
+    mean: f64,
+    max: f64,
+}
+
+const FIXED_RATE: [Case; 5] = [
+    Case { interval: 10.0, probe_timeout: 5.0, misses: 3, latency: 0.01, mean: 29.99, max: 34.99 },
+    Case { interval: 10.0, probe_timeout: 3.0, misses: 3, latency: 0.02, mean: 27.98, max: 32.98 },
+    Case { interval: 2.0, probe_timeout: 2.0, misses: 3, latency: 0.001, mean: 6.999, max: 7.999 },
+    Case { interval: 5.0, probe_timeout: 1.0, misses: 1, latency: 0.05, mean: 3.45, max: 5.95 },
+    Case { interval: 1.0, probe_timeout: 0.5, misses: 2, latency: 0.02, mean: 1.98, max: 2.48 },
 ];
 
 /// Probes every η with timeout τ; k failures in a row are needed. Detection time = R − L + (k − 1)
@@ -20,7 +31,8 @@ const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
 #[ignore = "long: run by .ci/all"]
 fn probes_at_a_fixed_rate() {
     let mut answers = AnswerTable::new("probes");
-    for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (601..).zip(FIXED_RATE) {
+    for (seed, row) in (601..).zip(FIXED_RATE) {
+        let Case { interval, probe_timeout, misses, latency, mean, max } = row;
         let topology = pull(probe_timeout);
         let detector = misses_detector(misses);
         let latency = Constant(latency);
@@ -33,12 +45,11 @@ fn probes_at_a_fixed_rate() {
     answers.close();
 }
 
-/// interval, probe timeout, misses, latency each way; mean and maximum of the detection time
-const FIXED_DELAY: [(f64, f64, u32, f64, f64, f64); 4] = [
-    (10.0, 5.0, 3, 0.01, 40.0, 45.01),
-    (10.0, 3.0, 3, 0.02, 34.0, 39.02),
-    (2.0, 2.0, 3, 0.001, 11.0, 12.001),
-    (5.0, 1.0, 1, 0.05, 3.5, 6.05),
+const FIXED_DELAY: [Case; 4] = [
+    Case { interval: 10.0, probe_timeout: 5.0, misses: 3, latency: 0.01, mean: 40.0, max: 45.01 },
+    Case { interval: 10.0, probe_timeout: 3.0, misses: 3, latency: 0.02, mean: 34.0, max: 39.02 },
+    Case { interval: 2.0, probe_timeout: 2.0, misses: 3, latency: 0.001, mean: 11.0, max: 12.001 },
+    Case { interval: 5.0, probe_timeout: 1.0, misses: 1, latency: 0.05, mean: 3.5, max: 6.05 },
 ];
 
 /// The same, but the interval begins when a probe ends: with its reply after 2L, or with its
@@ -47,7 +58,8 @@ const FIXED_DELAY: [(f64, f64, u32, f64, f64, f64); 4] = [
 #[ignore = "long: run by .ci/all"]
 fn probes_with_a_fixed_delay() {
     let mut answers = AnswerTable::new("probes-fixed-delay");
-    for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (651..).zip(FIXED_DELAY) {
+    for (seed, row) in (651..).zip(FIXED_DELAY) {
+        let Case { interval, probe_timeout, misses, latency, mean, max } = row;
         let cycle = interval + 2.0 * latency;
         let topology = format!("{}, schedule = 'fixed-delay'", pull(probe_timeout));
         let detector = misses_detector(misses);
@@ -62,13 +74,40 @@ fn probes_with_a_fixed_delay() {
     answers.close();
 }
 
-/// interval, probe timeout, misses, loss each way, mean latency each way; share of failed probes,
-/// wrong opinions per second, their mean duration
-const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
-    (1.0, 0.1, 1, 0.01, 0.03, 0.171411, 0.1420293, 1.152805),
-    (5.0, 1.0, 2, 0.1, 0.2, 0.2227464, 0.007712838, 5.797798),
-    (2.0, 0.2, 3, 0.02, 0.05, 0.1275517, 0.0009052498, 2.17627),
-    (10.0, 5.0, 3, 0.05, 0.05, 0.0975, 8.364906e-05, 6.180332),
+#[derive(Clone, Copy)]
+struct LossCase {
+    interval: f64,
+    probe_timeout: f64,
+    misses: u32,
+    /// Loss and latency apply each way.
+    loss: f64,
+    mean_latency: f64,
+    /// The share of the probes that fail.
+    failed_share: f64,
+    /// Wrong opinions per second.
+    rate: f64,
+    /// The mean duration of a wrong opinion.
+    duration: f64,
+}
+
+#[rustfmt::skip]
+const PACKET_LOSS: [LossCase; 4] = [
+    LossCase {
+        interval: 1.0, probe_timeout: 0.1, misses: 1, loss: 0.01, mean_latency: 0.03,
+        failed_share: 0.171411, rate: 0.1420293, duration: 1.152805,
+    },
+    LossCase {
+        interval: 5.0, probe_timeout: 1.0, misses: 2, loss: 0.1, mean_latency: 0.2,
+        failed_share: 0.2227464, rate: 0.007712838, duration: 5.797798,
+    },
+    LossCase {
+        interval: 2.0, probe_timeout: 0.2, misses: 3, loss: 0.02, mean_latency: 0.05,
+        failed_share: 0.1275517, rate: 0.0009052498, duration: 2.17627,
+    },
+    LossCase {
+        interval: 10.0, probe_timeout: 5.0, misses: 3, loss: 0.05, mean_latency: 0.05,
+        failed_share: 0.0975, rate: 8.364906e-05, duration: 6.180332,
+    },
 ];
 
 /// With exponential latency of mean d and x = τ/d, a probe fails with probability f = 1 − (1 − p)²
@@ -78,9 +117,17 @@ const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
 #[ignore = "long: run by .ci/all"]
 fn wrong_opinions_of_probes_with_packet_loss() {
     let mut answers = AnswerTable::new("probes-packet-loss");
-    for (seed, &row) in (1701..).zip(&PACKET_LOSS) {
-        let (interval, probe_timeout, misses, loss, mean_latency, failed_share, rate, duration) =
-            row;
+    for (seed, row) in (1701..).zip(PACKET_LOSS) {
+        let LossCase {
+            interval,
+            probe_timeout,
+            misses,
+            loss,
+            mean_latency,
+            failed_share,
+            rate,
+            duration,
+        } = row;
         let latency = Exponential(mean_latency);
         let sample = |seed, misses, horizon| {
             let topology = pull(probe_timeout);

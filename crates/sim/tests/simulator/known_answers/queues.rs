@@ -43,16 +43,47 @@ fn share_dropped(run: &RunRecord) -> f64 {
     run.traffic.dropped[0] as f64 / run.sent() as f64
 }
 
-/// nodes, heartbeats that the monitor can handle in an interval; mean and standard deviation over
-/// phases: of the mean wait in service times, and of the share of heartbeats that wait
-const WAITS: [(u32, f64, (f64, f64), (f64, f64)); 7] = [
-    (10, 20.0, (0.3588633, 0.2474101), (0.45, 0.1504601)),
-    (50, 100.0, (0.4634612, 0.1821649), (0.49, 0.07030588)),
-    (50, 62.5, (1.454438, 0.6047609), (0.784, 0.05585132)),
-    (100, 111.111, (2.830974, 1.073185), (0.8910009, 0.0298525)),
-    (100, 125.0, (1.657025, 0.6124918), (0.792, 0.0399985)),
-    (480, 500.0, (7.220675, 2.468276), (0.958, 0.008787803)),
-    (450, 500.0, (3.820532, 1.150489), (0.898, 0.01399798)),
+#[derive(Clone, Copy)]
+struct Case {
+    nodes: u32,
+    /// The heartbeats that the monitor can handle in an interval.
+    capacity: f64,
+    /// The mean wait in service times: its mean and its standard deviation over all phases.
+    wait: (f64, f64),
+    /// The share of the heartbeats that wait: its mean and its standard deviation.
+    share: (f64, f64),
+}
+
+#[rustfmt::skip]
+const WAITS: [Case; 7] = [
+    Case {
+        nodes: 10, capacity: 20.0,
+        wait: (0.3588633, 0.2474101), share: (0.45, 0.1504601),
+    },
+    Case {
+        nodes: 50, capacity: 100.0,
+        wait: (0.4634612, 0.1821649), share: (0.49, 0.07030588),
+    },
+    Case {
+        nodes: 50, capacity: 62.5,
+        wait: (1.454438, 0.6047609), share: (0.784, 0.05585132),
+    },
+    Case {
+        nodes: 100, capacity: 111.111,
+        wait: (2.830974, 1.073185), share: (0.8910009, 0.0298525),
+    },
+    Case {
+        nodes: 100, capacity: 125.0,
+        wait: (1.657025, 0.6124918), share: (0.792, 0.0399985),
+    },
+    Case {
+        nodes: 480, capacity: 500.0,
+        wait: (7.220675, 2.468276), share: (0.958, 0.008787803),
+    },
+    Case {
+        nodes: 450, capacity: 500.0,
+        wait: (3.820532, 1.150489), share: (0.898, 0.01399798),
+    },
 ];
 
 /// Each of N nodes sends once per interval, with its own phase, and the monitor can handle C
@@ -62,7 +93,8 @@ const WAITS: [(u32, f64, (f64, f64), (f64, f64)); 7] = [
 #[ignore = "long: run by .ci/all"]
 fn heartbeats_with_random_phases_wait() {
     let mut answers = AnswerTable::new("queues");
-    for (seed, (nodes, capacity, wait, share)) in (201..).zip(WAITS) {
+    for (seed, row) in (201..).zip(WAITS) {
+        let Case { nodes, capacity, wait, share } = row;
         // The phases are the same during a run.
         let replications = if nodes < 200 { 500 } else { 150 };
         let records = queue(seed, &push(), 1.0 / capacity, 100_000)
@@ -80,7 +112,7 @@ fn heartbeats_with_random_phases_wait() {
 #[test]
 fn heartbeats_that_arrive_together_wait() {
     let mut answers = AnswerTable::new("queues-aligned");
-    for (seed, (nodes, capacity, ..)) in (301..).zip(WAITS) {
+    for (seed, Case { nodes, capacity, .. }) in (301..).zip(WAITS) {
         let service = (1e9 / capacity).round() / 1e9;
         let run = queue(seed, &push_aligned(), service, 100_000)
             .run(nodes, &runs(1, 0.0, 5.99))

@@ -9,13 +9,38 @@ use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs, timeout_detector};
 
-/// interval, timeout, loss; seconds of each run after the warm-up; time between wrong opinions,
-/// their duration, good period, accuracy
-const SHORT: [(f64, f64, f64, f64, [f64; 4]); 4] = [
-    (1.0, 3.0, 0.3, 15.0, [52.91005, 1.428571, 51.48148, 0.973]),
-    (1.0, 2.5, 0.1, 20.0, [111.1111, 0.6111111, 110.5, 0.9945]),
-    (2.0, 8.0, 0.25, 40.0, [682.6667, 2.666667, 680.0, 0.9960938]),
-    (5.0, 15.0, 0.2, 60.0, [781.25, 6.25, 775.0, 0.992]),
+#[derive(Clone, Copy)]
+struct Case {
+    interval: f64,
+    timeout: f64,
+    loss: f64,
+    /// The seconds of each run after the warm-up.
+    horizon: f64,
+    /// The mean time between wrong opinions, their duration, and the length of a good period.
+    recurrence: f64,
+    duration: f64,
+    good: f64,
+    accuracy: f64,
+}
+
+#[rustfmt::skip]
+const SHORT: [Case; 4] = [
+    Case {
+        interval: 1.0, timeout: 3.0, loss: 0.3, horizon: 15.0,
+        recurrence: 52.91005, duration: 1.428571, good: 51.48148, accuracy: 0.973,
+    },
+    Case {
+        interval: 1.0, timeout: 2.5, loss: 0.1, horizon: 20.0,
+        recurrence: 111.1111, duration: 0.6111111, good: 110.5, accuracy: 0.9945,
+    },
+    Case {
+        interval: 2.0, timeout: 8.0, loss: 0.25, horizon: 40.0,
+        recurrence: 682.6667, duration: 2.666667, good: 680.0, accuracy: 0.9960938,
+    },
+    Case {
+        interval: 5.0, timeout: 15.0, loss: 0.2, horizon: 60.0,
+        recurrence: 781.25, duration: 6.25, good: 775.0, accuracy: 0.992,
+    },
 ];
 
 /// The formulas are those of [`super::packet_loss`].
@@ -24,8 +49,8 @@ const SHORT: [(f64, f64, f64, f64, [f64; 4]); 4] = [
 fn runs_shorter_than_a_good_period() {
     const DAY: f64 = 86_400.0;
     let mut answers = AnswerTable::new("short-runs");
-    for (seed, (interval, timeout, loss, horizon, known)) in (8801..).zip(SHORT) {
-        let [recurrence, duration, good, accuracy] = known;
+    for (seed, row) in (8801..).zip(SHORT) {
+        let Case { interval, timeout, loss, horizon, recurrence, duration, good, accuracy } = row;
         let detector = timeout_detector(timeout);
         let latency = Constant(0.1);
         let experiment =

@@ -123,29 +123,81 @@ fn first_probe_with_aligned_phases() {
     answers.close();
 }
 
-/// members, crashes at the same time, interval, suspicion_mult, order; runs. Where several members
-/// crash, a long suspicion keeps all of them in the lists until they were probed.
-const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
-    (4, 1, 1.0, 0, Random, 6_000),
-    (4, 1, 1.0, 0, Shuffled, 6_000),
-    (8, 1, 1.0, 0, Random, 5_000),
-    (8, 1, 1.0, 0, Shuffled, 5_000),
-    (5, 1, 3.0, 3, Shuffled, 2_000),
-    (20, 7, 0.5, 12, Random, 300),
-    (20, 7, 0.5, 12, Shuffled, 300),
-    (32, 1, 1.0, 0, Random, 3_000),
-    (32, 1, 1.0, 0, Shuffled, 2_500),
-    (32, 1, 2.0, 2, Shuffled, 2_500),
-    (10, 5, 1.0, 26, Random, 800),
-    (50, 25, 1.0, 10, Shuffled, 60),
-    (64, 1, 1.0, 3, Random, 1_500),
-    (128, 1, 1.0, 0, Random, 600),
-    (128, 1, 1.0, 0, Shuffled, 500),
-    (128, 1, 1.0, 5, Random, 500),
-    (128, 1, 1.0, 5, Shuffled, 500),
-    (128, 4, 1.0, 8, Random, 300),
-    (128, 32, 1.0, 8, Random, 80),
-    (500, 1, 1.0, 0, Random, 150),
+#[derive(Clone, Copy)]
+struct Case {
+    members: usize,
+    /// How many members crash at the same time.
+    crashes: usize,
+    interval: f64,
+    suspicion_mult: u32,
+    order: Order,
+    runs: u32,
+}
+
+/// Where several members crash, a long suspicion keeps all of them in the lists until they were
+/// probed.
+#[rustfmt::skip]
+const RANDOM_PHASES: [Case; 20] = [
+    Case {
+        members: 4, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Random, runs: 6_000,
+    },
+    Case {
+        members: 4, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Shuffled, runs: 6_000,
+    },
+    Case {
+        members: 8, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Random, runs: 5_000,
+    },
+    Case {
+        members: 8, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Shuffled, runs: 5_000,
+    },
+    Case {
+        members: 5, crashes: 1, interval: 3.0, suspicion_mult: 3, order: Shuffled, runs: 2_000,
+    },
+    Case {
+        members: 20, crashes: 7, interval: 0.5, suspicion_mult: 12, order: Random, runs: 300,
+    },
+    Case {
+        members: 20, crashes: 7, interval: 0.5, suspicion_mult: 12, order: Shuffled, runs: 300,
+    },
+    Case {
+        members: 32, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Random, runs: 3_000,
+    },
+    Case {
+        members: 32, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Shuffled, runs: 2_500,
+    },
+    Case {
+        members: 32, crashes: 1, interval: 2.0, suspicion_mult: 2, order: Shuffled, runs: 2_500,
+    },
+    Case {
+        members: 10, crashes: 5, interval: 1.0, suspicion_mult: 26, order: Random, runs: 800,
+    },
+    Case {
+        members: 50, crashes: 25, interval: 1.0, suspicion_mult: 10, order: Shuffled, runs: 60,
+    },
+    Case {
+        members: 64, crashes: 1, interval: 1.0, suspicion_mult: 3, order: Random, runs: 1_500,
+    },
+    Case {
+        members: 128, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Random, runs: 600,
+    },
+    Case {
+        members: 128, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Shuffled, runs: 500,
+    },
+    Case {
+        members: 128, crashes: 1, interval: 1.0, suspicion_mult: 5, order: Random, runs: 500,
+    },
+    Case {
+        members: 128, crashes: 1, interval: 1.0, suspicion_mult: 5, order: Shuffled, runs: 500,
+    },
+    Case {
+        members: 128, crashes: 4, interval: 1.0, suspicion_mult: 8, order: Random, runs: 300,
+    },
+    Case {
+        members: 128, crashes: 32, interval: 1.0, suspicion_mult: 8, order: Random, runs: 80,
+    },
+    Case {
+        members: 500, crashes: 1, interval: 1.0, suspicion_mult: 0, order: Random, runs: 150,
+    },
 ];
 
 /// First verdict = first probe + one interval + suspicion. P(no member has probed the crashed one
@@ -155,9 +207,8 @@ const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
 #[ignore = "long: run by .ci/all"]
 fn first_verdict_with_random_phases() {
     let mut answers = AnswerTable::new("swim");
-    for (seed, &(members, crashes, interval, suspicion_mult, order, replications)) in
-        (3201..).zip(&RANDOM_PHASES)
-    {
+    for (seed, row) in (3201..).zip(RANDOM_PHASES) {
+        let Case { members, crashes, interval, suspicion_mult, order, runs: replications } = row;
         let group = Group { seed, members, interval, order, suspicion_mult, ..Group::default() };
         let mut times = group.first_verdicts(replications, crashes, CRASH * interval);
         times.sort_unstable_by(f64::total_cmp);
@@ -265,15 +316,24 @@ fn messages_after_a_crash() {
     answers.close();
 }
 
-/// members, crashes at the same time, suspicion_mult, downtime; runs
-const RESTARTS: [(usize, usize, u32, f64, u32); 7] = [
-    (128, 1, 5, 8.192, 100),
-    (128, 1, 5, 12.0, 400),
-    (128, 1, 5, 13.0, 400),
-    (128, 1, 5, 16.384, 400),
-    (128, 32, 5, 13.0, 40),
-    (128, 32, 5, 16.384, 40),
-    (128, 16, 2, 8.192, 80),
+#[derive(Clone, Copy)]
+struct RestartCase {
+    members: usize,
+    /// How many members crash at the same time.
+    crashes: usize,
+    suspicion_mult: u32,
+    downtime: f64,
+    runs: u32,
+}
+
+const RESTARTS: [RestartCase; 7] = [
+    RestartCase { members: 128, crashes: 1, suspicion_mult: 5, downtime: 8.192, runs: 100 },
+    RestartCase { members: 128, crashes: 1, suspicion_mult: 5, downtime: 12.0, runs: 400 },
+    RestartCase { members: 128, crashes: 1, suspicion_mult: 5, downtime: 13.0, runs: 400 },
+    RestartCase { members: 128, crashes: 1, suspicion_mult: 5, downtime: 16.384, runs: 400 },
+    RestartCase { members: 128, crashes: 32, suspicion_mult: 5, downtime: 13.0, runs: 40 },
+    RestartCase { members: 128, crashes: 32, suspicion_mult: 5, downtime: 16.384, runs: 40 },
+    RestartCase { members: 128, crashes: 16, suspicion_mult: 2, downtime: 8.192, runs: 80 },
 ];
 
 /// A member that is down for a while is declared dead with probability 1 − S(downtime − interval −
@@ -282,8 +342,8 @@ const RESTARTS: [(usize, usize, u32, f64, u32); 7] = [
 #[ignore = "long: run by .ci/all"]
 fn members_that_restart_before_they_are_declared_dead() {
     let mut answers = AnswerTable::new("swim-restarts");
-    for (seed, (members, crashes, suspicion_mult, downtime, replications)) in (3901..).zip(RESTARTS)
-    {
+    for (seed, row) in (3901..).zip(RESTARTS) {
+        let RestartCase { members, crashes, suspicion_mult, downtime, runs: replications } = row;
         let group = Group { seed, members, suspicion_mult, ..Group::default() };
         let crash =
             crash(&format!("random:{crashes}"), &s(CRASH)) + &format!("for = {}", s(downtime));

@@ -7,14 +7,23 @@ use super::calculations::swim_probes::false_suspicion;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs};
 
-/// loss, indirect probes, `probe_timeout` if there is a fallback; transmissions over TCP
-const FALLBACK: [(f64, u32, Option<&str>, f64); 6] = [
-    (0.3, 0, None, 0.0),
-    (0.3, 0, Some("900ms"), 1.0),
-    (0.3, 0, Some("500ms"), 2.0),
-    (0.3, 0, Some("300ms"), 3.0),
-    (0.3, 3, Some("500ms"), 2.0),
-    (0.5, 1, Some("300ms"), 3.0),
+#[derive(Clone, Copy)]
+struct Case {
+    loss: f64,
+    indirect_probes: u32,
+    /// `None` if there is no fallback.
+    probe_timeout: Option<&'static str>,
+    /// Over TCP.
+    transmissions: f64,
+}
+
+const FALLBACK: [Case; 6] = [
+    Case { loss: 0.3, indirect_probes: 0, probe_timeout: None, transmissions: 0.0 },
+    Case { loss: 0.3, indirect_probes: 0, probe_timeout: Some("900ms"), transmissions: 1.0 },
+    Case { loss: 0.3, indirect_probes: 0, probe_timeout: Some("500ms"), transmissions: 2.0 },
+    Case { loss: 0.3, indirect_probes: 0, probe_timeout: Some("300ms"), transmissions: 3.0 },
+    Case { loss: 0.3, indirect_probes: 3, probe_timeout: Some("500ms"), transmissions: 2.0 },
+    Case { loss: 0.5, indirect_probes: 1, probe_timeout: Some("300ms"), transmissions: 3.0 },
 ];
 
 /// P(a probe fails) = P(it fails without fallback) · (1 − (1 − p)²)ᵏ, with k transmissions over TCP
@@ -24,7 +33,8 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
     const MEMBERS: u32 = 1000;
     const RUNS: u32 = 50;
     let mut answers = AnswerTable::new("swim-tcp-fallback");
-    for (seed, (loss, indirect_probes, probe_timeout, transmissions)) in (3481..).zip(FALLBACK) {
+    for (seed, row) in (3481..).zip(FALLBACK) {
+        let Case { loss, indirect_probes, probe_timeout, transmissions } = row;
         let fallback = probe_timeout.map_or(String::new(), |probe_timeout| {
             format!(", tcp_fallback = true, probe_timeout = '{probe_timeout}'")
         });

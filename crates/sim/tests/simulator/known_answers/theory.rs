@@ -160,9 +160,21 @@ fn compare_rare(
 const PACKET_LOSS: [(f64, f64); 4] =
     [(0.001, 5.005e-13), (0.01, 5.05e-9), (0.05, 3.28125e-6), (0.1, 5.5e-5)];
 
-/// good_to_bad, bad_to_good, loss_bad, heartbeats that are lost in a row
-const BURSTS: [(f64, f64, f64, u32); 4] =
-    [(0.001, 0.5, 0.3, 6), (0.01, 0.3, 0.05, 6), (0.0001, 0.9, 0.5, 5), (0.05, 0.5, 0.01, 6)];
+#[derive(Clone, Copy)]
+struct BurstCase {
+    good_to_bad: f64,
+    bad_to_good: f64,
+    loss_bad: f64,
+    /// The heartbeats that are lost in a row.
+    losses: u32,
+}
+
+const BURSTS: [BurstCase; 4] = [
+    BurstCase { good_to_bad: 0.001, bad_to_good: 0.5, loss_bad: 0.3, losses: 6 },
+    BurstCase { good_to_bad: 0.01, bad_to_good: 0.3, loss_bad: 0.05, losses: 6 },
+    BurstCase { good_to_bad: 0.0001, bad_to_good: 0.9, loss_bad: 0.5, losses: 5 },
+    BurstCase { good_to_bad: 0.05, bad_to_good: 0.5, loss_bad: 0.01, losses: 6 },
+];
 
 #[test]
 fn rare_wrong_opinions() {
@@ -180,7 +192,8 @@ fn rare_wrong_opinions() {
             per_heartbeat * (1.0 - loss) / interval,
         );
     }
-    for (good_to_bad, bad_to_good, loss_bad, losses) in BURSTS {
+    for row in BURSTS {
+        let BurstCase { good_to_bad, bad_to_good, loss_bad, losses } = row;
         let experiment = Experiment {
             detector: timeout_detector(f64::from(losses) + 0.5),
             ..Experiment::default()

@@ -4,26 +4,60 @@ use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Exponential, LogNormal, Toml, Uniform};
 use super::experiment::{Distribution, Experiment, timeout_detector};
 
-/// Mean and standard deviation.
-type Moments = (f64, f64);
+#[derive(Clone, Copy)]
+struct Case {
+    interval: f64,
+    timeout: f64,
+    latency: Distribution,
+    /// The mean detection time, and its standard deviation.
+    mean: f64,
+    sd: f64,
+    /// At 5, 50, 95 and 99 %.
+    quantiles: [f64; 4],
+}
 
-/// interval, timeout, latency; mean and standard deviation, quantiles at 5, 50, 95 and 99 %
-const TIMEOUT: [(f64, f64, Distribution, Moments, [f64; 4]); 8] = [
-    (1.0, 3.0, Constant(0.1), (2.6, 0.2886751), [2.15, 2.6, 3.05, 3.09]),
-    (2.0, 6.0, Constant(0.05), (5.05, 0.5773503), [4.15, 5.05, 5.95, 6.03]),
-    (5.0, 15.0, Constant(0.1), (12.6, 1.443376), [10.35, 12.6, 14.85, 15.05]),
-    (10.0, 40.0, Exponential(0.05), (35.05, 2.887184), [30.55, 35.05, 39.55, 39.95]),
-    (1.0, 5.0, Exponential(0.2), (4.7, 0.3511885), [4.160244, 4.693769, 5.275907, 5.597794]),
-    (2.0, 10.0, LogNormal(0.05, 0.02), (9.05, 0.5776966), [8.149979, 9.05, 9.95, 10.03073]),
-    (0.5, 2.0, LogNormal(0.2, 0.1), (1.95, 0.1755942), [1.677319, 1.947499, 2.235891, 2.381454]),
-    (2.0, 6.0, Uniform(0.05, 0.1), (5.075, 0.5775307), [4.175, 5.075, 5.975, 6.055279]),
+#[rustfmt::skip]
+const TIMEOUT: [Case; 8] = [
+    Case {
+        interval: 1.0, timeout: 3.0, latency: Constant(0.1),
+        mean: 2.6, sd: 0.2886751, quantiles: [2.15, 2.6, 3.05, 3.09],
+    },
+    Case {
+        interval: 2.0, timeout: 6.0, latency: Constant(0.05),
+        mean: 5.05, sd: 0.5773503, quantiles: [4.15, 5.05, 5.95, 6.03],
+    },
+    Case {
+        interval: 5.0, timeout: 15.0, latency: Constant(0.1),
+        mean: 12.6, sd: 1.443376, quantiles: [10.35, 12.6, 14.85, 15.05],
+    },
+    Case {
+        interval: 10.0, timeout: 40.0, latency: Exponential(0.05),
+        mean: 35.05, sd: 2.887184, quantiles: [30.55, 35.05, 39.55, 39.95],
+    },
+    Case {
+        interval: 1.0, timeout: 5.0, latency: Exponential(0.2),
+        mean: 4.7, sd: 0.3511885, quantiles: [4.160244, 4.693769, 5.275907, 5.597794],
+    },
+    Case {
+        interval: 2.0, timeout: 10.0, latency: LogNormal(0.05, 0.02),
+        mean: 9.05, sd: 0.5776966, quantiles: [8.149979, 9.05, 9.95, 10.03073],
+    },
+    Case {
+        interval: 0.5, timeout: 2.0, latency: LogNormal(0.2, 0.1),
+        mean: 1.95, sd: 0.1755942, quantiles: [1.677319, 1.947499, 2.235891, 2.381454],
+    },
+    Case {
+        interval: 2.0, timeout: 6.0, latency: Uniform(0.05, 0.1),
+        mean: 5.075, sd: 0.5775307, quantiles: [4.175, 5.075, 5.975, 6.055279],
+    },
 ];
 
 /// Detection time = T + D − U: mean T + E D − η/2, variance Var D + η²/12.
 #[test]
 fn detection_time() {
     let mut answers = AnswerTable::new("timeout");
-    for (seed, (interval, timeout, latency, (mean, sd), quantiles)) in (101..).zip(TIMEOUT) {
+    for (seed, row) in (101..).zip(TIMEOUT) {
+        let Case { interval, timeout, latency, mean, sd, quantiles } = row;
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         let crashes = experiment.crashes(10, timeout + 10.0);
@@ -72,22 +106,44 @@ fn only_the_mean_latency_changes_the_mean_detection_time() {
     answers.close();
 }
 
-/// interval, timeout, loss, latency; detection time, 0 if the node was already declared dead; share
-/// of crashes without that; detection time if it counts as negative
-const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
-    (1.0, 3.5, 0.1, Constant(0.05), (2.939086, 0.4527045), 0.999495, (2.938889, 0.4547418)),
-    (
-        2.0,
-        10.0,
-        0.05,
-        LogNormal(0.05, 0.02),
-        (8.944737, 0.7437782),
-        0.9999996949,
-        (8.944737, 0.7452114),
-    ),
-    (1.0, 2.5, 0.3, Exponential(0.02), (1.63673, 0.688562), 0.94276, (1.591429, 0.8342531)),
-    (5.0, 15.0, 0.2, Constant(0.1), (11.37921, 3.00623), 0.992128, (11.35, 3.145764)),
-    (1.0, 2.0, 0.5, Exponential(0.05), (0.9128125, 0.713781), 0.75625, (0.55, 1.444241)),
+#[derive(Clone, Copy)]
+struct LossCase {
+    interval: f64,
+    timeout: f64,
+    loss: f64,
+    latency: Distribution,
+    /// The mean detection time, and its standard deviation. The time is 0 if the node was already
+    /// declared dead.
+    mean: f64,
+    sd: f64,
+    /// The share of the crashes of nodes that were not declared dead yet.
+    share: f64,
+    /// Mean and standard deviation if an earlier verdict counts as a negative time.
+    signed: (f64, f64),
+}
+
+#[rustfmt::skip]
+const PACKET_LOSS: [LossCase; 5] = [
+    LossCase {
+        interval: 1.0, timeout: 3.5, loss: 0.1, latency: Constant(0.05),
+        mean: 2.939086, sd: 0.4527045, share: 0.999495, signed: (2.938889, 0.4547418),
+    },
+    LossCase {
+        interval: 2.0, timeout: 10.0, loss: 0.05, latency: LogNormal(0.05, 0.02),
+        mean: 8.944737, sd: 0.7437782, share: 0.9999996949, signed: (8.944737, 0.7452114),
+    },
+    LossCase {
+        interval: 1.0, timeout: 2.5, loss: 0.3, latency: Exponential(0.02),
+        mean: 1.63673, sd: 0.688562, share: 0.94276, signed: (1.591429, 0.8342531),
+    },
+    LossCase {
+        interval: 5.0, timeout: 15.0, loss: 0.2, latency: Constant(0.1),
+        mean: 11.37921, sd: 3.00623, share: 0.992128, signed: (11.35, 3.145764),
+    },
+    LossCase {
+        interval: 1.0, timeout: 2.0, loss: 0.5, latency: Exponential(0.05),
+        mean: 0.9128125, sd: 0.713781, share: 0.75625, signed: (0.55, 1.444241),
+    },
 ];
 
 /// The last K heartbeats before the crash are lost, with K geometric: detection time = T + D − U −
@@ -97,9 +153,8 @@ const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
 #[ignore = "long: run by .ci/all"]
 fn packet_loss() {
     let mut answers = AnswerTable::new("timeout-packet-loss");
-    for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in
-        (201..).zip(PACKET_LOSS)
-    {
+    for (seed, row) in (201..).zip(PACKET_LOSS) {
+        let LossCase { interval, timeout, loss, latency, mean, sd, share, signed } = row;
         let detector = timeout_detector(timeout);
         let experiment =
             Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
@@ -129,12 +184,35 @@ fn heartbeats_that_overtake_one_another() {
     answers.close();
 }
 
-/// interval, timeout, loss, latency; detection time
-const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
-    (1.0, 3.0, 0.0, Exponential(0.05), (2.5, 0.2886751)),
-    (2.0, 6.0, 0.0, Constant(0.05), (5.0, 0.5773503)),
-    (1.0, 3.5, 0.1, Exponential(0.05), (2.888889, 0.4547418)),
-    (10.0, 40.0, 0.02, Constant(0.05), (34.79592, 3.227352)),
+#[derive(Clone, Copy)]
+struct SinceSentCase {
+    interval: f64,
+    timeout: f64,
+    loss: f64,
+    latency: Distribution,
+    /// The mean detection time, and its standard deviation.
+    mean: f64,
+    sd: f64,
+}
+
+#[rustfmt::skip]
+const SINCE_SENT: [SinceSentCase; 4] = [
+    SinceSentCase {
+        interval: 1.0, timeout: 3.0, loss: 0.0, latency: Exponential(0.05),
+        mean: 2.5, sd: 0.2886751,
+    },
+    SinceSentCase {
+        interval: 2.0, timeout: 6.0, loss: 0.0, latency: Constant(0.05),
+        mean: 5.0, sd: 0.5773503,
+    },
+    SinceSentCase {
+        interval: 1.0, timeout: 3.5, loss: 0.1, latency: Exponential(0.05),
+        mean: 2.888889, sd: 0.4547418,
+    },
+    SinceSentCase {
+        interval: 10.0, timeout: 40.0, loss: 0.02, latency: Constant(0.05),
+        mean: 34.79592, sd: 3.227352,
+    },
 ];
 
 /// Detection time = T − U − Kη, whatever the latency, with K lost heartbeats before the crash.
@@ -143,7 +221,8 @@ const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
 #[ignore = "long: run by .ci/all"]
 fn timeout_since_the_heartbeat_was_sent() {
     let mut answers = AnswerTable::new("timeout-since-sent");
-    for (seed, (interval, timeout, loss, latency, (mean, sd))) in (1201..).zip(SINCE_SENT) {
+    for (seed, row) in (1201..).zip(SINCE_SENT) {
+        let SinceSentCase { interval, timeout, loss, latency, mean, sd } = row;
         let detector = format!("{}, timestamp = 'sent'", timeout_detector(timeout));
         let experiment =
             Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };

@@ -146,18 +146,28 @@ pub(crate) fn min_suspicion(members: usize, suspicion_mult: u32, interval: f64) 
     f64::from(suspicion_mult) * logarithm * interval
 }
 
-/// members, order; mean rounds until the first probe, mean wait with random phases, calculated with
-/// another program
-const FIRST_PROBES: [(usize, Order, f64, f64); 4] = [
-    (8, Order::Random, 1.51496, 0.93937),
-    (128, Order::Random, 1.578348, 0.9967058),
-    (8, Order::Shuffled, 1.465278, 0.8841314),
-    (128, Order::Shuffled, 1.574244, 0.9922418),
+#[derive(Clone, Copy)]
+struct Case {
+    members: usize,
+    order: Order,
+    /// The mean number of rounds until the first probe.
+    rounds: f64,
+    /// The mean wait with random phases.
+    wait: f64,
+}
+
+/// These were calculated with another program.
+const FIRST_PROBES: [Case; 4] = [
+    Case { members: 8, order: Order::Random, rounds: 1.51496, wait: 0.93937 },
+    Case { members: 128, order: Order::Random, rounds: 1.578348, wait: 0.9967058 },
+    Case { members: 8, order: Order::Shuffled, rounds: 1.465278, wait: 0.8841314 },
+    Case { members: 128, order: Order::Shuffled, rounds: 1.574244, wait: 0.9922418 },
 ];
 
 #[test]
 fn first_probes_agree_with_another_program() {
-    for (members, order, rounds, wait) in FIRST_PROBES {
+    for row in FIRST_PROBES {
+        let Case { members, order, rounds, wait } = row;
         let first = FirstProbe { members, probers: members - 1, order };
         for (known, found) in [(rounds, first.rounds().0), (wait, first.wait().0)] {
             assert!((found / known - 1.0).abs() < 1e-6, "{first:?}: {found}, not {known}");
