@@ -15,6 +15,7 @@ mod regions;
 mod resolved_scenario;
 mod run;
 mod short_names;
+mod sweep;
 mod sweep_rows;
 mod tables;
 mod topologies;

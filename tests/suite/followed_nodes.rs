@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::program::{hbsim, hbsim_ok};
+use crate::program::{hbsim, hbsim_ok, json_of};
 
 /// 20 crashes, pauses of which a few are longer than the timeout, and a partition.
 const LARGE: &str = "benches/large.toml --set detector.timeout=10s";
@@ -186,4 +186,13 @@ fn a_limit_for_verdicts_needs_all_nodes() {
 fn clients_are_refused_only_if_a_sample_was_asked_for() {
     let output = hbsim(&["check", "gossip", "--set", "follow=sample", "--set", "clients.rate=1/s"]);
     assert!(output.stderr.contains("set topology.follow to \"all\""), "{}", output.stderr);
+}
+
+#[test]
+fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
+    let scenario = "duration = '1m'\ncluster.nodes = 300\n\
+        topology = { kind = 'gossip', verdict_by = 'first', follow = 'sample' }\n\
+        detector = { kind = 'timeout', timeout = '20s' }\n\
+        network.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
+    assert_eq!(json_of(scenario, "run - --replications 3")[0]["false_positives"], 3);
 }

@@ -53,6 +53,16 @@ pub(crate) fn hbsim_with_input(text: &str, arguments: &[&str]) -> ProgramOutput 
     wait(child)
 }
 
+/// The JSON of a command for a scenario on standard input.
+pub(crate) fn json_of(scenario: &str, command: &str) -> serde_json::Value {
+    let output = hbsim_with_input(
+        scenario,
+        &format!("{command} --format json").split_whitespace().collect::<Vec<_>>(),
+    );
+    serde_json::from_str(&output.stdout)
+        .unwrap_or_else(|_| panic!("{command}\n{scenario}\n{}", output.stderr))
+}
+
 /// The command `hbsim` with these arguments in the project folder, not yet started.
 pub(crate) fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_hbsim"));

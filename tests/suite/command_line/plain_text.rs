@@ -42,3 +42,16 @@ fn output_into_a_pipe_has_no_escape_sequences() {
         assert!(!text.is_empty() && !text.contains('\u{1b}'), "{arguments:?}\n{text}");
     }
 }
+
+/// `which-topology` is the README's file.
+const SWEEP_OF_README: &str =
+    "sweep which-topology --sweep interval=500ms,1s,2s --sweep timeout=3s,5s,8s,12s";
+
+#[test]
+fn the_answers_of_the_readme_fit_on_one_screen() {
+    for command in ["run lossy-network", "run which-topology", SWEEP_OF_README, "tune etcd-raft"] {
+        let text = hbsim_ok(&Vec::from_iter(command.split_whitespace())).stdout;
+        assert!(text.lines().count() <= 24, "{text}");
+        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+    }
+}

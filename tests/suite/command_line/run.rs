@@ -236,3 +236,34 @@ fn the_warning_about_a_short_timeout_has_the_reason_of_its_topology() {
         assert!(output.stderr.contains(reason), "{}", output.stderr);
     }
 }
+
+/// The third heartbeat races the deadline, so two losses are enough for a false positive.
+const EDGE: &str = "duration = '10m'\nreplications = 10\ncluster.nodes = 100
+    topology = { kind = 'centralized', interval = '1s' }
+    detector = { kind = 'misses', misses = 3 }
+    network = { loss = 0.02, latency = { kind = 'uniform', min = '1ms', max = '1.1ms' } }";
+
+/// The answer of a command, for which `-` is [`EDGE`].
+pub(super) fn answer(command: &str) -> String {
+    let arguments = Vec::from_iter(command.split_whitespace());
+    let output = hbsim_with_input(if arguments[1] == "-" { EDGE } else { "" }, &arguments);
+    assert_eq!(output.code, Some(0), "{command}: {}", output.stderr);
+    output.stdout
+}
+
+#[test]
+fn a_slightly_longer_timeout_is_suggested_only_where_it_helps() {
+    let pause_of_monitor = "--set loss=0 --set faults=[{kind='pause',nodes='m0',at='1m',for='9s'}]";
+    for (options, helps) in
+        [("", true), ("--set misses=2 --set margin=300ms", false), (pause_of_monitor, false)]
+    {
+        let text = answer(&format!("run - {options}"));
+        assert_eq!(text.contains("Raise detector.margin"), helps, "{text}");
+
+        let [before, after] = ["", "--set margin=500ms"].map(|longer| {
+            let table = CsvTable::parse(&answer(&format!("run - {options} {longer} --format csv")));
+            table.first().number("false_positives").expect("a count")
+        });
+        assert!(before > 0.0 && (after < before / 2.0) == helps, "{options}: {before}, {after}");
+    }
+}

@@ -1,24 +1,16 @@
-//! Scenarios in which a shortcut once gave a confident answer that plain runs contradicted.
+//! What `tune` says of a setting agrees with plain runs and with the real systems.
+
+mod answers;
 
 use serde_json::Value;
 
-use crate::program::hbsim_with_input;
+use crate::program::{hbsim_with_input, json_of};
 
 const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }\n\
     detector = { kind = 'timeout', timeout = '5s' }";
 /// Conditions of its own, so that `tune` adds no built-in ones.
 const QUIET: &str = "tests/data/no-rare-faults.toml";
 const CRASHES: &str = "{ kind = 'crash', nodes = 'random:10', at = { between = ['2m', '8m'] } }";
-
-/// The JSON of a command for a scenario on standard input.
-fn json(scenario: &str, command: &str) -> Value {
-    let output = hbsim_with_input(
-        scenario,
-        &format!("{command} --format json").split_whitespace().collect::<Vec<_>>(),
-    );
-    serde_json::from_str(&output.stdout)
-        .unwrap_or_else(|_| panic!("{command}\n{scenario}\n{}", output.stderr))
-}
 
 fn number(value: &Value) -> f64 {
     value.as_f64().unwrap_or(f64::INFINITY)
@@ -58,7 +50,7 @@ fn a_node_survives_as_much_as_when_phi_has_forgotten_its_first_estimate() {
     let scenario = "cluster.nodes = 4\ntopology = { kind = 'centralized', interval = '2s' }\n\
         detector = { kind = 'phi', first_estimate = '6s', acceptable_pause = '2s' }";
     let survived =
-        number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["survives_pause_s"]);
+        number(&json_of(scenario, &format!("tune - --in {QUIET}"))["current"]["survives_pause_s"]);
     assert!((1.0..=2.56).contains(&survived), "far off: {survived} s");
     // No time that `tune` promises may be wrong by more than a tenth.
     assert!(survived >= 0.9 * 2.56, "too cautious: {survived} s");
@@ -91,8 +83,8 @@ fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {
 
 /// Returns what `tune` says of the current setting.
 fn assert_same_detection_time(text: &str, name: &str, options: &str) -> Value {
-    let review = json(text, &format!("tune {name} --in {QUIET} {options}"))["current"].clone();
-    let run = json(text, &format!("run {name} --in {QUIET} {options}"));
+    let review = json_of(text, &format!("tune {name} --in {QUIET} {options}"))["current"].clone();
+    let run = json_of(text, &format!("run {name} --in {QUIET} {options}"));
     let promised = number(&review["detection"]["value"]);
     let counted = number(&run[0]["detection_s_p99"]);
     assert!(
@@ -127,7 +119,8 @@ fn tune_meets_no_goal_if_some_failures_are_never_detected() {
 fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
     let settings = "--set heartbeat-interval=10 --set election-timeout=70";
     let latency = "--set network.latency={kind='constant',value='45ms'}";
-    let result = json("", &format!("tune etcd-raft --nodes 3 --in {QUIET} {latency} {settings}"));
+    let result =
+        json_of("", &format!("tune etcd-raft --nodes 3 --in {QUIET} {latency} {settings}"));
     let answer = result["answer"].as_str().expect("a text");
     assert!(
         answer.starts_with("Your settings do not work")
@@ -152,53 +145,15 @@ fn short_crashes_of_a_random_node_do_not_hide_the_detection_time() {
         faults = [{ kind = 'crash', nodes = 'random:1', mtbf = '10m', for = { kind = 'uniform', \
         min = '300ms', max = '1400ms' } },{ kind = 'slow', nodes = 'n2', at = '0s', added_delay = \
         '20ms' }]";
-    let review = &json(scenario, &format!("tune - --in {QUIET} --set duration=1s"))["current"];
+    let review = &json_of(scenario, &format!("tune - --in {QUIET} --set duration=1s"))["current"];
     assert!(number(&review["detection"]["value"]).is_finite(), "{review}");
-}
-
-#[test]
-fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
-    let scenario = "duration = '1m'\ncluster.nodes = 300\n\
-        topology = { kind = 'gossip', verdict_by = 'first', follow = 'sample' }\n\
-        detector = { kind = 'timeout', timeout = '20s' }\n\
-        network.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
-    assert_eq!(json(scenario, "run - --replications 3")[0]["false_positives"], 3);
-}
-
-#[test]
-fn an_answer_says_what_makes_its_figures_meaningless() {
-    let cut_off = "faults = [{ kind = 'partition', isolate = 'n0..n8', at = '10s', for = '20s' }]";
-    for (keys, expected) in [
-        (
-            "faults = [{ kind = 'crash', nodes = 'm0', at = '0s' }]",
-            "Nobody watches the nodes for 100 % of the time.",
-        ),
-        (
-            &format!("warmup = '1m'\nactions.fence = {{}}\n{cut_off}"),
-            "Restarts or fencing keep the nodes down for 90 %",
-        ),
-        (
-            "clients.rate = '10/s'\n\
-             faults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
-            "No false positives. The runs are too short for the crash \
-             in faults.0",
-        ),
-    ] {
-        let output =
-            hbsim_with_input(&format!("cluster.nodes = 10\n{MONITOR}\n{keys}"), &["run", "-"]);
-        assert!(
-            output.stdout.replace('\n', " ").starts_with(expected),
-            "{}{}",
-            output.stdout,
-            output.stderr
-        );
-    }
 }
 
 #[test]
 fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
     let own_detector = "--set detector={kind='timeout',timeout='9s'}";
-    let result = json("", &format!("tune vrrp --nodes 4 --in {QUIET} {own_detector} --detect 5s"));
+    let result =
+        json_of("", &format!("tune vrrp --nodes 4 --in {QUIET} {own_detector} --detect 5s"));
     assert!(
         result["answer"].as_str().is_some_and(|text| text.starts_with("Use a timeout of 4")),
         "{result}"
@@ -206,121 +161,11 @@ fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
 }
 
 #[test]
-fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
-    let scenario = "cluster.nodes = 4\ntopology = { kind = 'lease', interval = '1s' }\n\
-        detector = { kind = 'timeout', timeout = '3s' }\n\
-        network.latency = { kind = 'constant', value = '0s' }\n\
-        faults = [{ kind = 'partition', isolate = 'leader', at = '20s', for = '10s' }]";
-    let run = json(scenario, "run - --replications 1 --all-columns");
-    assert_eq!(number(&run[0]["two_leaders_s"]), 0.0, "{run}");
-}
-
-#[test]
-fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
-    let lease = "topology = { kind = 'lease', interval = '1s' }\n\
-        detector = { kind = 'timeout', timeout = '5s' }";
-    let pairs = "topology.kind = 'pairs'\ndetector = { kind = 'timeout', timeout = '3s' }";
-    let fencing = "clients.rate = '10/s'\nactions = { fail_over = {}, fence = {} }\n\
-        faults = [{ kind = 'partition', groups = ['n0', 'n1'], at = '1m', for = '10s' }]\n\
-        topology.phase = 'aligned'";
-    for (scenario, expected) in [
-        (
-            format!(
-                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
-                 faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
-            ),
-            "before the run ends, which is up to 1 s later.",
-        ),
-        (
-            format!(
-                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
-                 faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
-            ),
-            "unknown, because each run ends before a detection",
-        ),
-        (
-            format!(
-                "cluster.nodes = 3\nreplications = 1\n{lease}\n\
-                 faults = [{{ kind = 'crash', nodes = 'n2', at = '1m' }}]"
-            ),
-            "leader            never two at once",
-        ),
-        (format!("cluster.nodes = 1\n{pairs}"), "1 node has no partner"),
-        (
-            format!("cluster.nodes = 2\n{pairs}\n{fencing}"),
-            "The figures for clients assume standbys that are not among them.",
-        ),
-    ] {
-        let output = hbsim_with_input(&scenario, &["run", "-"]);
-        let text = output.stdout.replace('\n', " ");
-        assert!(text.contains(expected), "{text}{}", output.stderr);
-    }
-}
-
-#[test]
-fn a_key_that_other_settings_make_useless_gets_a_warning() {
-    let lease = "cluster.nodes = 3\ntopology.kind = 'lease'\n\
-        detector = { kind = 'timeout', timeout = '5s' }";
-    for (keys, key) in [
-        (
-            "network = { transport = 'tcp', on_disconnect = 'suspect' }",
-            "`on_disconnect` has no effect",
-        ),
-        (
-            "clients = { rate = '1/s', async_replication = true }",
-            "`async_replication` has no effect",
-        ),
-        ("verdict.successes = 2", "`successes` have no effect"),
-    ] {
-        let output = hbsim_with_input(&format!("{lease}\n{keys}"), &["check", "-"]);
-        assert!(output.stderr.contains(key), "{}", output.stderr);
-    }
-}
-
-#[test]
-fn a_partition_from_which_swim_does_not_heal_gets_a_warning() {
-    for (keys, length, is_warned) in
-        [("", "2m", true), ("", "20s", false), (", reconnect_interval = '30s'", "2m", false)]
-    {
-        let scenario = format!(
-            "cluster.nodes = 6\ntopology = {{ kind = 'swim', verdict_by = 'first'{keys} }}\n\
-             faults = [{{ kind = 'partition', isolate = 'n0..n2', at = '1m', for = '{length}' }}]"
-        );
-        let output = hbsim_with_input(&scenario, &["check", "-"]);
-        assert_eq!(
-            output.stderr.contains("stay split for good"),
-            is_warned,
-            "{scenario}\n{}",
-            output.stderr
-        );
-    }
-}
-
-/// The monitor is isolated for 8 s. It would declare all nodes dead after 5 s, and is only replaced
-/// after 10 s.
-#[test]
-fn a_monitor_exits_even_if_it_could_be_replaced_later() {
-    let scenario = format!(
-        "cluster.nodes = 4\n{MONITOR}\n\
-         faults = [{{ kind = 'partition', isolate = 'm0', at = '1m', for = '8s' }}]"
-    );
-    let false_positives = |options: &str| {
-        number(
-            &json(
-                &scenario,
-                &format!("run - --replications 1 --set topology.replaced_after=10s {options}"),
-            )[0]["false_positives"],
-        )
-    };
-    assert_eq!([false_positives(""), false_positives("--set topology.exits_after=3s")], [4.0, 0.0]);
-}
-
-#[test]
 #[ignore = "long: run by .ci/all"]
 fn two_spellings_of_one_setting_get_the_same_advice() {
     let [by_parameter, by_key] =
         ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
-            let result = json(
+            let result = json_of(
                 "",
                 &format!("tune cassandra --nodes 3 --in {QUIET} --detect 15s --set {setting}"),
             );
@@ -342,7 +187,7 @@ fn one_node_of_many_that_is_always_marked_down_is_a_cluster_that_does_not_work()
     let scenario = format!(
         "cluster.nodes = 100\n{MONITOR}\nnetwork.links = [{{ from = 'n7', to = 'm0', loss = 1.0 }}]"
     );
-    let result = json(&scenario, &format!("tune - --in {QUIET}"));
+    let result = json_of(&scenario, &format!("tune - --in {QUIET}"));
     assert!(
         result["answer"].as_str().is_some_and(|text| text.starts_with("Your settings do not work")),
         "{result}"

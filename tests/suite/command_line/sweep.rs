@@ -1,53 +1,9 @@
-//! Answers fit on one screen, and show what to change.
+//! `hbsim sweep`: the values that it chooses itself, and what it says about each row.
 
 use hbsim::built_in;
 
+use super::run::answer;
 use crate::csv_table::CsvTable;
-use crate::program::hbsim_with_input;
-
-/// The third heartbeat races the deadline, so two losses are enough for a false positive.
-const EDGE: &str = "duration = '10m'\nreplications = 10\ncluster.nodes = 100
-    topology = { kind = 'centralized', interval = '1s' }
-    detector = { kind = 'misses', misses = 3 }
-    network = { loss = 0.02, latency = { kind = 'uniform', min = '1ms', max = '1.1ms' } }";
-
-/// `which-topology` is the README's file.
-const SWEEP_OF_README: &str =
-    "sweep which-topology --sweep interval=500ms,1s,2s --sweep timeout=3s,5s,8s,12s";
-
-/// The answer of a command, for which `-` is [`EDGE`].
-fn answer(command: &str) -> String {
-    let arguments = Vec::from_iter(command.split_whitespace());
-    let output = hbsim_with_input(if arguments[1] == "-" { EDGE } else { "" }, &arguments);
-    assert_eq!(output.code, Some(0), "{command}: {}", output.stderr);
-    output.stdout
-}
-
-#[test]
-fn the_answers_of_the_readme_fit_on_one_screen() {
-    for command in ["run lossy-network", "run which-topology", SWEEP_OF_README, "tune etcd-raft"] {
-        let text = answer(command);
-        assert!(text.lines().count() <= 24, "{text}");
-        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
-    }
-}
-
-#[test]
-fn a_slightly_longer_timeout_is_suggested_only_where_it_helps() {
-    let pause_of_monitor = "--set loss=0 --set faults=[{kind='pause',nodes='m0',at='1m',for='9s'}]";
-    for (options, helps) in
-        [("", true), ("--set misses=2 --set margin=300ms", false), (pause_of_monitor, false)]
-    {
-        let text = answer(&format!("run - {options}"));
-        assert_eq!(text.contains("Raise detector.margin"), helps, "{text}");
-
-        let [before, after] = ["", "--set margin=500ms"].map(|longer| {
-            let table = CsvTable::parse(&answer(&format!("run - {options} {longer} --format csv")));
-            table.first().number("false_positives").expect("a count")
-        });
-        assert!(before > 0.0 && (after < before / 2.0) == helps, "{options}: {before}, {after}");
-    }
-}
 
 #[test]
 fn a_row_of_a_sweep_names_its_main_causes() {

@@ -1,0 +1,216 @@
+//! The answers of `tune` where a detail of the system decides.
+
+use crate::program::hbsim_with_input;
+
+/// This scenario does not say who answers the probes.
+const CHECK: &str = "cluster.nodes = 1
+    topology = { kind = 'pull', interval = '5s', probe_timeout = '2s' }
+    detector = { kind = 'misses', misses = 20 }";
+/// No quorum helps, because nobody hears the node.
+const CUT: &str = "cluster.nodes = 20
+    duration = '3d'
+    topology = { kind = 'peers', interval = '1s' }
+    detector = { kind = 'timeout', timeout = '5s' }
+    faults = [{ kind = 'partition', isolate = 'n1', direction = 'out', at = '30s', for = '20s' }]";
+
+/// Checks the exit code of a command, and that its output contains `expected`. The command reads
+/// `scenario` as `-`.
+#[track_caller]
+fn assert_answer(scenario: &str, command: &str, code: i32, expected: &str) {
+    let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
+    let text = output.stdout + &output.stderr;
+    let words = Vec::from_iter(text.split_whitespace()).join(" ");
+    assert_eq!(output.code, Some(code), "{command}\n{text}");
+    assert!(words.contains(expected), "{command}\nshould say: {expected}\n{text}");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_slow_start_needs_a_limit_of_its_own() {
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s",
+        1,
+        "restarts loop",
+    );
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s --detect 1m",
+        0,
+        "Use startupProbe.failureThreshold=7.",
+    );
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 1 --survive start=45s",
+        0,
+        "Use startupProbe.failureThreshold=7.",
+    );
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 1 --set cluster.startup=25s --set \
+         startupProbe.failureThreshold=2",
+        1,
+        "restarts loop",
+    );
+    assert_answer(
+        "",
+        "tune docker-healthcheck --nodes 1 --survive start=4m",
+        0,
+        "Use start_period=300s.",
+    );
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 1 --set startupProbe.failureThreshold=60",
+        0,
+        "a start of 5",
+    );
+    // The first of five probes can come at once.
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 5 --set periodSeconds=5 --set failureThreshold=5",
+        0,
+        "a start of 19 s",
+    );
+    // A closed port fails a TCP check, and fails every check without its timeout.
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 3 --set probe=tcpSocket --survive start=90s",
+        0,
+        "Use startupProbe.failureThreshold=",
+    );
+    assert_answer(
+        "",
+        "tune docker-healthcheck --nodes 1 --survive start=150s",
+        0,
+        "Use start_period=",
+    );
+    assert_answer(
+        "",
+        "run kubernetes-liveness --nodes 5 --set cluster.startup=33s",
+        0,
+        "A restart loop",
+    );
+    assert_answer("", "tune restart-loop", 1, "restarts loop");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_check_that_cannot_see_a_pause_gets_a_warning() {
+    assert_answer(
+        "",
+        "tune kubernetes-liveness --nodes 1 --set probe=tcpSocket",
+        0,
+        "cannot see a frozen process",
+    );
+    assert_answer(
+        "",
+        "tune haproxy --nodes 4 --survive pause=30s",
+        0,
+        "cannot see a frozen process",
+    );
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_stall_stops_the_heartbeats_unless_the_scenario_says_otherwise() {
+    assert_answer(CHECK, "tune - --survive stall=3m", 0, "Use a timeout of");
+    assert_answer(CHECK, "tune - --survive stall=1m", 0, "a stall is taken to stop the heartbeats");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn trials_begin_after_the_first_push_pull() {
+    // After the first push-pull, plain runs need 34 s. Before it, they need 28 s.
+    assert_answer(
+        "",
+        "tune memberlist-wan --nodes 5 --set gossip_wan.probe_interval=3s --set \
+         gossip_wan.suspicion_mult=5 --set gossip_wan.retransmit_mult=3 --set \
+         conditions={name='calm'} --detect 31s",
+        0,
+        "Use gossip_wan.",
+    );
+    // Plain runs need 243 s. Trials took 227 s before the first push-pull, and 260 s with four
+    // crashes at once.
+    assert_answer(
+        "",
+        "tune memberlist-wan --nodes 40 --set gossip_wan.probe_interval=3s --set \
+         gossip_wan.suspicion_mult=38 --set gossip_wan.retransmit_mult=3 --set \
+         conditions={name='calm'}",
+        0,
+        "killed or switched off 242 s",
+    );
+    // A push-pull also spreads a refutation. With a pause of 3 s, 3000 plain runs have 18 false
+    // positives before the first push-pull, and one after it. Early trials missed the goal.
+    assert_answer(
+        "",
+        "tune memberlist-lan --nodes 8 --set gossip_lan.suspicion_mult=40 --survive 3s",
+        0,
+        "Keep your settings.",
+    );
+    // With a pause of 9 s, 1000 plain runs have two false positives. Trials only survived 5.2 s
+    // when the pauses of one run were spread over a push-pull interval.
+    assert_answer(
+        "",
+        "tune memberlist-lan --nodes 20 --set gossip_lan.suspicion_mult=7",
+        0,
+        "survives a pause of 9.4 s",
+    );
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_parameter_without_an_effect_is_named() {
+    assert_answer("", "tune haproxy --nodes 2 --set retries=2", 0, "retries is not simulated");
+    assert_answer("", "tune haproxy --set timeout_check=2s", 2, "needs option=httpchk");
+    assert_answer("", "tune haproxy --set option=http", 2, "must be check or httpchk or tcp-check");
+    assert_answer(
+        "",
+        "tune kubernetes-readiness --set retries=2",
+        2,
+        "not a parameter of this system",
+    );
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn why_leaves_a_long_outage_to_tune() {
+    assert_answer(CUT, "why -", 0, "ask hbsim tune. Try: --set detector.timeout=22s");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn answers_agree_with_the_real_servers() {
+    // With 3800 ms, real OpenSearch removed the node in half of the outages.
+    assert_answer(
+        "",
+        "tune elasticsearch --nodes 4 --in rack --detect 15s --survive 10s",
+        0,
+        "timeout=4000ms",
+    );
+    // Real HAProxy marked a paused server down after 2.3 to 4.2 s.
+    assert_answer(
+        "",
+        "tune haproxy --nodes 3 --set option=tcp-check --set inter=3s --set fall=1 --set \
+         timeout_check=2s",
+        0,
+        "a pause of 1.9 s",
+    );
+    // There a frozen process took 47 to 48 s.
+    assert_answer(
+        "",
+        "tune haproxy --nodes 3 --set option=httpchk --set inter=3s --set fastinter=1s --set \
+         timeout_check=15s --detect 20s",
+        0,
+        "20 s: met 50 s",
+    );
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn settings_are_only_changed_if_that_is_needed_and_helps() {
+    assert_answer("", "tune rabbitmq --nodes 10 --survive outage=20s", 0, "Keep your settings");
+    assert_answer("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected");
+    assert_answer("", "tune consul-check --nodes 10 --in rack --detect 10s", 0, "10 s: met");
+    assert_answer("", "tune cascade --in quiet --survive 10s", 0, "Use topology.probe_timeout=");
+    assert_answer("", "tune rolling-restart --in quiet --detect 10s", 0, "Keep your settings");
+}
