@@ -1,8 +1,8 @@
 //! `hbsim tune`: reviews an interval and a timeout, and changes them as little as the goals require.
 //!
 //! - A [`question`] has the settings that may be tried, and the [`goals`].
-//! - [`trials`] are short runs with one [`node_fault`] each, on all [`workers`]. They make the table
-//!   of faults: how soon each fault is detected, and up to which length it does no harm.
+//! - [`trials`] are short runs with one [`node_fault`] each, on all [`workers`]. They make the
+//!   table of faults: how soon each fault is detected, and up to which length it does no harm.
 //! - A [`review`] compares that table with the goals, and [`recommendation`] searches along
 //!   [`lines`] of settings for one that meets them.
 //! - [`count`] has the false positives of the chosen setting, and [`cascade`] tries what one of them

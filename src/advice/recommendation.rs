@@ -178,10 +178,8 @@ impl<S: Steps> Recommender<'_, '_, S> {
         }
 
         sort_by_number(&mut confirmed, |(one, _)| one.distance_to(&self.current.setting));
-        Ok(confirmed
-            .into_iter()
-            .find(|(_, time)| *time <= CLEAR_FACTOR * fastest)
-            .map(|(one, _)| one))
+        let smallest = confirmed.into_iter().find(|(_, time)| *time <= CLEAR_FACTOR * fastest);
+        Ok(smallest.map(|(setting, _)| setting))
     }
 
     /// The lines in the order of the rule. Of those in one group, the fastest setting wins, or

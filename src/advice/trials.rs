@@ -91,8 +91,8 @@ pub(crate) struct Takeover {
 }
 
 impl Takeover {
-    /// Whether it evicts more nodes than chance explains. Each node finds the successor on its own, so
-    /// the variance of a count is about the count.
+    /// Whether it evicts more nodes than chance explains. Each node finds the successor on its
+    /// own, so the variance of a count is about the count.
     pub(crate) fn is_clearly_worse_than(self, other: Takeover) -> bool {
         const STANDARD_ERRORS: f64 = 2.0;
         self.evicted - other.evicted > STANDARD_ERRORS * (self.evicted + other.evicted).sqrt()
@@ -483,7 +483,8 @@ impl<'a> Trials<'a> {
         Ok(!self.added_harm(run, harm)?.is_zero())
     }
 
-    /// The longest fault in which a node keeps its role. A longer one of a monitor is a [`Takeover`].
+    /// The longest fault in which a node keeps its role. A longer fault of a monitor causes a
+    /// [`Takeover`].
     fn longest_in_role(&self, role: &Role) -> f64 {
         match (role[0], self.scenario.monitor_replaced_after()) {
             (FaultTarget::Node(node), Some(limit)) if !self.scenario.cluster().is_member(node) => {
