@@ -74,7 +74,7 @@ pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<Written
 /// The note about events that are missing in the trace, if any. A later start helps against missing
 /// events in the time window, but not against a missing state at its start.
 fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
-    let RecordedEvents { active_before, events, omitted, omitted_before } = trace.event_log;
+    let RecordedEvents { active_before, events, omitted, omitted_before, .. } = trace.event_log;
 
     let written = events.len();
     let all = written as u64 + omitted;

@@ -237,7 +237,9 @@ impl Lane {
         times.extend(self.states.iter_mut().flat_map(|one| [&mut one.from, &mut one.until]));
         times.extend(self.opinions.iter_mut().flat_map(|one| [&mut one.from, &mut one.until]));
         times.extend(self.messages.iter_mut().flat_map(|one| [&mut one.sent, &mut one.until]));
-        times.extend(self.timeout.iter_mut().flatten());
+        if let Some(ends) = &mut self.timeout {
+            times.extend(ends);
+        }
         for time in times {
             *time -= origin;
         }
