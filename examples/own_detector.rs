@@ -53,7 +53,8 @@ impl Detector for GrowingTimeout {
 
 #[expect(clippy::print_stdout, reason = "an example prints its results")]
 fn main() -> Result<(), Error> {
-    let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
+    let scenario = ScenarioInput::new("example", SCENARIO);
+    let session = Session::new();
     let detector = GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(1) };
     for (name, summary) in [
         ("fixed timeout", Simulation::new(&scenario).run(&session)?),
@@ -71,7 +72,8 @@ fn main() -> Result<(), Error> {
 
 #[test]
 fn only_a_timeout_that_does_not_grow_gives_the_results_of_the_scenario() -> Result<(), Error> {
-    let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
+    let scenario = ScenarioInput::new("example", SCENARIO);
+    let session = Session::new();
     let fixed = Simulation::new(&scenario).run(&session)?;
     for (growth, is_same) in [(0, true), (1, false)] {
         let detector =

@@ -37,7 +37,8 @@ impl Node for Ring {
     }
 
     fn start(settings: &Settings, host: &mut Host<Ring>) -> Ring {
-        let (me, nodes) = (host.me(), host.nodes());
+        let me = host.me();
+        let nodes = host.nodes();
         for places in 1..=settings.observers.min(nodes - 1) {
             host.watch((me + nodes - places) % nodes);
         }
@@ -49,7 +50,8 @@ impl Node for Ring {
     }
 
     fn on_timer(&mut self, host: &mut Host<Ring>, _timer: ()) {
-        let (me, nodes) = (host.me(), host.nodes());
+        let me = host.me();
+        let nodes = host.nodes();
         for places in 1..=self.settings.observers.min(nodes - 1) {
             host.send((me + places) % nodes, b"alive");
         }

@@ -7,7 +7,6 @@ mod diagram;
 mod event_lines;
 mod evidence;
 mod packets;
-mod parameters;
 mod remedies;
 mod repetitions;
 mod wrong_opinion;
@@ -25,9 +24,11 @@ use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Pair, Partit
 use hbsim_sim::results::{
     Cause, CrashRecord, History, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
 };
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{Parameter, ParameterRole, Scenario};
 use serde::Serialize;
 
+use super::setup::list_text;
+use crate::analysis::settings::Setting;
 use diagram::Diagram;
 pub(crate) use evidence::{Case, Evidence};
 use packets::packets_in;
@@ -267,7 +268,8 @@ impl<'a> Incident<'a> {
                 let Pair { observer, subject } = wrong_opinion.pair;
                 context = IncidentContext::new(
                     self,
-                    (Some(observer), subject),
+                    Some(observer),
+                    subject,
                     event_log,
                     wrong_opinion.start,
                 );
@@ -277,7 +279,7 @@ impl<'a> Incident<'a> {
                 let observer = crash::first_observer(crash, event_log)
                     .or_else(|| crash::crashed_observer(self.scenario, event_log));
                 let detected = crash.first_detected.unwrap_or(Time::NEVER);
-                context = IncidentContext::new(self, (observer, crash.node), event_log, detected);
+                context = IncidentContext::new(self, observer, crash.node, event_log, detected);
                 crash::explain_crash(self, crash, &context)
             }
         };
@@ -388,7 +390,8 @@ impl<'a> IncidentContext<'a> {
     /// `declared` is when the observer declared the subject dead.
     fn new(
         incident: &Incident<'a>,
-        (observer, subject): (Option<NodeId>, NodeId),
+        observer: Option<NodeId>,
+        subject: NodeId,
         event_log: &'a RecordedEvents,
         declared: Time,
     ) -> IncidentContext<'a> {
@@ -412,6 +415,8 @@ impl<'a> IncidentContext<'a> {
             event_log.all().filter(|logged| concerns(&logged.event)).collect();
         let mut periods = event_log.periods(Time::NEVER);
         periods.retain(|period| concerns(&period.event));
+
+        // The last suspicion before the verdict is the one that led to it.
         let suspicion = events.iter().rev().find_map(|logged| match logged.event {
             Event::OpinionChanged(change)
                 if Some(change.pair.observer) == observer
@@ -423,6 +428,7 @@ impl<'a> IncidentContext<'a> {
             _ => None,
         });
         let silence = suspicion.and_then(|(_, silence)| silence);
+
         // Only faults matter from the time before the observer last started to watch the subject.
         let starts_watching = |logged: &&TimedEvent| {
             silence.is_some_and(|silence| logged.at <= silence.since)
@@ -519,6 +525,56 @@ fn concerns_pair(
 }
 
 impl IncidentReport {
+    /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.
+    pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
+        let Some(Setting { scenario: changed, assignments, .. }) = remedy else {
+            if self.settings.is_empty() {
+                let none = "No single longer timeout that was tried would have prevented it.";
+                self.explanation.push(none.to_owned());
+            }
+            return;
+        };
+
+        let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
+        let mut values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
+        if values.is_empty() {
+            values.clone_from(assignments);
+        }
+        let names = list_text(&values);
+        self.explanation.push(format!(
+            "{names} would have prevented it in this run. For other runs, ask hbsim tune."
+        ));
+
+        if scenario.has_slow_nodes() {
+            self.explanation.push(
+                "A longer wait may only outlast this fault. For a node that stays slow, give tune \
+                 a goal such as --survive \"slow 3s\"."
+                    .to_owned(),
+            );
+        }
+
+        let quoted = |value: &String| {
+            if value.contains([' ', '"']) { format!("'{value}'") } else { value.clone() }
+        };
+        self.settings.push(values.iter().map(quoted).collect::<Vec<_>>().join(" --set "));
+        self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
+        self.lines_to_paste = changed.lines_of(parameters());
+    }
+
+    /// Names the parameters that the explanation of a crash calls the interval and the timeout.
+    pub(crate) fn add_names_of_timing(&mut self, scenario: &Scenario) {
+        let mut texts = Vec::new();
+        for parameter in &scenario.parameters {
+            if let Some(role) = parameter.role
+                && let Some(assignment) = parameter.assignment()
+            {
+                let role = if role == ParameterRole::Interval { "interval" } else { "timeout" };
+                texts.push(format!("{assignment} sets the {role}"));
+            }
+        }
+        self.explanation.push(format!("In this system, {}.", texts.join(", and ")));
+    }
+
     /// The report.
     pub(crate) fn to_report(&self) -> Report {
         let mut blocks: Vec<Block> =

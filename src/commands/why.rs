@@ -284,7 +284,8 @@ impl Subject {
 }
 
 fn no_such_wrong_opinion(outcome: &Outcome, requested: usize, run: u32) -> Error {
-    let (total, listed) = (outcome.wrong_opinions_total(), outcome.wrong_opinions.len());
+    let total = outcome.wrong_opinions_total();
+    let listed = outcome.wrong_opinions.len();
     if total == listed as u64 {
         return no_such_incident(total, "wrong opinion", requested, run);
     }

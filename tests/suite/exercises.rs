@@ -141,7 +141,8 @@ fn only_the_solution_passes_an_exercise_in_python() {
         Vec::from_iter(page.split("```").filter_map(|block| block.strip_prefix("python\n")));
     assert_eq!(solutions.len(), IN_PYTHON.len());
 
-    let (examples, folder) = (project().join("examples/python"), scratch("python-exercises"));
+    let examples = project().join("examples/python");
+    let folder = scratch("python-exercises");
     fs::copy(examples.join("hbsim_protocol.py"), folder.join("hbsim_protocol.py")).expect("a copy");
     let program = folder.join("answer.py");
     let protocol = format!("--protocol=python3 '{}'", utf8(&program));

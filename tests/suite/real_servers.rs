@@ -363,7 +363,8 @@ impl Experiment<'_> {
             })
         };
         let of_node = |number| with_opinion_about(&|node| node == NodeId(number));
-        let (fault, nodes) = (&self.fault, self.preset.nodes);
+        let fault = &self.fault;
+        let nodes = self.preset.nodes;
         let compare = |metric, column, simulated| Comparison {
             metric,
             real: Measured::Share(self.real(column).len(), self.samples.len()),
@@ -430,8 +431,11 @@ impl Comparison {
     }
 
     fn row(&self, experiment: &Experiment<'_>) -> String {
-        let (title, trials) = (experiment.title(), experiment.samples.len());
-        let (metric, real, simulated) = (self.metric, self.real.value(), self.simulated.value);
+        let title = experiment.title();
+        let trials = experiment.samples.len();
+        let metric = self.metric;
+        let real = self.real.value();
+        let simulated = self.simulated.value;
         format!("{title},{metric},{trials},{real:.3},{simulated:.3},{}", self.agrees())
     }
 }
@@ -441,11 +445,13 @@ impl Comparison {
 fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     let (mut table, mut differences) =
         (format!("{COLUMNS},easy,predicted,agreed\n"), BTreeSet::new());
-    let (predictions, mut scores) = (predictions::stored(), predictions::Scores::default());
+    let predictions = predictions::stored();
+    let mut scores = predictions::Scores::default();
     for (name, preset) in &presets() {
         for (title, experiment) in experiments(name, preset, samples_of(name)) {
             for comparison in experiment.comparisons() {
-                let (key, real) = (format!("{title}: {}", comparison.metric), &comparison.real);
+                let key = format!("{title}: {}", comparison.metric);
+                let real = &comparison.real;
                 let predicted = predictions
                     .get(&key)
                     .map(|predicted| (predicted.value, real.agrees_with(*predicted)));
@@ -489,7 +495,8 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
 #[allow(clippy::print_stdout, reason = "users read the rows")]
 fn own_scenario_agrees_with_its_samples() {
     let folder = std::env::var_os("SAMPLES").map_or(file("example"), PathBuf::from);
-    let (mut rows, mut agrees) = (vec![COLUMNS.to_owned()], true);
+    let mut rows = vec![COLUMNS.to_owned()];
+    let mut agrees = true;
     for (name, preset) in &presets_in(&folder) {
         for experiment in
             experiments(name, preset, read_rows(&folder.join(format!("samples/{name}.csv"))))
@@ -566,7 +573,8 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn no_recorded_fault_does_harm_that_tune_calls_survived() {
-    let (mut checked, mut broken) = (0, Vec::new());
+    let mut checked = 0;
+    let mut broken = Vec::new();
     for (name, preset) in presets().iter().filter(|(_, preset)| preset.scenario.is_none()) {
         let mut reviews = BTreeMap::new();
         for (title, Experiment { setting, fault, length_s, samples, .. }) in

@@ -180,7 +180,8 @@ impl Node for RemoteNode {
             Arc::new(Mutex::new(process))
         });
 
-        let (node, random) = (RemoteNode(Arc::clone(process)), host.random().fraction());
+        let node = RemoteNode(Arc::clone(process));
+        let random = host.random().fraction();
         let stored = serde_json::from_slice(host.stored()).ok();
         node.handle(host, Event::Start { random, stored });
         node

@@ -279,7 +279,8 @@ impl Recommendation {
     /// The keys of a fault in the window after the warm-up, and of runs that last so much longer.
     fn with_fault(&self, keys: &str, rest: f64) -> String {
         let start = self.generated.for_plain_runs().scenario.warmup.seconds();
-        let (end, duration) = (start + WINDOW, (start + WINDOW + rest).ceil());
+        let end = start + WINDOW;
+        let duration = (start + WINDOW + rest).ceil();
         format!(
             "duration = '{duration}s'\n\
              faults = [{{ {keys}, at = {{ between = ['{start}s', '{end}s'] }} }}]"

@@ -83,7 +83,8 @@ fn a_program_that_no_scenario_names_gets_a_warning() {
 
 #[test]
 fn its_settings_can_be_swept_with_any_number_of_threads() {
-    let (folder, line) = (folder("sweep"), "sweep pair.toml --format csv --set faults=[]");
+    let folder = folder("sweep");
+    let line = "sweep pair.toml --format csv --set faults=[]";
     let [one, two] = [1, 2].map(|threads| {
         let axes = "--sweep interval=500ms,2s --sweep bytes=2,22";
         hbsim_in(&folder, &format!("{line} {axes} --threads {threads}"), "").stdout
@@ -167,7 +168,8 @@ fn ctrl_c_ends_a_program_that_hangs() {
 
 #[test]
 fn finished_runs_stay_and_only_the_same_version_and_command_continue_them() {
-    let (folder, line) = (folder("resume"), "run pair.toml --threads 1 --out results --resume");
+    let folder = folder("resume");
+    let line = "run pair.toml --threads 1 --out results --resume";
     let failed = hbsim_in(&folder, line, "second-run count").stderr;
     assert!(failed.contains("in run 1 ") && failed.contains("1 finished run"), "{failed}");
 

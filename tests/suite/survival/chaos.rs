@@ -139,7 +139,8 @@ fn disturbed_commands_give_the_same_results_and_change_no_file_of_the_user() {
         results()
     });
     let library = compile_library();
-    let (mut random, mut count) = (Random(8), 0);
+    let mut random = Random(8);
+    let mut count = 0;
     let wanted = if is_exhaustive() { DISTURBED_COMMANDS } else { FIRST_COMMANDS };
     while count < wanted {
         clear();

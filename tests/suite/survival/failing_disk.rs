@@ -110,9 +110,11 @@ impl Task<'_> {
     /// Fails at each operation in each way, and retries.
     fn fail_at_each_operation(&self) {
         self.prepare();
-        let (before, names_before) = (self.results(), self.names_without_journals());
+        let before = self.results();
+        let names_before = self.names_without_journals();
         self.folder.hbsim_ok(self.arguments);
-        let (expected, names_after) = (self.results(), self.folder.names());
+        let expected = self.results();
+        let names_after = self.folder.names();
         assert!(expected.is_some());
         let mut operations = 0;
         // The first two are the worst error and the worst kill.
@@ -203,7 +205,8 @@ fn a_command_that_fails_at_any_operation_leaves_complete_results_or_none() {
         let arguments = format!("{arguments}{threads}{quiet}");
         let retry =
             if threads.is_empty() { arguments.clone() } else { format!("{arguments} --resume") };
-        let (arguments, retry) = (&arguments[..], &retry[..]);
+        let arguments = &arguments[..];
+        let retry = &retry[..];
         Task { folder, library: &library, prepare, arguments, retry, target }
             .fail_at_each_operation();
     }

@@ -72,7 +72,8 @@ fn an_interruption_while_results_are_written_leaves_no_incomplete_folder() {
     let (folder, expected) = TestFolder::with_results("interruptions-late");
     let mut random = Random(3);
     // The delay adapts to the machine, until enough signals have arrived at the right time.
-    let (mut interrupted, mut delay) = (0, Duration::from_millis(10));
+    let mut interrupted = 0;
+    let mut delay = Duration::from_millis(10);
     while interrupted < 10 {
         folder.clear();
         // All runs are finished, so only the results are written.

@@ -47,7 +47,8 @@ fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
     let mut child = command.spawn().expect("hbsim can be started");
     drop(command);
     let status = format!("/proc/{}/status", child.id());
-    let (mut peak, mut is_done) = (0.0, false);
+    let mut peak = 0.0;
+    let mut is_done = false;
     while !is_done {
         sleep(Duration::from_millis(2));
         is_done = folder.path("out").exists()

@@ -23,7 +23,8 @@ fn results_do_not_depend_on_threads_shards_and_interruptions() {
     let mut random = Random(6);
     let folder = TestFolder::new("same-results");
     folder.hbsim_ok("sweep small.toml --quiet --detections --out out");
-    let (expected, manifest) = (folder.results("out"), digest_and_runs(&folder.path("out")));
+    let expected = folder.results("out");
+    let manifest = digest_and_runs(&folder.path("out"));
     assert_eq!(manifest[1], "runs = 72");
     let kill_after = |arguments: &str, milliseconds: u64| {
         let mut child = folder.start(arguments);

@@ -115,7 +115,8 @@ impl Own {
             None => None,
         };
 
-        let (on_resume, added_kind) = (on_resume?, added_kind.clone());
+        let on_resume = on_resume?;
+        let added_kind = added_kind.clone();
         Some(Own {
             kind,
             settings,

@@ -189,7 +189,8 @@ fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
     }
 
     for state in &lane.states {
-        let (look, period) = (Look::of_condition(state.condition), [state.from, state.until]);
+        let look = Look::of_condition(state.condition);
+        let period = [state.from, state.until];
         let rect = look.draw(canvas, scale, period, y);
         let text = format!("{} {}\n{}\n{}", lane.name, look.name, period_text(period), state.note);
         canvas.tooltip(within_reach(rect), text.trim_end());
@@ -205,7 +206,8 @@ fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
 fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observer: &str, y: f64) {
     let mut first = scale.to;
     for opinion in lane.opinions.iter().filter(|opinion| opinion.observer == observer) {
-        let (look, period) = (Look::of_opinion(opinion), [opinion.from, opinion.until]);
+        let look = Look::of_opinion(opinion);
+        let period = [opinion.from, opinion.until];
         let rect = look.draw(canvas, scale, period, y);
         if look == FALSE_POSITIVE {
             canvas.symbol([rect.left, y], DIAMOND, 4.5, look.fill.colour);

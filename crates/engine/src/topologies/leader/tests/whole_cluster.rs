@@ -7,8 +7,8 @@ use hbsim_base::units::MinMax;
 
 use super::*;
 use crate::protocol::{
-    Deciding, EntrySet, MissedReply, MissedTimers, Random, RandomPurpose, RandomStreams,
-    Succession, NodeInfo, SuspicionReason, Watching,
+    Deciding, EntrySet, MissedReply, MissedTimers, NodeInfo, Random, RandomPurpose, RandomStreams,
+    Succession, SuspicionReason, Watching,
 };
 
 /// A small simulation of a cluster.
