@@ -369,7 +369,7 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
     let scale = 10u128.pow(fraction.len() as u32);
     let part: u128 =
         if fraction.is_empty() { 0 } else { fraction.parse().map_err(|_| not_a_number())? };
-    let scaled = (whole * scale + part) * size;
+    let scaled = (whole * scale + part).checked_mul(size).ok_or(ParseSpanError::TooLong)?;
     if !scaled.is_multiple_of(scale) {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));
     }
@@ -448,6 +448,7 @@ mod tests {
             ("1e9s", ParseSpanError::UnknownUnit("e".into())),
             ("0.5ns", ParseSpanError::TooPrecise("0.5ns".into())),
             ("3651d", ParseSpanError::TooLong),
+            ("99999999999.999999999999999d", ParseSpanError::TooLong),
             ("99999999999999999999s", ParseSpanError::TooLong),
             ("999999999999999999999999s", ParseSpanError::TooLong),
         ] {
