@@ -5,12 +5,21 @@ use strsim::osa_distance;
 /// The most similar word among `known`, if any is similar enough to be what the user meant.
 pub fn closest_match<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let word = normalized(word);
-    known
-        .into_iter()
-        .map(|candidate| (osa_distance(&word, &normalized(candidate)), candidate))
-        .filter(|(distance, candidate)| *distance <= 1 + candidate.len().min(word.len()) / 4)
-        .min_by_key(|(distance, _)| *distance)
-        .map(|(_, candidate)| candidate)
+    let mut similar = Vec::new();
+    for candidate in known {
+        let allowed_typos = 1 + candidate.len().min(word.len()) / 4;
+        let spelling = normalized(candidate);
+        // The distance is slow to compute, and never less than the difference in length.
+        if word.chars().count().abs_diff(spelling.chars().count()) > allowed_typos {
+            continue;
+        }
+        let typos = osa_distance(&word, &spelling);
+        if typos <= allowed_typos {
+            similar.push((typos, candidate));
+        }
+    }
+    let (_, closest) = similar.into_iter().min_by_key(|(typos, _)| *typos)?;
+    Some(closest)
 }
 
 /// Ignores case and the difference between `-` and `_`.

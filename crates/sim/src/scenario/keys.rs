@@ -28,7 +28,7 @@ const RARELY_MEANT: [&str; 4] = ["conditions", "parameters", "rules", "not_simul
 pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {
     let mut keys = Vec::new();
     collect(&Scenario::declaration(), "", "", &[], &mut keys);
-    keys.sort_by_key(DeclaredKey::remoteness);
+    keys.sort_by_cached_key(DeclaredKey::remoteness);
     keys
 });
 
