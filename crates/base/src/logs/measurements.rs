@@ -27,16 +27,16 @@ pub struct Measurements {
 impl Measurements {
     /// The names of the logs.
     fn files(&self) -> String {
-        let pings = self.pings.iter().map(Log::name);
-        let pauses = self.pauses.iter().map(Log::name);
-        Vec::from_iter(pings.chain(pauses)).join(" and ")
+        let pings = self.pings.as_ref().map(Log::name);
+        let pauses = self.pauses.as_ref().map(Log::name);
+        Vec::from_iter([pings, pauses].into_iter().flatten()).join(" and ")
     }
 
     /// The time that the shorter log covers.
     fn duration(&self) -> f64 {
-        let pings = self.pings.iter().map(|log| log.duration);
-        let pauses = self.pauses.iter().map(|log| log.duration);
-        pings.chain(pauses).fold(f64::INFINITY, f64::min)
+        let pings = self.pings.as_ref().map(|log| log.duration);
+        let pauses = self.pauses.as_ref().map(|log| log.duration);
+        [pings, pauses].into_iter().flatten().fold(f64::INFINITY, f64::min)
     }
 
     /// The words with which results name the conditions.
