@@ -8,6 +8,7 @@ use hbsim_sim::results::{CrashOutcome, DetectedBy, Metric, MetricFormula, RunRec
 use hbsim_sim::scenario::{Affected, Expectation, Scenario};
 
 use super::Summary;
+use super::causes::CAUSES;
 use super::findings::Finding;
 use super::uncertainty::with_interval;
 use super::why::format_time;
@@ -215,6 +216,7 @@ fn is_detection_time(metric: Metric) -> bool {
 /// Explains why the runs give no value for a metric.
 fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
+    let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
     if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
         "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
          an expectation for false_positives_per_run"
@@ -225,6 +227,9 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
         "there is nothing to measure, because each node was marked down before it crashed"
     } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
         "there is nothing to measure, because each node was back before it was noticed"
+    } else if is_by_cause && summary.estimate(Metric::FalsePositivesLatency).is_none() {
+        // Every built-in topology counts this cause.
+        "hbsim knows no causes in a protocol of your own: set a goal for false_positives_per_run"
     } else {
         "there is nothing to measure, because it never happened or cannot happen here"
     }

@@ -153,7 +153,7 @@ pub(super) fn wrong_opinions_over_time(report: &RunReport<'_>) -> Option<Chart> 
     Some(Chart::new(
         "false-positives",
         format!("When did {noun}s begin?"),
-        format!("The bars show when {} began, by cause.", counted(all, noun)),
+        format!("The bars show when {} began.", counted(all, noun)),
         Drawing::StackedBars {
             x: time_axis("time in the run"),
             y: number_axis(format!("{noun}s per {bin_width}, all runs")),
