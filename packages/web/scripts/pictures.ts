@@ -14,6 +14,8 @@ const PICTURES = "../../docs/pictures";
 const PAGE = pathToFileURL("dist/playground.html");
 /** The data centre that is cut off causes false positives, beside the detection of the crash. */
 const RACE = `${PAGE}#/learn?figure=race&answer=1&set=nodes=500&set=fault=cut-off&embed=1`;
+/** The interval and the timeout of the first example in the README. */
+const GAPS = `${PAGE}#/learn?figure=gaps&answer=1&set=timeout=3.5&set=cause=loss&embed=1`;
 /** The figures of the essay are as wide as a page of the repository. */
 const ESSAY_VIEWPORT = { width: 900, height: 900 };
 /** The size that previews of links have. */
@@ -27,7 +29,8 @@ const FRAMES_PER_S = 8;
 const LENGTH_S = 8.5;
 /** By then, half of the gossiping nodes know. */
 const STILL_S = 5.25;
-const [WIDTH, COLOURS] = [860, 64];
+const WIDTH = 860;
+const COLOURS = 64;
 /** A README should load at once. */
 const MAX_BYTES = 1_500_000;
 
@@ -70,6 +73,14 @@ for (const { name } of FIGURES) {
 }
 writeFileSync("../../docs/essay.md", essayAsMarkdown());
 
+const gaps = await browser.newPage({ viewport: ESSAY_VIEWPORT, reducedMotion: "reduce" });
+await gaps.goto(GAPS);
+// In a picture, the timeout cannot be dragged.
+await gaps.locator(".fresh .handle text").evaluate((label) => {
+  label.textContent = label.textContent.replace(/[‹›]/g, "");
+});
+await gaps.locator(".histogram").screenshot({ path: join(PICTURES, "gaps.png") });
+
 function hbsim(command: string) {
   const options = ["--quiet", "--release", "--manifest-path", resolve("../../Cargo.toml")];
   execFileSync("cargo", ["run", ...options, "--", ...command.split(/\s+/)], { cwd: frames });
@@ -84,8 +95,10 @@ for (const colorScheme of ["light", "dark"] as const) {
 
 const readme = readFileSync("../../README.md", "utf8").replaceAll("\\\n", "");
 writeFileSync(join(frames, "cluster.toml"), /```toml\n(.*?)```/s.exec(readme)?.[1] ?? "");
-hbsim(/^\$ hbsim (sweep .*)/m.exec(readme)?.[1] ?? "");
-copyFileSync(join(frames, "sweep.svg"), join(PICTURES, "sweep.svg"));
+for (const [, command = "", chart = ""] of readme.matchAll(/^\$ hbsim (.* --report (\S+))$/gm)) {
+  hbsim(command);
+  copyFileSync(join(frames, chart), join(PICTURES, chart));
+}
 await browser.close();
 
 const animation = join(PICTURES, "race.gif");
