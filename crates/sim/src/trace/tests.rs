@@ -86,7 +86,8 @@ fn json_trace_is_complete_and_sorted() {
 #[test]
 fn trace_counts_omitted_events() {
     each_trace(50, |name, trace, outcome| {
-        let RecordedEvents { active_before, events, omitted, omitted_before } = &outcome.event_log;
+        let RecordedEvents { active_before, events, omitted, omitted_before, .. } =
+            &outcome.event_log;
         assert!(active_before.len() <= 25 && active_before.len() + events.len() <= 50, "{name}");
         if *omitted == 0 {
             return;
