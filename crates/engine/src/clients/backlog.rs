@@ -1,15 +1,24 @@
 //! Requests that wait at nodes of limited capacity.
 //!
-//! Requests stay rates. They flow into the backlog of each node in service, and out of it at its
-//! capacity. So the cost does not depend on their number. While all backlogs are empty, time jumps
-//! from one change of a node to the next. Otherwise it advances in steps, and each step ends the
-//! wait of the requests whose clients give up.
+//! This is a fluid model: requests are rates that flow into the *backlog* (the queue) of each node,
+//! and out of it at the node's capacity. For example, three nodes that can each serve 50 requests
+//! per second share 120 per second. If one is taken out of service, the others get 60 each, and
+//! their backlogs grow by 10 per second. After 5 s, a new request has to wait for 1 s. If that is
+//! the timeout, clients begin to give up, and their retries add further load.
 //!
-//! Events for the exact times would need no steps. But each retry would repeat every change one
-//! timeout later, and retries of retries would multiply these events.
+//! [`Servers::advance`] is the main loop. While every request is served at once, time jumps from
+//! one change of a node to the next. Otherwise it advances in *steps* of about a twentieth of the
+//! timeout. The requests that reach a node in one step are a *batch*, and time out together. Events
+//! at exact times would need no steps, but each retry would repeat every change one timeout later,
+//! and retries of retries would multiply these events.
 //!
-//! The engine follows the backlogs during a run, because heartbeats wait in them. The results for
-//! clients come from the same code after the run.
+//! - A node is *in service* while clients send to it, whether it works or not.
+//! - The *usual network* is the network without faults. Even there, some attempts can fail.
+//! - Lists of [`Attempts`] are indexed by the number of retries: `[40.0, 5.0]` means 40 first
+//!   attempts and 5 first retries.
+//!
+//! The model runs twice: during a run, because heartbeats wait in the backlogs ([`Backlogs`]), and
+//! after the run, to count the results for clients ([`add`]).
 
 mod collapse;
 mod server;
@@ -39,7 +48,7 @@ struct Servers {
     all: Vec<Server>,
     /// The indices of the nodes that a step must visit, in ascending order. All other nodes are in
     /// service and serve each request at once.
-    busy: Vec<usize>,
+    affected: Vec<usize>,
     /// What each node in service gets per second, by the number of retries before.
     rates_per_node: Vec<f64>,
     limits: Limits,
@@ -48,17 +57,19 @@ struct Servers {
     usual_rate: f64,
     /// The requests of all clients per second at present.
     rate: f64,
-    /// The shares of the requests that get through the usual network after 0, 1, 2 … retries. As
-    /// these retries come all the time, they need no steps.
+    /// The shares of the requests that get through the usual network after 0, 1, 2 … retries. If a
+    /// tenth of the attempts fail, these are 0.9, 0.09, 0.009. Such retries come at a constant
+    /// rate, so they need no steps.
     getting_through: Attempts,
     /// How long clients need to follow a verdict; `None` if they never do.
     removal_delay: Option<Span>,
     step: Span,
-    /// Clients give up on the requests of a step at the end of the step that is this many later.
+    /// The batch of step `n` times out at the end of step `n + steps_per_timeout`.
     steps_per_timeout: u64,
     now: Time,
     /// How many of the history's status changes have been applied.
     applied_changes: usize,
+    /// How many of the history's load factors have been applied.
     applied_surges: usize,
     /// When clients will learn that a node is marked down, or up again.
     pending_verdicts: VecDeque<PendingVerdict>,
@@ -98,6 +109,7 @@ pub(super) fn add(clients: &Clients, history: &History, links: Links, tally: &mu
 impl Clients {
     /// The backlogs at the beginning of a run.
     pub fn empty_backlogs(&self, links: Links) -> Box<dyn Backlogs> {
+        // The engine only asks for waiting times, so the tally measures nothing.
         Box::new(Servers::new(self, links, Tally::new(0.0, &[], Time::ZERO..Time::ZERO)))
     }
 }
@@ -119,6 +131,7 @@ impl Servers {
         let step =
             clients.timeout.scaled(1.0 / (steps_per_timeout as f64 + 0.5)).max(SHORTEST_STEP);
 
+        // Each retry goes to a node that the request has not tried yet.
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
         let failing = links.usual.failing;
         let getting_through = (0..attempts)
@@ -127,7 +140,7 @@ impl Servers {
 
         let mut servers = Servers {
             all: vec![Server::new(attempts); clients.members as usize],
-            busy: Vec::new(),
+            affected: Vec::new(),
             rates_per_node: vec![0.0; attempts],
             limits: Limits {
                 capacity: clients.capacity_per_s(),
@@ -153,8 +166,10 @@ impl Servers {
         servers
     }
 
-    /// Goes to the last change or step that is not after `until`. So the results do not depend on
-    /// when the engine asks.
+    /// Advances to the last change or end of a step that is not after `until`. Stopping in between
+    /// would make the results depend on when the engine asks.
+    ///
+    /// Each pass of the loop consumes a change, a verdict or a surge, or completes a step.
     fn advance(&mut self, history: &History, until: Time) {
         loop {
             // Rates are constant until the next change, verdict, surge or end of a step.
@@ -201,7 +216,7 @@ impl Servers {
             {
                 self.pending_verdicts.pop_front();
                 self.all[verdict.node.index()].set_removed(verdict.is_marked_down);
-                self.mark_busy(verdict.node);
+                self.mark_affected(verdict.node);
             }
 
             self.distribute_requests();
@@ -215,14 +230,16 @@ impl Servers {
 
     fn apply_change(&mut self, history: &History, change: &StatusChange) {
         let node = change.node;
+        // Only members serve requests.
         let Some(server) = self.all.get_mut(node.index()) else { return };
 
         let failing_share = self.links.shares(history, &change.statuses).failing;
         for batch in server.set_statuses(&change.statuses, failing_share) {
             self.fail(node.index(), &batch);
         }
-        self.mark_busy(node);
+        self.mark_affected(node);
 
+        // Most changes leave `is_marked_down` as it was. Repeating the old value does no harm.
         if let Some(delay) = self.removal_delay {
             self.pending_verdicts.push_back(PendingVerdict {
                 time: change.time + delay,
@@ -232,37 +249,40 @@ impl Servers {
         }
     }
 
-    fn mark_busy(&mut self, node: NodeId) {
-        if let Err(position) = self.busy.binary_search(&node.index()) {
-            self.busy.insert(position, node.index());
+    fn mark_affected(&mut self, node: NodeId) {
+        if let Err(position) = self.affected.binary_search(&node.index()) {
+            self.affected.insert(position, node.index());
         }
     }
 
-    /// Each node in service gets the same share of the new requests, and of the retries after a
-    /// failure at another node.
+    /// Recalculates the rate at which requests arrive at each node, and whether steps are needed.
     fn distribute_requests(&mut self) {
-        self.busy.retain(|number| !self.all[*number].is_unaffected());
-        let busy = self.busy.iter().map(|number| &self.all[*number]);
+        self.affected.retain(|node| !self.all[*node].is_unaffected());
+        let affected = self.affected.iter().map(|node| &self.all[*node]);
         self.in_service =
-            self.all.len() - busy.clone().filter(|server| !server.is_in_service()).count();
+            self.all.len() - affected.clone().filter(|server| !server.is_in_service()).count();
 
+        // New requests are divided evenly among the nodes in service.
         for (rate, share) in self.rates_per_node.iter_mut().zip(&self.getting_through) {
             *rate = share * self.rate / self.in_service.max(1) as f64;
         }
-        for server in busy {
+        // The retries after failures at one node are divided among the others. They are added for
+        // all nodes here, and `Server::receive` subtracts a node's own retries again.
+        for server in affected {
             let others = server.others_among(self.in_service).max(1) as f64;
             for (rate, retried) in self.rates_per_node.iter_mut().zip(&server.retried) {
                 *rate += retried / others;
             }
         }
+        // Above the capacity, even healthy nodes build up a backlog.
         if self.rates_per_node.iter().sum::<f64>() > self.limits.capacity {
-            self.busy = Vec::from_iter(0..self.all.len());
+            self.affected = Vec::from_iter(0..self.all.len());
         }
 
         self.keeps_up = self.in_service > 0;
         let mut strained = 0;
-        for number in &self.busy {
-            let server = &mut self.all[*number];
+        for node in &self.affected {
+            let server = &mut self.all[*node];
             server.receive(&self.rates_per_node, self.in_service);
             self.keeps_up &= server.keeps_up(self.limits);
             strained += usize::from(server.is_strained(self.limits));
@@ -272,52 +292,56 @@ impl Servers {
 
     /// Requests arrive and are served for some seconds, in which nothing else changes.
     fn flow(&mut self, seconds: f64, step: u64) {
-        for position in 0..self.busy.len() {
-            let number = self.busy[position];
-            let server = &mut self.all[number];
+        for position in 0..self.affected.len() {
+            let node = self.affected[position];
+            let server = &mut self.all[node];
             let refused = server.flow(seconds, step, self.limits);
             let lost = server.lost_on_the_way(seconds, step);
             let without_node = server.retries_without_node(seconds, step, self.in_service);
             for batch in [refused, lost, without_node].into_iter().flatten() {
-                self.fail(number, &batch);
+                self.fail(node, &batch);
             }
 
             // Without a node in service, all new requests fail. Each node takes an equal blame.
             if self.in_service == 0 {
                 let requests = self.rate * seconds / self.all.len() as f64;
-                let cause = self.all[number].cause_of_removal;
-                self.fail(number, &Batch::of_rates(&self.getting_through, requests, step, cause));
+                let cause = self.all[node].cause_of_removal;
+                self.fail(node, &Batch::of_rates(&self.getting_through, requests, step, cause));
             }
         }
     }
 
     /// Fails the requests that have waited for a whole timeout, and sends the retries.
     fn end_step(&mut self, step: u64) {
-        for position in 0..self.busy.len() {
-            let number = self.busy[position];
+        for position in 0..self.affected.len() {
+            let node = self.affected[position];
             if let Some(expired_step) = step.checked_sub(self.steps_per_timeout)
-                && let Some(batch) = self.all[number].time_out(expired_step)
+                && let Some(batch) = self.all[node].time_out(expired_step)
             {
-                self.fail(number, &batch);
+                self.fail(node, &batch);
             }
-            self.all[number].begin_retries(self.step.seconds());
+            self.all[node].begin_retries(self.step.seconds());
         }
         self.collapse.end_step(self.times_of(step), self.rate * self.step.seconds());
     }
 
-    /// Attempts fail at a node. Clients try again in the next step, if they may and have a node
-    /// that they have not tried.
+    /// Handles a batch of attempts that fail at a node. Clients try again in the next step, if they
+    /// have a retry left and a node that they have not tried.
+    ///
+    /// A request counts as `retried` from its first failure on. If its last attempt fails, too, it
+    /// moves from `retried` to `failed`.
     fn fail(&mut self, node: usize, Batch { step, attempts, cause }: &Batch) {
+        // This is 0 for a step in the warm-up, and 1 for a step within the measured time.
         let measured_share = self.tally.seconds(&self.times_of(*step)) / self.step.seconds();
         let server = &mut self.all[node];
         let outcome = &mut self.tally.outcome;
         let others = server.others_among(self.in_service);
 
-        // A request counts as retried from its first failure on. If its last attempt fails, too, it
-        // moves from `retried` to `failed`.
         for (retries, requests) in attempts.iter().enumerate() {
             let later_attempts = &mut server.to_retry[retries + 1..];
-            if !later_attempts.is_empty() && retries < others {
+            let can_retry = !later_attempts.is_empty() && retries < others;
+            if can_retry {
+                // The usual network may use up further retries before one arrives.
                 for (next, share) in later_attempts.iter_mut().zip(&self.getting_through) {
                     *next += requests * share;
                 }
@@ -331,6 +355,7 @@ impl Servers {
             } else {
                 outcome.failed[*cause as usize] += requests * measured_share;
                 outcome.retried -= if retries == 0 { 0.0 } else { requests * measured_share };
+                // Only failures that the cluster brings upon itself count towards a collapse.
                 if matches!(cause, FailureCause::Overload | FailureCause::FalsePositive) {
                     self.collapse.add_failed(*requests);
                 }

@@ -1,7 +1,20 @@
 //! Clients that need one certain node: the elected leader, or a node whose standby takes over.
 //!
-//! Both are a succession of terms. Clients use the leader of a term until they learn of the next
-//! one.
+//! For example, n0 leads until it crashes at 10 s, n1 is elected at 13 s, and clients need 1 s to
+//! learn that. They use n0 until 14 s, so the requests of 4 s fail, and the failover time is 4 s.
+//! If n0 is only cut off, it may go on accepting writes of which n1 knows nothing. These *late
+//! writes* are conflicts, unless fencing tokens reject them.
+//!
+//! The calculation has three steps:
+//!
+//! 1. [`add_elected`] or [`add_standbys`] turns the history into a list of [`Term`]s: who leads
+//!    when. In the example, these are n0 until 10 s, and n1 from 13 s on.
+//! 2. [`ClientGroup::follow`] goes through the terms, and collects when attempts fail. There is one
+//!    group of clients for each [`Side`] of a partition.
+//! 3. [`ClientGroup::add_requests`] and [`ClientGroup::add_failovers`] turn these periods into
+//!    numbers of requests and failover times.
+//!
+//! In all functions, `usual` is what the network does to attempts when there is no fault.
 
 use std::ops::Range;
 
@@ -25,9 +38,9 @@ struct Term<'a> {
     leads: Range<Time>,
     /// When the node cannot store writes, if it needs a majority for that.
     without_majority: &'a Disruptions,
-    /// Whether the next term only has another name for the same machine, so that clients have
-    /// nothing to learn.
-    is_renamed: bool,
+    /// Whether a promoted standby leads. The same machine also leads in the next term (see
+    /// [`add_standbys`]), so clients have nothing to learn when this term ends.
+    is_standby: bool,
 }
 
 /// On which side clients are when a partition cuts their leader off.
@@ -47,6 +60,7 @@ pub(super) fn add_elected(
     usual: FailureShares,
     tally: &mut Tally,
 ) {
+    // The nodes that ever lead, each with the periods in which it reaches no majority.
     let mut leaders = Vec::new();
     for timeline in timelines.iter().filter(|timeline| !timeline.leading.is_empty()) {
         let in_minority = match timeline.node {
@@ -61,13 +75,13 @@ pub(super) fn add_elected(
     let mut terms = Vec::new();
     for (node, without_majority) in &leaders {
         for leads in node.leading.iter().cloned() {
-            terms.push(Term { node, leads, without_majority, is_renamed: false });
+            terms.push(Term { node, leads, without_majority, is_standby: false });
         }
     }
     terms.sort_by_key(|term| term.leads.start);
 
-    // The first election is part of the simulation, not of a running cluster. It only counts if a
-    // fault may have delayed it.
+    // A real cluster has a leader already, so the requests before the first election are left out.
+    // They do count if a fault began earlier, because it may have delayed that election.
     let mut faults = Vec::from_iter(history.partitions().map(|past| past.period.start));
     for node in timelines {
         faults.extend(node.seen_by_all(ALWAYS).iter().next().map(|(fault, _)| fault.start));
@@ -84,8 +98,10 @@ pub(super) fn add_elected(
 
 /// Adds the results for nodes that each have a standby, and an equal share of the requests.
 ///
-/// When a replaced node is back, the two have changed roles. From then on, its timeline stands for
-/// the one that leads.
+/// Standbys are not simulated, and never fail. Suppose that n0 crashes, its standby is promoted at
+/// 15 s, and n0 is back at 60 s. In reality, n0 would now be the standby. But later faults of n0
+/// should hit a leader again, so the two machines swap their names at 60 s. That gives three terms:
+/// n0 until its crash, the standby from 15 s to 60 s, and n0 from then on.
 pub(super) fn add_standbys(
     clients: &Clients,
     history: &History,
@@ -97,15 +113,16 @@ pub(super) fn add_standbys(
     let Some(delay) = clients.actions.takeover_delay() else { return };
 
     let standby = NodeTimeline::default();
+    // Writes need no majority here. Only the monitors may need one, to start a failover.
     let without_majority = &Disruptions::default();
     let monitors = clients.cluster.range(NodeRole::Monitor);
     let needs_majority = fail_over.needs_majority && !monitors.is_empty();
-    let majority = needs_majority.then(|| MonitorMajority::new(monitors, history));
+    let monitor_majority = needs_majority.then(|| MonitorMajority::new(monitors, history));
 
     for node in timelines {
         let marked_down = node.marked_down.iter().map(|verdict| (verdict.clone(), ())).collect();
         let disruptions = node.seen_from_outside();
-        let away = disruptions.with_value(()).overlaid_with(marked_down);
+        let unavailable = disruptions.with_value(()).overlaid_with(marked_down);
 
         // Each failover ends a term of the node, and adds a term of its standby.
         let mut terms = Vec::new();
@@ -114,7 +131,7 @@ pub(super) fn add_standbys(
             if verdict.start < leads_since {
                 continue; // The standby still leads.
             }
-            let start = match (&majority, node.node) {
+            let start = match (&monitor_majority, node.node) {
                 (Some(majority), Some(id)) => majority.start_of_failover(id, verdict, &disruptions),
                 _ => Some(verdict.start),
             };
@@ -127,7 +144,7 @@ pub(super) fn add_standbys(
             // The old node is back when it has been demoted, works, and is marked up.
             let promotion = start + delay;
             let demotion = verdict.end.max(promotion) + fail_over.demote_after;
-            let back = away.wait_out(demotion);
+            let back = unavailable.wait_out(demotion);
             // Bad links stay with the old machine, so the roles are only swapped after they heal.
             let swapped = node.degraded.wait_out(back);
 
@@ -140,27 +157,28 @@ pub(super) fn add_standbys(
                 node,
                 leads: leads_since..steps_down,
                 without_majority,
-                is_renamed: false,
+                is_standby: false,
             });
             terms.push(Term {
                 node: &standby,
                 leads: promotion..swapped,
                 without_majority,
-                is_renamed: true,
+                is_standby: true,
             });
             leads_since = swapped;
         }
-        terms.push(Term { node, leads: leads_since..FOREVER, without_majority, is_renamed: false });
+        terms.push(Term { node, leads: leads_since..FOREVER, without_majority, is_standby: false });
         add_terms(clients, &terms, 1.0 / f64::from(clients.members), usual, tally);
     }
 
     // Only the network fails the requests of a node to which nothing has happened.
     let untouched = 1.0 - timelines.len() as f64 / f64::from(clients.members);
-    let always = Term { node: &standby, leads: ALWAYS, without_majority, is_renamed: false };
+    let always = Term { node: &standby, leads: ALWAYS, without_majority, is_standby: false };
     add_terms(clients, &[always], untouched, usual, tally);
 }
 
-/// When a node that is replaced stops leading: it is demoted, it is down, or it stops by itself.
+/// When a replaced node stops leading. That is the end of `replaced`, unless its process is gone
+/// earlier, or it stops accepting writes by itself.
 fn end_of_lead(node: &NodeTimeline, replaced: Range<Time>, fail_over: FailOver) -> Time {
     let mut end = replaced.end;
     if let Some((down, _)) = node.down.overlapping(replaced.clone()).next() {
@@ -173,7 +191,7 @@ fn end_of_lead(node: &NodeTimeline, replaced: Range<Time>, fail_over: FailOver) 
 }
 
 /// The periods that overlap `range` in which a node accepts no writes, because it has been cut off
-/// for too long.
+/// for longer than `stop_after`. Without that limit, there are none.
 fn self_stops(
     node: &NodeTimeline,
     stop_after: Option<Span>,
@@ -185,7 +203,7 @@ fn self_stops(
     stops.filter(move |stop| !overlap(stop, &range).is_empty())
 }
 
-/// Adds the results for a share of the requests.
+/// Adds the results for the `share` of all requests that goes to the leaders of these terms.
 fn add_terms(
     clients: &Clients,
     terms: &[Term<'_>],
@@ -200,27 +218,28 @@ fn add_terms(
         if side == Side::Local && share == 0.0 {
             continue;
         }
-        let mut view =
-            View::new(clients, side, terms.first().map_or(FOREVER, |term| term.leads.start));
+        let first_election = terms.first().map_or(FOREVER, |term| term.leads.start);
+        let mut group = ClientGroup::new(clients, side, first_election);
         for (position, term) in terms.iter().enumerate() {
-            view.follow(term, terms.get(position + 1));
+            group.follow(term, terms.get(position + 1));
         }
-        view.add_requests(share, usual, tally);
+        group.add_requests(share, usual, tally);
+        // Each failover counts once, as the clients outside a partition experience it.
         if side == Side::Outside {
-            view.add_failovers(tally);
+            group.add_failovers(tally);
         }
     }
 }
 
 /// What the clients on one side experience.
-struct View<'a> {
+struct ClientGroup<'a> {
     clients: &'a Clients,
     side: Side,
-    /// The times at which they have turned to another leader.
+    /// When the clients have turned to each leader, beginning with the first election.
     switches: Vec<Time>,
-    /// When they get no reply at once.
+    /// When the leader in use does not reply at once.
     disruptions: Disruptions,
-    /// When their attempts fail.
+    /// When no reply comes within the timeout either, or there is no leader yet.
     failing: Disruptions,
     /// The share of attempts that fail on the way to their leader.
     degraded: Periods<f64>,
@@ -230,10 +249,10 @@ struct View<'a> {
     late_writes: Vec<Range<Time>>,
 }
 
-impl<'a> View<'a> {
-    fn new(clients: &'a Clients, side: Side, first_election: Time) -> View<'a> {
+impl<'a> ClientGroup<'a> {
+    fn new(clients: &'a Clients, side: Side, first_election: Time) -> ClientGroup<'a> {
         let failing = Disruptions::from_iter([(Time::ZERO..first_election, Disruption::PAUSE)]);
-        View {
+        ClientGroup {
             clients,
             side,
             switches: vec![first_election],
@@ -245,9 +264,11 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Uses the leader of a term until the clients turn to the next one.
+    /// Records what the clients experience while they use the leader of `term`. Terms must be
+    /// followed in the order of time.
     fn follow(&mut self, term: &Term<'_>, next: Option<&Term<'_>>) {
-        let succession = next.map_or(FOREVER, |next| next.leads.start);
+        // The clients use this leader from their last switch until their next one.
+        let next_term_start = next.map_or(FOREVER, |next| next.leads.start);
         let start = self.switches[self.switches.len() - 1];
         let used = start..self.switch_time(term, next).max(start);
         self.switches.push(used.end);
@@ -255,18 +276,23 @@ impl<'a> View<'a> {
         self.degraded.extend(term.node.degraded.within(used.clone()));
         self.lost_requests.extend(term.node.lost_requests.within(used.clone()));
         if !self.clients.needs_majority {
-            self.find_late_writes(term, succession, used.clone());
+            self.record_late_writes(term, next_term_start, used.clone());
         }
 
-        // The majority that has elected a successor rejects the old leader, as fencing tokens do.
+        // The old leader refuses requests once it has stepped down. If fencing tokens or a majority
+        // reject its writes, requests already fail when the next term starts.
         let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
-        let refuses_from = if is_fenced { term.leads.end.min(succession) } else { term.leads.end };
-        // A node that has restarted is a follower, but the crash is the reason.
+        let refuses_from =
+            if is_fenced { term.leads.end.min(next_term_start) } else { term.leads.end };
+        // If the leader is down at that moment, the refusals after its restart have the same cause.
+        // Otherwise, a working leader was deposed, which is a false positive.
         let cause =
             term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
         let mut refusing = Disruptions::default();
         refusing.push(overlap(&(refuses_from..FOREVER), &used), Disruption::refused(cause));
 
+        // Where disruptions overlap, the node's own faults take precedence over a missing majority,
+        // and that takes precedence over the refusals.
         let of_node = self
             .partition_disruptions(term.node, used.clone())
             .overlaid_with(term.node.seen_by_all(used.clone()));
@@ -274,10 +300,12 @@ impl<'a> View<'a> {
         let mut disruptions = refusing.overlaid_with(in_minority).overlaid_with(of_node);
 
         if self.side == Side::Local {
-            // Whatever has stopped their leader, only the partition keeps these clients from its
-            // successor.
+            // Once there is a successor, only the partition keeps local clients from using it. So
+            // their failures count as `Pause`, the cause that includes partitions.
             let mut stranded = Disruptions::default();
-            for (outage, ()) in term.node.cut_off.within(overlap(&(succession..FOREVER), &used)) {
+            for (outage, ()) in
+                term.node.cut_off.within(overlap(&(next_term_start..FOREVER), &used))
+            {
                 for (period, disruption) in disruptions.within(outage) {
                     stranded.push(period, Disruption { cause: FailureCause::Pause, ..disruption });
                 }
@@ -285,8 +313,9 @@ impl<'a> View<'a> {
             disruptions = disruptions.overlaid_with(stranded);
         }
 
+        // A waiting request only succeeds if the leader continues before it is replaced.
         let failing =
-            failing_attempts(&disruptions, self.clients.timeout, succession.min(used.end));
+            failing_attempts(&disruptions, self.clients.timeout, next_term_start.min(used.end));
         self.failing.extend(failing.iter());
         self.disruptions.extend(disruptions.iter());
     }
@@ -294,7 +323,8 @@ impl<'a> View<'a> {
     /// When the clients turn from the leader of `term` to the leader of the next term.
     fn switch_time(&self, term: &Term<'_>, next: Option<&Term<'_>>) -> Time {
         let Some(next) = next else { return FOREVER };
-        if term.is_renamed || std::ptr::eq(term.node, next.node) {
+        let is_same_machine = term.is_standby || std::ptr::eq(term.node, next.node);
+        if is_same_machine {
             return next.leads.start;
         }
 
@@ -308,7 +338,8 @@ impl<'a> View<'a> {
         term.node.cut_off.wait_out(willing)
     }
 
-    /// When partitions keep a node from serving these clients in a period.
+    /// When partitions keep a node from serving these clients in a period. Outside clients cannot
+    /// reach the node at all. Local clients are served until the node stops by itself.
     fn partition_disruptions(&self, node: &NodeTimeline, period: Range<Time>) -> Disruptions {
         let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
         match self.side {
@@ -323,16 +354,17 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Finds the writes that the leader of `term` accepts, but that its successor does not know.
-    /// The successor leads from `succession` on, and clients send to the old leader during `used`.
-    fn find_late_writes(&mut self, term: &Term<'_>, succession: Time, used: Range<Time>) {
+    /// Records the writes that the leader of `term` accepts, but that its successor does not know.
+    /// Clients send to the old leader during `used`.
+    fn record_late_writes(&mut self, term: &Term<'_>, next_term_start: Time, used: Range<Time>) {
         let Term { node, leads, .. } = term;
 
-        let late = match node.cut_off.at(succession) {
+        let late = match node.cut_off.at(next_term_start) {
             // The successor lacks all that the old leader has accepted since it was cut off.
             Some((outage, ())) if self.clients.async_replication => outage.start..leads.end,
-            _ => succession..leads.end,
+            _ => next_term_start..leads.end,
         };
+        // The old leader accepts such writes whenever it runs and these clients reach it.
         let of_process = node.of_process.within(used.clone()).collect();
         let disruptions = self.partition_disruptions(node, used.clone()).overlaid_with(of_process);
         self.late_writes.extend(disruptions.gaps(overlap(&late, &used)));
@@ -340,9 +372,10 @@ impl<'a> View<'a> {
         // Writes wait for a paused leader. It executes them when it resumes, because it does not
         // know of its successor.
         for (pause, disruption) in node.of_process.overlapping(used.clone()) {
-            let resumes_late =
-                succession < pause.end && pause.end <= leads.end && !node.down.contains(pause.end);
-            if disruption == Disruption::PAUSE && resumes_late && pause.end < FOREVER {
+            let is_replaced_meanwhile = next_term_start < pause.end;
+            let resumes_as_leader =
+                pause.end < FOREVER && pause.end <= leads.end && !node.down.contains(pause.end);
+            if disruption == Disruption::PAUSE && is_replaced_meanwhile && resumes_as_leader {
                 let sent = overlap(&pause, &used);
                 match self.side {
                     Side::Outside => self.late_writes.extend(node.cut_off.gaps(sent)),
@@ -355,12 +388,14 @@ impl<'a> View<'a> {
     /// Adds the failed, retried and conflicting requests. These clients send `share` of all
     /// requests.
     fn add_requests(&self, share: f64, usual: FailureShares, tally: &mut Tally) {
-        // Retries save the requests near the end of an episode. The earlier ones fail.
+        // An episode is an unbroken period of failing attempts. Retries save the requests near its
+        // end: with 2 retries and a timeout of 1 s, those of the last 2 s. The earlier ones fail.
         let retry_time = self.clients.timeout.times(self.clients.retries.into());
         for episode in episodes(&self.failing) {
-            let hopeless = without_last(&episode.period, retry_time);
-            tally.outcome.retried += share * tally.requests(&(hopeless.end..episode.period.end));
-            for (period, disruption) in self.failing.within(hopeless) {
+            let beyond_retries = without_last(&episode.period, retry_time);
+            tally.outcome.retried +=
+                share * tally.requests(&(beyond_retries.end..episode.period.end));
+            for (period, disruption) in self.failing.within(beyond_retries) {
                 tally.add_failed(disruption.cause, share * tally.requests(&period));
             }
         }
@@ -395,8 +430,9 @@ impl<'a> View<'a> {
         }
     }
 
-    /// A crash or a hang always counts. A pause or an outage only counts if clients have turned to
-    /// another leader.
+    /// Adds the length of each unbroken disruption as a failover time. A crash or a hang always
+    /// counts. A pause or an outage only counts if it ends because clients turn to another leader.
+    /// A disruption that begins with a false positive never counts.
     fn add_failovers(&self, tally: &mut Tally) {
         for Episode { period, first, has_crash } in episodes(&self.disruptions) {
             let has_switched = self.switches.binary_search(&period.end).is_ok();

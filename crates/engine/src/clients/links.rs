@@ -3,6 +3,10 @@
 //! Clients use TCP, so a lost packet only delays a request or its reply. An attempt fails if these
 //! delays and the latency together exceed the timeout of the client. A node at which every
 //! attempt fails is like a paused one: requests wait, and succeed if the fault ends in time.
+//!
+//! For example, if the timeout leaves room for no retransmission and 10 % of the packets are lost,
+//! then 10 % of the attempts are `lost`, and 1 - 0.9² = 19 % are `failing`, because the reply must
+//! arrive, too. The *usual* shares are those of the network without any fault.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,8 @@
 //! When too few nodes can store a write of an elected leader, or too few monitors can agree on a
 //! failover.
+//!
+//! For example, a leader of five members needs three, including itself. If two have crashed, and a
+//! third is paused from 10 s to 12 s, the leader has no majority for these two seconds.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -121,12 +124,14 @@ impl<'a> MonitorMajority<'a> {
         marked_down: &Range<Time>,
         disruptions: &Disruptions,
     ) -> Option<Time> {
+        // Each monitor that has declared the node dead can start the failover: at once if it has a
+        // majority, or else when it regains one. The earliest of them counts.
         let mut starts = Vec::new();
         for (declared, monitor) in self.history.verdicts_of_monitors.get(&node)? {
             if *declared >= marked_down.start {
                 match self.blocked[monitor].at(*declared) {
                     None => starts.push(*declared),
-                    // The monitors that it meets again only agree if they miss the node, too.
+                    // The regained majority only agrees if the node is still disrupted by then.
                     Some((wait, ())) if disruptions.at(wait.end).is_some() => starts.push(wait.end),
                     Some(_) => (),
                 }

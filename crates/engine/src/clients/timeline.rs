@@ -1,4 +1,9 @@
 //! When a node cannot serve requests, and why.
+//!
+//! A *disruption* is a period in which a node does not reply at once. Not every attempt in it
+//! fails: if a node is paused from 10 s to 15 s and clients wait for 1 s, only the attempts from 10
+//! s to 14 s fail. An *episode* is a series of disruptions without a break, such as a crash and the
+//! start that follows it.
 
 use std::ops::Range;
 
@@ -53,7 +58,8 @@ pub(super) struct NodeTimeline {
     pub lost_requests: Periods<f64>,
     /// Clients do not know the node yet.
     pub not_joined: Periods,
-    /// Even a verdict that is withdrawn at once starts the actions, so these can be empty.
+    /// When the cluster has marked the node down. These are no `Periods`, because empty ranges must
+    /// be kept: even a verdict that is withdrawn at once starts the actions.
     pub marked_down: Vec<Range<Time>>,
     pub leading: Vec<Range<Time>>,
 }
@@ -148,7 +154,8 @@ pub(super) fn failing_attempts(
 ) -> Disruptions {
     let mut failing: Vec<(Range<Time>, Disruption)> = disruptions.iter().collect();
 
-    // A request goes on waiting if another disruption follows at once. So this goes back in time.
+    // `served_at` is when a request from this period gets its reply. A request goes on waiting if
+    // another disruption follows at once, so the loop runs from the last period to the first.
     let mut next_start = Time::NEVER;
     let mut served_at = Time::NEVER;
     for (period, disruption) in failing.iter_mut().rev() {

@@ -2,6 +2,14 @@
 //!
 //! It does not notice that a client has given up, and works on that request as on any other. That
 //! is why a backlog can keep itself alive: the node is busy, but every reply comes too late.
+//!
+//! For example, a node serves 50 requests per second, and has a backlog of 100. A new request would
+//! be served after 2 s. With a timeout of 1 s, it fails before that, and moves from `waiting` to
+//! `abandoned`, where it still takes its share of the capacity.
+//!
+//! Time advances in short *steps* (see the parent module). In each, `receive` sets the arriving
+//! rates, `flow` admits and serves requests, `time_out` fails the oldest batch, and `begin_retries`
+//! turns the failures into load for the other nodes. Numbers of requests can have fractions.
 
 use std::collections::VecDeque;
 
@@ -12,8 +20,7 @@ use crate::clients::timeline::{Disruption, Symptom};
 use crate::outcome::history::{Status, StopReason};
 use crate::outcome::load::Work;
 
-/// Requests, or their rates, by the number of retries before. Few clients make more attempts than
-/// fit without an allocation.
+/// Requests, or their rates: first attempts at index 0, first retries at index 1, and so on.
 pub(super) type Attempts = SmallVec<[f64; 4]>;
 
 /// What one node can do.
@@ -51,6 +58,7 @@ fn total(attempts: &Attempts) -> f64 {
 
 #[derive(Clone)]
 pub(super) struct Server {
+    /// Why the node serves no requests; `None` while it works.
     disruption: Option<Disruption>,
     /// Whether requests get to its process. Otherwise only their clients wait.
     is_reached: bool,
@@ -58,7 +66,9 @@ pub(super) struct Server {
     lost_share: f64,
     has_process: bool,
     has_joined: bool,
+    /// Whether clients avoid the node because of a verdict.
     is_removed: bool,
+    /// The cause under which requests fail if no node at all is in service.
     pub cause_of_removal: FailureCause,
     /// The requests for which clients still wait, the oldest first.
     waiting: VecDeque<Batch>,
@@ -169,7 +179,7 @@ impl Server {
         self.has_joined && !self.is_removed
     }
 
-    /// The other nodes in service.
+    /// How many of the `in_service` nodes are left without this one.
     pub(super) fn others_among(&self, in_service: usize) -> usize {
         in_service - usize::from(self.is_in_service() && in_service > 0)
     }
@@ -250,6 +260,8 @@ impl Server {
         }
         let (admitted, served) = self.admitted_and_served(seconds, limits);
         let cause = self.cause_or(FailureCause::Overload);
+        // The admitted requests are the arrivals of `admitted / rate` seconds. The arrivals of the
+        // remaining seconds are refused.
         if admitted > 0.0 {
             self.admit(Batch::of_rates(&self.arriving, admitted / rate, step, cause));
         }
@@ -286,6 +298,7 @@ impl Server {
     /// Serves this many requests, the oldest first.
     fn serve(&mut self, requests: f64) {
         self.done += requests;
+        // The abandoned requests are the oldest, so they use up the capacity first.
         let in_vain = requests.min(self.abandoned);
         self.abandoned -= in_vain;
 
