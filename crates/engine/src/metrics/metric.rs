@@ -76,17 +76,19 @@ metrics! {
 
     // False positives of the cluster.
     FalsePositives "false_positives" =>
-        always(RareCount(|run| run.outcome.false_positives)).with(|bursts| bursts.false_positives),
+        of_false_positives(RareCount(|run| run.outcome.false_positives))
+            .with(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
-        if_recurring(Rate(|run| {
+        of_false_positives(Rate(|run| {
             (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
         }))
+        .only_if(|run| !run.possible.one_off_fault)
         .with(|bursts| bursts.false_positives),
     FalsePositivesPerRun "false_positives_per_run" =>
-        always(Rate(|run| (run.outcome.false_positives, 1.0)))
+        of_false_positives(Rate(|run| (run.outcome.false_positives, 1.0)))
             .with(|bursts| bursts.false_positives),
     FalsePositivesAtStart "false_positives_at_start" =>
-        always(RareCount(|run| run.outcome.false_positives_at_start)),
+        of_false_positives(RareCount(|run| run.outcome.false_positives_at_start)),
     FalsePositivesRelay "false_positives_relay" =>
         false_positives::<{ Cause::ReportedByOther as usize }>(),
     FalsePositivesPartition "false_positives_partition" =>
@@ -341,6 +343,10 @@ impl Metric {
         (self.definition().bursts)(&run.possible.bursts)
     }
 
+    pub(super) fn counts_false_positives(self) -> bool {
+        self.definition().counts_false_positives
+    }
+
     /// Whether it describes what clients experience. These metrics are listed together.
     pub fn is_about_clients(self) -> bool {
         (Metric::Failovers as usize..=Metric::RejectedWrites as usize).contains(&(self as usize))
@@ -365,6 +371,7 @@ struct Definition {
     formula: MetricFormula,
     applies: fn(&RunRecord) -> bool,
     bursts: fn(&PossibleBursts) -> Bursts,
+    counts_false_positives: bool,
 }
 
 impl Definition {
@@ -381,7 +388,17 @@ impl Definition {
 
 /// A metric for all scenarios.
 fn always(formula: MetricFormula) -> Definition {
-    Definition { formula, applies: |_| true, bursts: |_| Bursts::NONE }
+    Definition {
+        formula,
+        applies: |_| true,
+        bursts: |_| Bursts::NONE,
+        counts_false_positives: false,
+    }
+}
+
+/// A count or a rate of false positives.
+fn of_false_positives(formula: MetricFormula) -> Definition {
+    Definition { counts_false_positives: true, ..always(formula) }
 }
 
 /// A metric for clusters where messages wait in a queue.
@@ -437,7 +454,7 @@ fn detection(class: DetectedBy, statistic: Statistic) -> Definition {
 /// The number of false positives with this cause.
 fn false_positives<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
-    let definition = always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]));
+    let definition = of_false_positives(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]));
     match Cause::ALL[CAUSE] {
         Cause::StartUp => definition,
         _ => definition.with(|bursts| bursts.false_positives),
