@@ -16,6 +16,16 @@
 //! To follow one subject through this file, read `watch`, `heartbeat_received`, `check_deadline`,
 //! `suspect` and `declare_in_slot`. Methods that return an `Option<Time>` ask the event loop to
 //! call `check_deadline` at that time.
+//!
+//! For example, with a timeout of 3 s, `watch` at 0 s asks for a check just after 3 s. A heartbeat
+//! at 1 s only moves the deadline to 4 s. So the check finds nothing overdue, and asks for another
+//! just after 4 s. That one suspects the subject.
+//!
+//! - A *pair* is an observer and a *subject*, the node that it watches. The pair's *slot* is its
+//!   index in the vectors of this module.
+//! - A *scan* checks all deadlines of an observer at a fixed interval, instead of with timers.
+//! - A *pause guard* keeps an observer from suspecting others just after its own pause.
+//! - In a *recovery*, a dead subject sends heartbeats again, but not yet enough to be trusted.
 
 mod channels;
 mod check_times;
@@ -426,10 +436,11 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let opinion = self.subjects[slot].opinion;
         let ids = pair.ids(&self.node_order);
-        if opinion == Opinion::Dead
-            && !self.observers.accepts_heartbeat_from_dead(pair, ids, sent, now)
-        {
-            return None;
+        if opinion == Opinion::Dead {
+            self.observers.scorer.heartbeat_from_dead(ids, sent, now);
+            if self.observers.rejoins.is_awaited(pair.subject, sent) {
+                return None; // The subject is away as planned, or within its initial delay.
+            }
         }
         if now > self.deadline(pair, slot, &self.subjects[slot].history) {
             return None; // The heartbeat is so old that its deadline has passed.
@@ -438,9 +449,11 @@ impl<D: Detector> FailureDetector<D> {
         self.observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
         if opinion == Opinion::Dead
             && let Some(recovery) = self.recovery_progress.get_mut(slot)
-            && !recovery.count_heartbeat(&self.observers.policy.verdict, now)
         {
-            return self.schedule_check(pair, slot, now);
+            recovery.count_heartbeat(now);
+            if !recovery.is_complete(&self.observers.policy.verdict, now) {
+                return self.schedule_check(pair, slot, now);
+            }
         }
 
         let subject = &mut self.subjects[slot];
@@ -1010,7 +1023,8 @@ impl<D: Detector> FailureDetector<D> {
     }
 }
 
-/// A pair and its slot, which is the same for all detectors.
+/// A pair whose opinion is settled, so that the fast path may count its heartbeats in advance. The
+/// slot is the same for all detectors.
 #[derive(Clone, Copy)]
 pub(crate) struct QuietPair {
     /// The observer and the subject.

@@ -3,6 +3,9 @@
 //! Each channel has a history of its own, because a detector that learns must not mix their
 //! latencies. The histories are stored apart from the pairs, so that the usual run with one channel
 //! pays nothing for them.
+//!
+//! For example, three channels have the deadlines 4 s, 6 s and 10 s. If two are required, the
+//! subject is trusted until 6 s. A *slot* is the index of a pair of an observer and a subject.
 
 use hbsim_base::units::Time;
 
@@ -10,37 +13,37 @@ use crate::network::Network;
 use crate::protocol::{Detector, HeartbeatArrival};
 
 /// The history of each channel of each pair.
-pub(super) struct Channels<M> {
+pub(super) struct Channels<H> {
     count: usize,
     /// How many channels must be trusted for the subject to be trusted.
     required: usize,
     /// `count` histories for each slot.
-    histories: Vec<ChannelHistory<M>>,
+    histories: Vec<ChannelHistory<H>>,
 }
 
 /// The heartbeats received on one channel.
-struct ChannelHistory<M> {
-    history: M,
+struct ChannelHistory<H> {
+    history: H,
     /// When watching began.
     started: Time,
     /// When the newest heartbeat was sent.
     newest_sent: Option<Time>,
 }
 
-impl<M> ChannelHistory<M> {
-    fn new(detector: &impl Detector<History = M>, now: Time) -> Self {
+impl<H> ChannelHistory<H> {
+    fn new(detector: &impl Detector<History = H>, now: Time) -> Self {
         ChannelHistory { history: detector.start(now), started: now, newest_sent: None }
     }
 }
 
-impl<M> Channels<M> {
+impl<H> Channels<H> {
     /// `None` if there is only one channel.
     pub(super) fn new(
-        detector: &impl Detector<History = M>,
+        detector: &impl Detector<History = H>,
         count: u8,
         required: u32,
         pair_count: usize,
-    ) -> Option<Channels<M>> {
+    ) -> Option<Channels<H>> {
         let count = usize::from(count);
         if count <= 1 {
             return None;
@@ -51,14 +54,14 @@ impl<M> Channels<M> {
     }
 
     /// An observer starts to watch the subject in this slot.
-    pub(super) fn start(&mut self, detector: &impl Detector<History = M>, slot: usize, now: Time) {
+    pub(super) fn start(&mut self, detector: &impl Detector<History = H>, slot: usize, now: Time) {
         for channel in &mut self.histories[slot * self.count..][..self.count] {
             *channel = ChannelHistory::new(detector, now);
         }
     }
 
     /// A heartbeat has arrived on a channel. Returns whether it counts.
-    pub(super) fn heartbeat_received<D: Detector<History = M>>(
+    pub(super) fn heartbeat_received<D: Detector<History = H>>(
         &mut self,
         detector: &D,
         slot: usize,
@@ -94,13 +97,13 @@ impl<M> Channels<M> {
     }
 
     /// The last moment at which enough channels are trusted.
-    pub(super) fn deadline(&self, detector: &impl Detector<History = M>, slot: usize) -> Time {
+    pub(super) fn deadline(&self, detector: &impl Detector<History = H>, slot: usize) -> Time {
         self.deciding_time(slot, |channel| detector.deadline(&channel.history))
     }
 
     /// The latest time that the required number of channels reach. For example, if two channels are
     /// required, this is the second latest of their times.
-    fn deciding_time(&self, slot: usize, time_of: impl Fn(&ChannelHistory<M>) -> Time) -> Time {
+    fn deciding_time(&self, slot: usize, time_of: impl Fn(&ChannelHistory<H>) -> Time) -> Time {
         let mut times = [Time::ZERO; Network::MAX_CHANNELS];
         let times = &mut times[..self.count];
         for (time, channel) in times.iter_mut().zip(&self.histories[slot * self.count..]) {

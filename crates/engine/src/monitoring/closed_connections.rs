@@ -19,7 +19,9 @@ impl ClosedConnections {
         self.0.insert(pair, crashed);
     }
 
-    /// Whether no newer heartbeat has arrived since the connection was closed.
+    /// Whether no newer heartbeat has arrived since the connection was closed. `newest` is the
+    /// pair's `newest_sent`, which `connection_closed` sets to the time of the crash. So the two
+    /// times are equal until a new process sends a heartbeat.
     #[inline]
     pub(super) fn is_closed(&self, pair: IndexPair, newest: Time) -> bool {
         !self.0.is_empty() && self.0.get(&pair) == Some(&newest)

@@ -1,4 +1,11 @@
 //! Remembers messages that did not arrive, to find the cause of wrong opinions.
+//!
+//! For example, the last heartbeat that an observer got was sent at 10 s, and those of 11 s and 12
+//! s were lost. When the observer suspects the subject, [`MissingMessageLog::since`] finds two lost
+//! messages in that silence, so the scorer blames packet loss.
+//!
+//! An *action* is something that a node does on a timer, such as sending a heartbeat. A *slot* is
+//! the index of a watched pair. Pairs in gossip tables have none.
 
 use hbsim_base::units::Time;
 
@@ -212,6 +219,7 @@ fn push_limited<T>(list: &mut Vec<T>, item: T, is_relevant: impl Fn(&T) -> bool)
     if list.len() == MAX_REMEMBERED {
         list.remove(0);
     }
+    // There can be a list for each of millions of pairs, and `push` would reserve four items.
     if list.capacity() == 0 {
         list.reserve_exact(1);
     }

@@ -212,20 +212,6 @@ impl<D: Detector> Observers<D> {
         }
     }
 
-    /// A heartbeat from a dead subject has arrived. Returns false if it does not count, because
-    /// the subject is away as planned or within its initial delay.
-    #[inline]
-    pub(super) fn accepts_heartbeat_from_dead(
-        &mut self,
-        indices: IndexPair,
-        pair: Pair,
-        sent: Time,
-        now: Time,
-    ) -> bool {
-        self.scorer.heartbeat_from_dead(pair, sent, now);
-        !self.rejoins.is_awaited(indices.subject, sent)
-    }
-
     /// The deadline of a dead subject has passed. That matters if the observer waited for its
     /// start.
     pub(super) fn dead_subject_expired(&mut self, indices: IndexPair, pair: Pair) {

@@ -4,6 +4,11 @@
 //! Each death is queued first, even if it can be declared at once. So an observer that suspects
 //! many nodes at the same moment knows of all of them before it declares the first. A heartbeat
 //! removes a node from the queue.
+//!
+//! The steady limit is a token bucket, stored as the time at which the bucket is full again. Each
+//! verdict moves that time one interval later. For example, with one verdict per 10 s and a burst
+//! of 2, four deaths that are queued at 0 s are declared at 0, 0, 10 and 20 s. The stricter limit,
+//! the *alarm*, has no burst: it only keeps a distance from the last verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +32,7 @@ struct VerdictQueue {
     /// How many subjects are suspected or dead.
     untrusted: u32,
     /// When the burst is fully available again.
-    allowance_full_at: Time,
+    bucket_full_at: Time,
     last_declared: Option<Time>,
     /// The next scheduled call of `FailureDetector::declare_deaths`.
     next_verdict: Time,
@@ -130,7 +135,7 @@ impl VerdictQueue {
         VerdictQueue {
             watched,
             untrusted: 0,
-            allowance_full_at: Time::ZERO,
+            bucket_full_at: Time::ZERO,
             last_declared: None,
             next_verdict: Time::NEVER,
             waiting: BTreeSet::new(),
@@ -150,7 +155,7 @@ impl VerdictQueue {
         // The token bucket has its first token `burst - 1` intervals before it is full.
         let Some(steady) = &limit.steady_rate else { return Time::ZERO };
         let burst_time = steady.interval().times(u64::from(steady.burst - 1));
-        Time::from_nanos(self.allowance_full_at.nanos().saturating_sub(burst_time.nanos()))
+        Time::from_nanos(self.bucket_full_at.nanos().saturating_sub(burst_time.nanos()))
     }
 
     /// Removes and returns the next subject to declare dead, if the limit permits it now.
@@ -163,8 +168,7 @@ impl VerdictQueue {
         self.waiting_since.remove(&subject);
         self.last_declared = Some(now);
         if let Some(steady) = &limit.steady_rate {
-            self.allowance_full_at =
-                self.allowance_full_at.max(now).saturating_add(steady.interval());
+            self.bucket_full_at = self.bucket_full_at.max(now).saturating_add(steady.interval());
         }
         Some(subject)
     }

@@ -14,10 +14,13 @@ pub(super) struct Recovery {
 pub(super) const NOT_RECOVERING: Recovery = Recovery { since: Time::NEVER, successes: 0 };
 
 impl Recovery {
-    /// Counts a heartbeat. Returns whether the subject can be trusted again.
-    pub(super) fn count_heartbeat(&mut self, policy: &VerdictPolicy, now: Time) -> bool {
+    pub(super) fn count_heartbeat(&mut self, now: Time) {
         self.since = self.since.min(now);
         self.successes += 1;
+    }
+
+    /// Whether the subject can be trusted again. At least one heartbeat must have been counted.
+    pub(super) fn is_complete(&self, policy: &VerdictPolicy, now: Time) -> bool {
         self.successes >= policy.successes && now - self.since >= policy.probation
     }
 }

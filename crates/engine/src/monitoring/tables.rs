@@ -8,6 +8,26 @@
 //!
 //! The rules are the same as for single pairs, and a test compares the two. But a message that
 //! was overtaken still counts here, because a counter that has risen is always news.
+//!
+//! # Terms
+//!
+//! - An *entry* is the position of a subject in a table, and an [`EntrySet`] has a bit for each. In
+//!   a large cluster, only a sample of the members have entries: the *followed* members.
+//! - A *deadline* is the last moment at which a subject is trusted without a further heartbeat.
+//! - A *check* is the event in which an observer looks for passed deadlines. Methods that return an
+//!   `Option<Time>` ask the event loop to call [`Tables::check`] at that time. `None` means that no
+//!   new event is needed.
+//!
+//! # Example
+//!
+//! With a timeout of 3 s, and 2 s to confirm a suspicion:
+//!
+//! 1. At 0 s, `watch_all` trusts all subjects, and asks for a check just after 3 s.
+//! 2. At 1 s, `heartbeats_received` gets news of n1, whose deadline moves to 4 s.
+//! 3. Just after 3 s, `check_deadlines` finds n2 overdue. `suspect_all` moves n2 from `trusted` to
+//!    `waiting`. The next check is just after 4 s, for n1.
+//! 4. Just after 5 s, `confirm_suspicions` declares n2 dead, and removes it from `waiting`.
+//! 5. If news of n2 comes later, `heartbeats_from_untrusted` puts it back into `trusted`.
 
 mod deadlines;
 mod last_messages;
@@ -42,11 +62,14 @@ struct Table {
     /// A subject that is not in this set is dead, unless `waiting` says that it is only suspected.
     trusted: EntrySet,
     waiting: BTreeMap<usize, Waiting>,
-    /// The subjects of which no heartbeat had arrived in the whole run when they last expired,
-    /// if there are any.
+    /// The subjects that have missed a deadline without any heartbeat since the run began. The
+    /// scorer counts wrong opinions about them as effects of the start. `None` stands for the empty
+    /// set, which is the usual case.
     never_heard: Option<Box<EntrySet>>,
-    /// The last silence of each subject that has expired, but only if the details are wanted.
+    /// The last silence of each subject that has missed a deadline. It is only stored while the
+    /// scorer or the event log needs it.
     silences: NodeMap<Silence>,
+    /// When the observer began to watch.
     started: Time,
     /// When to check the deadlines, and when to confirm suspicions. A check at any other time is
     /// outdated and does nothing.
@@ -65,11 +88,21 @@ enum Waiting {
     Recovery(Recovery),
 }
 
+/// What a search does with the overdue deadlines that it finds.
+#[derive(Clone, Copy)]
+enum Overdue {
+    /// They stay pending, so the next search finds them again.
+    Keep,
+    /// Their subjects have no deadline until the next heartbeat.
+    Clear,
+}
+
 /// A subject in the table of an observer.
 #[derive(Clone, Copy)]
 pub(super) struct TableEntry {
     indices: IndexPair,
     ids: Pair,
+    /// The subject's position in the table.
     number: usize,
 }
 
@@ -153,15 +186,16 @@ impl<D: Detector> Tables<D> {
         Deadlines::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
     }
 
-    /// Lets all detectors with a fixed timeout that ignore no message remember the messages
-    /// together. No observer may have started.
+    /// Lets the detectors of a sweep share one copy of [`LastMessages`]. That requires a fixed
+    /// timeout and no `max_latency`, so that all accept the same messages. Call this before any
+    /// observer starts.
     pub(crate) fn share_messages(detectors: &mut [FailureDetector<D>]) {
-        let is_plain = |one: &&mut FailureDetector<D>| {
+        let can_share = |one: &&mut FailureDetector<D>| {
             matches!(one.tables.deadlines, Deadlines::ByMessage(_))
                 && one.observers.policy.max_latency == Span::LONGEST
         };
-        let mut plain = Vec::from_iter(detectors.iter_mut().filter(is_plain));
-        for group in plain.chunks_mut(LastMessages::MAX_DETECTORS) {
+        let mut sharing = Vec::from_iter(detectors.iter_mut().filter(can_share));
+        for group in sharing.chunks_mut(LastMessages::MAX_DETECTORS) {
             let views = LastMessages::shared_by(group.len(), group[0].tables.by_observer.len());
             for (detector, view) in group.iter_mut().zip(views) {
                 detector.tables.deadlines = Deadlines::ByMessage(view);
@@ -237,7 +271,8 @@ impl<D: Detector> Tables<D> {
         if detector.resets_after_restart()
             && let Some(row) = self.deadlines.row(observer)
         {
-            // The downtime before the first heartbeat of a new process is no interval.
+            // The first heartbeat after a subject's restart begins a new history. Otherwise, a
+            // detector that learns would take the downtime for an interval between heartbeats.
             for (node, restarted) in observers.scorer.restarted_nodes() {
                 let Some(entry) = observers.facts.followed.entry_of(node) else { continue };
                 if !subjects.contains(entry) {
@@ -262,8 +297,11 @@ impl<D: Detector> Tables<D> {
         self.schedule_check(observers, observer, earliest, now)
     }
 
-    /// Trusts these subjects again if their heartbeats are enough for that. `earliest` is the
-    /// earliest deadline of the message. Returns what it is afterwards.
+    /// Trusts suspected or dead subjects again if their heartbeats are enough for that, and removes
+    /// the others from `subjects`.
+    ///
+    /// `earliest` is the earliest deadline that the message has set. Returns that time, or an
+    /// earlier one if the detector shortens a deadline when it trusts a subject again.
     #[inline(never)]
     fn heartbeats_from_untrusted(
         &mut self,
@@ -273,11 +311,13 @@ impl<D: Detector> Tables<D> {
         HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
         earliest: Time,
     ) -> Time {
+        // If none of the new deadlines has passed already, all subjects can be trusted at once.
         if observers.can_report_in_bulk() && earliest >= now {
             observers.scorer.trust_all(observers.facts.node_order.node_at(observer), subjects, now);
         } else {
             for number in Vec::from_iter(subjects.iter()) {
                 let entry = self.entry(observers, observer, number);
+                // Without a row of histories, all subjects of a message have the same deadline.
                 let deadline =
                     self.deadlines.row(observer).map_or(earliest, |row| row.deadline(number));
                 if !self.trust_if_recovered(observers, entry, sent, now, deadline) {
@@ -304,10 +344,11 @@ impl<D: Detector> Tables<D> {
         deadline: Time,
     ) -> bool {
         let opinion = self.by_observer[indices.observer].opinion(number);
-        if opinion == Opinion::Dead
-            && !observers.accepts_heartbeat_from_dead(indices, ids, sent, now)
-        {
-            return false;
+        if opinion == Opinion::Dead {
+            observers.scorer.heartbeat_from_dead(ids, sent, now);
+            if observers.rejoins.is_awaited(indices.subject, sent) {
+                return false; // The subject is away as planned, or within its initial delay.
+            }
         }
         if now > deadline {
             return false; // The heartbeat is too old.
@@ -315,13 +356,16 @@ impl<D: Detector> Tables<D> {
         observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
 
         let table = &mut self.by_observer[indices.observer];
+        // A dead subject may need several heartbeats, or a time of probation.
         if opinion == Opinion::Dead
             && observers.policy.verdict.requires_recovery()
             && let Waiting::Recovery(recovery) =
                 table.waiting.entry(number).or_insert(Waiting::Recovery(NOT_RECOVERING))
-            && !recovery.count_heartbeat(&observers.policy.verdict, now)
         {
-            return false;
+            recovery.count_heartbeat(now);
+            if !recovery.is_complete(&observers.policy.verdict, now) {
+                return false;
+            }
         }
 
         table.waiting.remove(&number);
@@ -339,7 +383,7 @@ impl<D: Detector> Tables<D> {
         let Table { next_check, next_confirmation, .. } =
             *self.by_observer.get(observer.as_usize())?;
         if next_check.min(next_confirmation) > now {
-            return None;
+            return None; // Checks are never removed from the queue. This one is outdated.
         }
 
         if next_check <= now {
@@ -362,7 +406,7 @@ impl<D: Detector> Tables<D> {
         let table = &mut self.by_observer[observer];
 
         let mut overdue = EntrySet::with_words(table.trusted.words().len());
-        let found = |words: &[u64], silence: Silence| {
+        let note_overdue = |words: &[u64], silence: Silence| {
             overdue.insert_words(words);
             if silence.since == Time::ZERO || table.never_heard.is_some() {
                 table.update_never_heard(words, silence);
@@ -374,13 +418,15 @@ impl<D: Detector> Tables<D> {
             }
         };
         // Under a guard, the deadlines stay pending, so that the check at its end finds them again.
-        let ends_deadlines = guarded_until.is_none();
-        let earliest = self.deadlines.find_overdue(observer, &detector, now, ends_deadlines, found);
+        let afterwards = if guarded_until.is_some() { Overdue::Keep } else { Overdue::Clear };
+        let earliest =
+            self.deadlines.find_overdue(observer, &detector, now, afterwards, note_overdue);
         table.next_check = match guarded_until {
             Some(until) if !overdue.is_empty() => until,
             _ => Time::NEVER,
         };
 
+        // Only trusted subjects can become suspected, so the others are handled separately.
         if !table.trusted.contains_all(&overdue) {
             let untrusted = overdue.without(&table.trusted);
             overdue.remove_all(&untrusted);
@@ -424,14 +470,16 @@ impl<D: Detector> Tables<D> {
         if can_report_in_bulk {
             let observer = observers.facts.node_order.node_at(observer);
             let Some(never_heard) = &table.never_heard else {
-                return observers.scorer.declare_all(observer, silent, false, now);
+                let is_since_start = false;
+                return observers.scorer.declare_all(observer, silent, is_since_start, now);
             };
 
             // The shortcut needs subjects that were all heard before, or all never heard. They only
             // mix if the detector learns, or the observer was paused.
             let heard = silent.without(never_heard);
-            if heard.is_empty() || heard == *silent {
-                return observers.scorer.declare_all(observer, silent, heard != *silent, now);
+            let is_since_start = heard != *silent;
+            if heard.is_empty() || !is_since_start {
+                return observers.scorer.declare_all(observer, silent, is_since_start, now);
             }
         }
 
@@ -462,6 +510,8 @@ impl<D: Detector> Tables<D> {
             return;
         }
 
+        // One pass moves the due suspicions from `waiting` to `due`, and finds the next of the
+        // rest.
         let mut due = Vec::new();
         table.next_confirmation = Time::NEVER;
         table.waiting.retain(|number, waiting| match *waiting {
@@ -565,7 +615,8 @@ impl<D: Detector> Tables<D> {
         }
     }
 
-    /// What an observer knows of a silence. That is little, unless the details are wanted.
+    /// What an observer knows of a subject's silence. Unless the scorer wants evidence, that is
+    /// only whether the subject has been silent since the run began.
     #[inline(always)]
     fn evidence(
         &self,
@@ -607,7 +658,7 @@ impl<D: Detector> Tables<D> {
 
         // Nothing is overdue at the start of the run, so this only finds the earliest deadline.
         let earliest =
-            self.deadlines.find_overdue(observer, &detector, Time::ZERO, false, |_, _| ());
+            self.deadlines.find_overdue(observer, &detector, Time::ZERO, Overdue::Keep, |_, _| ());
         self.schedule_check(observers, observer, earliest, now)
     }
 
@@ -626,6 +677,7 @@ impl<D: Detector> Tables<D> {
             return None;
         }
         let check = observers.check_times.first_check_after(observer, deadline).max(now);
+        // With scans, an earlier deadline can still fall on the pending check.
         if check >= pending {
             return None;
         }

@@ -3,6 +3,11 @@
 //! A slot is an index into all vectors that store data per pair. The slots of a monitor are
 //! adjacent and follow the order of [`NodeIndex`], so that members with successive heartbeats are
 //! close together in memory.
+//!
+//! For example, if four members each watch two neighbours, the first member has slots 0 and 1, and
+//! the last has 6 and 7. If two monitors watch four members instead, the monitors have slots 0 to 3
+//! and 4 to 7. *Others* are the nodes that are no members, such as monitors. They are numbered
+//! after the members.
 
 use std::ops::Range;
 
@@ -25,12 +30,12 @@ pub(crate) struct WatchedPairs {
 enum MemberWatches {
     Nobody,
     /// All nodes in a range of ids.
-    All {
+    Range {
         first: u32,
         count: u32,
     },
     /// At most this many nodes.
-    Some(u32),
+    Chosen(u32),
     /// All other members, which need no slots because they are in a table.
     Table,
 }
@@ -39,7 +44,7 @@ impl MemberWatches {
     fn slots_per_member(self) -> u32 {
         match self {
             MemberWatches::Nobody | MemberWatches::Table => 0,
-            MemberWatches::All { count, .. } | MemberWatches::Some(count) => count,
+            MemberWatches::Range { count, .. } | MemberWatches::Chosen(count) => count,
         }
     }
 }
@@ -63,12 +68,12 @@ impl WatchedPairs {
     pub(crate) fn new(cluster: Cluster, watches: &Watches) -> WatchedPairs {
         let by_members = match watches {
             Watches::Nobody => MemberWatches::Nobody,
-            Watches::Some(max) => MemberWatches::Some(*max),
+            Watches::Some(max) => MemberWatches::Chosen(*max),
             Watches::AllMembers => MemberWatches::Table,
             Watches::Groups(_) => {
                 let Range { start, end } = watches.subjects_in_group(NodeId(0));
                 if start < end {
-                    MemberWatches::All { first: start, count: end - start }
+                    MemberWatches::Range { first: start, count: end - start }
                 } else {
                     MemberWatches::Nobody
                 }
@@ -78,7 +83,7 @@ impl WatchedPairs {
         // The slots of the members come first.
         let mut pair_count = cluster.members as usize * by_members.slots_per_member() as usize;
         let chosen_subjects = match by_members {
-            MemberWatches::Some(_) => vec![FREE; pair_count],
+            MemberWatches::Chosen(_) => vec![FREE; pair_count],
             _ => Vec::new(),
         };
 
@@ -129,11 +134,11 @@ impl WatchedPairs {
 
         match self.by_members {
             MemberWatches::Nobody | MemberWatches::Table => None,
-            MemberWatches::All { first, count } => {
+            MemberWatches::Range { first, count } => {
                 let number = node_order.node_at(subject).0.wrapping_sub(first);
                 (number < count).then(|| observer.as_usize() * count as usize + number as usize)
             }
-            MemberWatches::Some(max) => {
+            MemberWatches::Chosen(max) => {
                 let subject = node_order.node_at(subject);
                 let offset = observer.as_usize() * max as usize;
                 let chosen = &self.chosen_subjects[offset..offset + max as usize];
@@ -152,7 +157,7 @@ impl WatchedPairs {
         is_watched: impl Fn(usize) -> bool,
     ) -> Option<usize> {
         let existing = self.slot(node_order, observer, subject);
-        let MemberWatches::Some(max) = self.by_members else { return existing };
+        let MemberWatches::Chosen(max) = self.by_members else { return existing };
         if existing.is_some() || !node_order.is_member(observer) {
             return existing;
         }
@@ -204,8 +209,8 @@ impl WatchedPairs {
         }
 
         let subject = match self.by_members {
-            MemberWatches::All { first, .. } => NodeId(first + number),
-            MemberWatches::Some(_) if self.chosen_subjects[slot] != FREE => {
+            MemberWatches::Range { first, .. } => NodeId(first + number),
+            MemberWatches::Chosen(_) if self.chosen_subjects[slot] != FREE => {
                 self.chosen_subjects[slot]
             }
             _ => return None,

@@ -1,7 +1,15 @@
 //! Until when each observer trusts each of the subjects in its table.
+//!
+//! With a fixed timeout of 3 s, all subjects in a message that arrives at 1 s have the deadline 4
+//! s, so it is enough to remember the message. A detector that learns, such as phi accrual, needs a
+//! *history* of the heartbeats of each subject (the type `H`), and gives each its own deadline.
+//!
+//! An *entry* is the position of a subject in the table. A deadline is *pending* until a check
+//! finds it overdue and clears it.
 
 use hbsim_base::units::Time;
 
+use super::Overdue;
 use super::last_messages::{BYTES_PER_ENTRY, LastMessages};
 use crate::event_log::Silence;
 use crate::monitoring::{HeartbeatTimestamp, MonitoringPolicy};
@@ -9,24 +17,24 @@ use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, EntrySet, HeartbeatArrival};
 
 /// The deadlines of all tables. Methods get the detector as it works with the observer's clock.
-pub(super) enum Deadlines<M> {
+pub(super) enum Deadlines<H> {
     /// For a fixed timeout that counts from the arrival.
     ByMessage(LastMessages),
     /// For all others, such as a detector that learns: a row for each observer.
-    BySubject(Vec<Row<M>>),
+    BySubject(Vec<Row<H>>),
 }
 
-/// The history of each subject. Its deadline is stored, too, because that can take long to
-/// calculate. It is [`Time::NEVER`] once it has ended.
-pub(super) struct Row<M> {
-    histories: Vec<M>,
+/// One observer's history of each subject, by entry. The deadlines are stored, too, because they
+/// can take long to calculate. A cleared deadline is [`Time::NEVER`].
+pub(super) struct Row<H> {
+    histories: Vec<H>,
     deadlines: Vec<Time>,
 }
 
-impl<M> Deadlines<M> {
+impl<H> Deadlines<H> {
     /// Bytes for each entry of a table.
     pub(super) fn bytes_per_entry(has_fixed_timeout: bool) -> usize {
-        if has_fixed_timeout { BYTES_PER_ENTRY } else { size_of::<(M, Time)>() }
+        if has_fixed_timeout { BYTES_PER_ENTRY } else { size_of::<(H, Time)>() }
     }
 
     pub(super) fn new<D: Detector>(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
@@ -39,7 +47,7 @@ impl<M> Deadlines<M> {
 
     /// An observer starts to watch these subjects, in a table with this many entries. No subject
     /// will have more than `max_heartbeats`. Returns their deadline.
-    pub(super) fn start<D: Detector<History = M>>(
+    pub(super) fn start<D: Detector<History = H>>(
         &mut self,
         observer: NodeIndex,
         detector: &D,
@@ -71,7 +79,7 @@ impl<M> Deadlines<M> {
 
     /// Records the heartbeats of one message. Returns the earliest of their deadlines.
     #[inline(always)]
-    pub(super) fn heartbeats_received<D: Detector<History = M>>(
+    pub(super) fn heartbeats_received<D: Detector<History = H>>(
         &mut self,
         observer: NodeIndex,
         detector: &D,
@@ -93,7 +101,7 @@ impl<M> Deadlines<M> {
 
     /// The histories of an observer, if it has any.
     #[inline]
-    pub(super) fn row(&mut self, observer: NodeIndex) -> Option<&mut Row<M>> {
+    pub(super) fn row(&mut self, observer: NodeIndex) -> Option<&mut Row<H>> {
         match self {
             Deadlines::ByMessage(_) => None,
             Deadlines::BySubject(rows) => Some(&mut rows[observer]),
@@ -104,20 +112,20 @@ impl<M> Deadlines<M> {
     /// not.
     ///
     /// `found` is called for each group of subjects with the same silence, and gets the words of
-    /// their [`EntrySet`]. If `ends_deadlines`, later calls do not find these subjects again.
+    /// their [`EntrySet`].
     #[inline]
-    pub(super) fn find_overdue<D: Detector<History = M>>(
+    pub(super) fn find_overdue<D: Detector<History = H>>(
         &mut self,
         observer: NodeIndex,
         detector: &D,
         now: Time,
-        ends_deadlines: bool,
+        afterwards: Overdue,
         mut found: impl FnMut(&[u64], Silence),
     ) -> Time {
         let mut earliest = Time::NEVER;
         match self {
             Deadlines::ByMessage(messages) => {
-                messages.visit_overdue(observer, ends_deadlines, |since, words| {
+                messages.visit_overdue(observer, afterwards, |since, words| {
                     let deadline = deadline_after(detector, since);
                     if deadline < now {
                         found(words, Silence { since, deadline });
@@ -141,7 +149,7 @@ impl<M> Deadlines<M> {
                         EntrySet::of(histories.len(), [entry]).words(),
                         Silence { since, deadline },
                     );
-                    if ends_deadlines {
+                    if let Overdue::Clear = afterwards {
                         deadlines[entry] = Time::NEVER;
                     }
                 }
@@ -151,14 +159,14 @@ impl<M> Deadlines<M> {
     }
 }
 
-impl<M> Row<M> {
+impl<H> Row<H> {
     /// Changes the histories of some subjects. Returns the earliest of their new deadlines.
     #[inline]
-    pub(super) fn update<D: Detector<History = M>>(
+    pub(super) fn update<D: Detector<History = H>>(
         &mut self,
         detector: &D,
         entries: impl IntoIterator<Item = usize>,
-        change: impl Fn(&mut M),
+        change: impl Fn(&mut H),
     ) -> Time {
         let mut earliest = Time::NEVER;
         for entry in entries {
@@ -173,7 +181,7 @@ impl<M> Row<M> {
         self.deadlines[entry]
     }
 
-    /// The subjects whose deadline has not ended.
+    /// The entries whose deadline has not been cleared.
     pub(super) fn pending(&self) -> Vec<usize> {
         (0..self.deadlines.len()).filter(|entry| self.deadlines[*entry] != Time::NEVER).collect()
     }

@@ -7,12 +7,18 @@
 //! For example, a message at 1 s has news of n0 and n1, and one at 2 s has news of n1. With a
 //! timeout of 3 s, the first message expires at 4 s. Only n0 is overdue then, because n1 belongs to
 //! the newer message.
+//!
+//! A message is *pending* for a detector until that detector has found it overdue and cleared it. A
+//! second detector with a timeout of 5 s would keep the first message pending until 6 s. A message
+//! is *outdated*, and can be removed, if it is pending for no detector, or if newer messages have
+//! all of its subjects.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use hbsim_base::units::Time;
 
+use super::Overdue;
 use crate::node_order::NodeIndex;
 use crate::protocol::entry_set::{EntrySet, for_each_word};
 use crate::protocol::prefetch::prefetch;
@@ -26,13 +32,16 @@ pub(super) const BYTES_PER_ENTRY: usize = 6;
 /// One detector's view of the last messages of all observers.
 pub(super) struct LastMessages {
     by_observer: Rc<RefCell<Vec<Messages>>>,
+    /// The bit of the detector that owns this view.
     own_bit: DetectorMask,
+    /// The bits of all detectors that share the messages.
     all: DetectorMask,
 }
 
 /// A bit for each of the detectors that share the messages.
 type DetectorMask = u64;
-/// This detector adds the messages for all, because it is the first to learn of them.
+/// All detectors are told of each message, but it must be stored only once. So only the first
+/// detector writes, and the others read.
 const FIRST_DETECTOR: DetectorMask = 1;
 
 /// The last messages of one observer, the oldest first. A subject belongs to the newest one that
@@ -40,7 +49,8 @@ const FIRST_DETECTOR: DetectorMask = 1;
 #[derive(Clone, Default)]
 struct Messages {
     headers: Vec<Header>,
-    /// For each message, the words of an [`EntrySet`]: the subjects of its heartbeats.
+    /// The subjects of all messages, as the 64-bit words of one [`EntrySet`] after the other.
+    /// Message `n` begins at `n * words_per_message`.
     words: Vec<u64>,
     words_per_message: usize,
     /// How many have been added since outdated ones were removed.
@@ -51,7 +61,7 @@ struct Messages {
 struct Header {
     /// When it arrived.
     time: Time,
-    /// The detectors for which its deadline has not ended.
+    /// The detectors that have not cleared this message yet.
     pending_for: DetectorMask,
     /// False once all of its subjects have been found in newer messages.
     has_subjects: bool,
@@ -117,15 +127,15 @@ impl LastMessages {
         }
     }
 
-    /// Calls `is_overdue` with the arrival and the subjects of each message whose deadline is
-    /// pending, the oldest first, until it returns false. If `ends_deadlines`, the overdue ones are
-    /// no longer pending afterwards.
+    /// Calls `visit` with the arrival time and the subjects of each pending message, the oldest
+    /// first. `visit` returns whether the message is overdue. The first that is not ends the
+    /// search, because all later messages have later deadlines.
     #[inline(always)]
     pub(super) fn visit_overdue(
         &mut self,
         observer: NodeIndex,
-        ends_deadlines: bool,
-        mut is_overdue: impl FnMut(Time, &[u64]) -> bool,
+        afterwards: Overdue,
+        mut visit: impl FnMut(Time, &[u64]) -> bool,
     ) {
         let messages = &mut self.by_observer.borrow_mut()[observer];
         let length = messages.words_per_message;
@@ -133,10 +143,10 @@ impl LastMessages {
         for number in oldest..messages.headers.len() {
             let header = &mut messages.headers[number];
             let words = &messages.words[number * length..][..length];
-            if header.has_subjects && !is_overdue(header.time, words) {
+            if header.has_subjects && !visit(header.time, words) {
                 return;
             }
-            if ends_deadlines {
+            if let Overdue::Clear = afterwards {
                 header.pending_for &= !self.own_bit;
             }
         }
@@ -152,7 +162,8 @@ impl Messages {
         let mut in_newer = EntrySet::with_words(length);
         let in_newer = &mut in_newer.words_mut()[..length];
 
-        // Deadlines end in the order of their messages.
+        // Go from the newest message back, and collect the subjects seen so far in `in_newer`. Old
+        // messages are cleared first, so nothing is pending before the first cleared one.
         let mut oldest = self.headers.len();
         while oldest > 0 && self.headers[oldest - 1].pending_for & detectors != 0 {
             oldest -= 1;
