@@ -14,6 +14,20 @@
 //! 2. With enough votes, `mark_down` records the verdict of the cluster. If the subject works, that
 //!    is a false positive.
 //! 3. When a crashed node restarts or the run ends, `close_crash` records the detection times.
+//!
+//! # Terms
+//!
+//! - A *subject* is a node that an observer watches, and the two are a *pair*.
+//! - The *authority* says whose votes mark a subject down: any observer's, a majority's, or only
+//!   those that the protocol casts itself.
+//! - A crash is *open* until its node works again. Hangs and planned leaves are stored like
+//!   crashes.
+//! - A detection is *final* once a late heartbeat can no longer withdraw it.
+//! - In gossip, heartbeats arrive in *tables*. A large cluster only *follows* a sample of its
+//!   members there. Each result for such a member is multiplied by its *weight*, the number of
+//!   members that it stands for. Everywhere else, the weight is 1.
+//! - A majority *flickers* if it is lost and regained during one silence. That is one false
+//!   positive, not two.
 
 mod crashes;
 pub(crate) mod digest;
@@ -215,6 +229,12 @@ impl Scorer {
         }
     }
 
+    /// Whether heartbeats arrive in tables, as in gossip.
+    #[inline]
+    fn has_tables(&self) -> bool {
+        self.recent_faults.is_some()
+    }
+
     /// Whether crashes of `node` count.
     #[inline]
     fn counts(&self, node: NodeId) -> bool {
@@ -385,7 +405,7 @@ impl Scorer {
     /// for the list of wrong opinions.
     #[inline]
     pub(crate) fn wants_evidence(&self) -> bool {
-        self.recent_faults.is_none() || self.has_room_in_list()
+        !self.has_tables() || self.has_room_in_list()
     }
 
     #[inline]
@@ -402,7 +422,7 @@ impl Scorer {
         }
 
         let weight = if now >= self.count_from { self.followed.weight_of(pair.subject) } else { 0 };
-        if self.recent_faults.is_some() {
+        if self.has_tables() {
             self.outcome.false_suspicions_without_cause += weight;
         } else {
             let cause = self.cause(pair, evidence, now);
@@ -456,10 +476,11 @@ impl Scorer {
 
         if is_wrong {
             self.begin_wrong_opinion(pair, evidence, now);
-            // Without a cause, all that is known of an opinion in a table is its first silence.
-            let is_at_start = match self.recent_faults {
-                Some(_) => evidence.is_since_start,
-                None => self.last_silence(pair.subject).is_at_start,
+            // Opinions in tables get no cause, so only the evidence can point to the start.
+            let is_at_start = if self.has_tables() {
+                evidence.is_since_start
+            } else {
+                self.last_silence(pair.subject).is_at_start
             };
             if is_at_start && now >= self.count_from {
                 self.outcome.wrong_opinions_at_start += self.followed.weight_of(pair.subject);
@@ -503,11 +524,12 @@ impl Scorer {
 
     /// Why a living subject is marked down now.
     fn reason_for_false_positive(&self, subject: NodeId, now: Time) -> Reason {
-        if self.recent_faults.is_none() {
+        if !self.has_tables() {
             return self.last_silence(subject);
         }
 
-        // One voter stands for all. If most are beyond a partition, it probably is, too.
+        // The cause is only looked up for the middle voter. If a partition separates most voters
+        // from the subject, that voter is probably among them.
         let voters = self.votes.voters(subject);
         let observer = voters.get(voters.len() / 2).copied().unwrap_or(subject);
         let is_since_start = self.first_timeout_expired == Some(now);
@@ -524,7 +546,9 @@ impl Scorer {
         let (fault, is_starting) = match &self.recent_faults {
             None => {
                 // Heartbeats from before a restart do not count.
-                let has_received = evidence.last_heartbeat >= Some(self.last_started(pair.subject));
+                let has_received = evidence
+                    .last_heartbeat
+                    .is_some_and(|sent| sent >= self.last_started(pair.subject));
                 (evidence.missing.cause(), !has_received)
             }
             Some(recent_faults) => {
@@ -607,7 +631,7 @@ impl Scorer {
         }
         self.outcome.add_wrong_opinions(weight, nanos, ending);
 
-        if self.recent_faults.is_some() {
+        if self.has_tables() {
             self.outcome.wrong_opinions_without_cause += weight;
         }
         if self.wants_evidence() {
@@ -623,7 +647,7 @@ impl Scorer {
     fn record_wrong_opinion(&mut self, wrong_opinion: WrongOpinion, weight: u64) {
         // Results must be the same with and without the list. So they only depend on the causes if
         // these are always known.
-        if self.recent_faults.is_none() {
+        if !self.has_tables() {
             self.outcome.wrong_opinions_by_cause[wrong_opinion.cause as usize] += weight;
             wrong_opinion.add_to(&mut self.outcome.digest);
         }
@@ -816,19 +840,24 @@ impl Scorer {
     /// Older ones count if they make up most of the majority, as at the end of a long partition.
     fn is_flicker(&self, subject: NodeId, now: Time) -> bool {
         let Some(opinions) = self.subjects.get(subject) else { return false };
-        if self.authority != Authority::Majority
-            || opinions.marked_up_at < Some(self.spreading_since(now))
-        {
+        let Some(last_verdict) = opinions.last_verdict else { return false };
+        let Some(marked_up_at) = opinions.marked_up_at else { return false };
+        if self.authority != Authority::Majority || marked_up_at < self.spreading_since(now) {
             return false;
         }
 
+        // Twice the time to spread: once for the start of a silence, and once for its end.
         let recent = self.spreading_since(self.spreading_since(now));
+        // The search also counts. If it finds no recent vote, it has seen all the old ones.
         let mut old_votes = 0;
         let has_recent_vote = self.votes.has_voter(subject, |observer| {
-            let voted = self.considered_dead_since(Pair { observer, subject });
-            let is_for_last_verdict = voted.is_some() && voted <= opinions.last_verdict;
-            old_votes += u32::from(is_for_last_verdict);
-            is_for_last_verdict && voted >= Some(recent)
+            match self.considered_dead_since(Pair { observer, subject }) {
+                Some(voted) if voted <= last_verdict => {
+                    old_votes += 1;
+                    voted >= recent
+                }
+                _ => false,
+            }
         });
         has_recent_vote || 2 * old_votes > self.votes.count(subject)
     }
@@ -1185,6 +1214,7 @@ impl Scorer {
             return self.count_leave(&crash);
         }
 
+        // A crash counts as unobserved if it had no living observer for more than half of its time.
         crash.was_unobserved = open.unobserved.total(now).times(2) > now - crash.at;
         self.outcome.undetected_downtime_nanos += u128::from(open.marked_up.total(now).nanos());
         self.outcome.crashes.push(crash);

@@ -1,11 +1,18 @@
 //! Events whose effects last: faults, opinions, verdicts and roles.
+//!
+//! For example, a pause of n1 starts the state `Paused` of that node. The event is kept here until
+//! the pause ends or n1 crashes. So a log that begins in the middle of a run can still tell what
+//! was going on at that moment.
 
 use std::collections::BTreeMap;
 
 use super::{Event, OpinionChange, TimedEvent};
 use crate::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, PauseScope};
 
-/// What an event changes for a while. The variants before `Crashed` end when the node crashes.
+/// What an event changes for a while.
+///
+/// The order matters, because states are keys of a sorted map: a crash ends the range from `Paused`
+/// up to `Crashed`. So a state that ends with its process belongs between these two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
     Paused(PauseScope),
@@ -79,6 +86,7 @@ impl LastingEvents {
         match state {
             State::Opinion(subject) => ended.push((node, State::VerdictDelayed(subject))),
             State::Crashed if starts => {
+                // All states of the process: see the order of `State`.
                 let first = (node, State::Paused(PauseScope::Process));
                 ended.extend(self.0.range(first..(node, State::Crashed)).map(|(state, _)| *state));
             }
@@ -109,6 +117,7 @@ impl LastingEvents {
 
     /// The pairs in which `observer` does not trust the subject.
     pub(super) fn opinions_of(&self, observer: NodeId) -> Vec<Pair> {
+        // The opinions of one observer are adjacent in the map.
         let first = (Some(observer), State::Opinion(NodeId(0)));
         let mut pairs = Vec::new();
         for (&(node, state), _) in self.0.range(first..) {

@@ -9,8 +9,9 @@ use crate::protocol::NodeId;
 
 /// The crash of a node that has not restarted.
 ///
-/// A detection does not count if a late heartbeat withdraws it. It does count if it is only
-/// forgotten, because an observer crashes or is replaced.
+/// A detection does not count if a late heartbeat withdraws it. But an observer can also lose its
+/// opinion because it crashes or is replaced. The detections until then become *final*: they count
+/// whatever happens later.
 pub(super) struct OpenCrash {
     /// `declared` is set as soon as it is final.
     pub record: CrashRecord,

@@ -1,4 +1,7 @@
 //! How the detection of a crash spread among the observers.
+//!
+//! For example, if three observers detect a crash at 14 s, 17 s and 21 s, then these are the times
+//! of the first, the majority and all. If the third never detects it, `all` has no time.
 
 use hbsim_base::units::Time;
 

@@ -1,5 +1,9 @@
 //! What happened to each node in a run, as periods of time. It has no messages, so it works with
 //! the fast path.
+//!
+//! For example, a node that is paused from 10 s to 20 s may have the periods `Paused` for 10..20
+//! and `MarkedDown` for 15..21. The same facts are also kept as four changes, at 10, 15, 20 and 21
+//! s, each with all statuses that hold from then on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

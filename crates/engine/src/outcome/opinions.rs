@@ -1,4 +1,8 @@
 //! The last opinion of each observer about each subject that it has ever considered dead.
+//!
+//! The opinions form a sparse matrix. What n3 thinks of n7 is usually in row 7, column 3. In gossip
+//! it is in row 3, and the column is the *entry* of n7: its position among the *followed* members,
+//! whose heartbeats are simulated.
 
 use std::rc::Rc;
 
@@ -135,7 +139,8 @@ impl Opinions {
     }
 }
 
-/// The key of an entry in the row of an observer.
+/// The column of an entry in the row of an observer. It is only a `NodeId` because rows are
+/// `NodeMap`s, and does not name a node.
 #[inline]
 pub(super) fn column_of(entry: usize) -> NodeId {
     NodeId(entry as u32)

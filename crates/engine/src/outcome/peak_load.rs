@@ -1,5 +1,9 @@
 //! Finds the busiest second of any monitor or coordinator. In a cluster without them, all nodes
 //! count.
+//!
+//! For example, with a ring of 4 counters, seconds 1, 5 and 9 share counter 1. The counter
+//! remembers which second it counts, so the first message of second 5 replaces the count of second
+//! 1, and nothing ever needs to be cleared.
 
 use hbsim_base::units::{Span, Time};
 
@@ -15,7 +19,8 @@ pub(crate) struct PeakLoad {
     first_node: u32,
     /// The length of each ring, a power of two.
     seconds: usize,
-    /// Each counter has its second in the upper half, and the number of messages in the lower half.
+    /// The rings of all nodes, one after the other. Each counter has its second in the upper 32
+    /// bits, and the number of messages in the lower 32 bits.
     counters: Vec<u64>,
     /// The most messages that a node has sent and received in one second.
     pub peak: u32,
@@ -28,6 +33,7 @@ const MAX_SECONDS: usize = 1 << 13;
 impl PeakLoad {
     /// Allows counting up to `seconds_ahead` in advance, as far as the memory limit permits.
     pub(crate) fn new(cluster: Cluster, seconds_ahead: u64) -> PeakLoad {
+        // Monitors and coordinators are numbered after the members.
         let first_node = if cluster.nodes() > cluster.members { cluster.members } else { 0 };
         let nodes = (cluster.nodes() - first_node) as usize;
         let longest = (MAX_COUNTERS / nodes.next_power_of_two()).clamp(1, MAX_SECONDS);
@@ -53,7 +59,8 @@ impl PeakLoad {
         for time in times {
             let counter = &mut self.counters[ring_start | (time.second() as usize & mask)];
             // A counter of an earlier second is smaller, and starts again at zero.
-            *counter = (*counter).max(time.second() << 32).wrapping_add(u64::from(messages));
+            let empty_counter = time.second() << u32::BITS;
+            *counter = (*counter).max(empty_counter).wrapping_add(u64::from(messages));
             peak = peak.max(*counter as u32);
         }
         self.peak = peak;

@@ -4,6 +4,10 @@
 //! In gossip, a heartbeat takes many paths, and some message is always missing on one of them. So
 //! the cause is a fault that was serious enough to hold up all paths, and so recent that news from
 //! after it may not have spread yet. Without such a fault, the timeout is too short for gossip.
+//!
+//! A *round* is one heartbeat interval. Suppose that news needs 6 rounds to reach most members.
+//! Then packet loss is the cause if the subject or the observer has lost messages in at least 4 of
+//! the last 7 rounds, and no partition, pause or overload explains the silence.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -40,7 +44,8 @@ struct FaultsOfMember {
     last_queued: Option<Time>,
 }
 
-/// The rounds in which a message from or to a member was lost.
+/// The rounds in which a message from or to a member was lost. For example, losses in rounds 7, 9
+/// and 10 are stored as `last: 10, bits: 0b1011`.
 #[derive(Clone, Copy, Default)]
 struct LossyRounds {
     /// The number of the last such round.
@@ -111,7 +116,7 @@ impl RecentFaults {
 
     /// Whether a member has lost messages in most of the rounds that are still spreading.
     fn has_lost_many(&self, node: NodeId, now: Time) -> bool {
-        // The present round has only begun, so it comes in addition.
+        // A mask with one bit for each of these rounds, and one for the round that has just begun.
         let recent_rounds = !u64::MAX.unbounded_shl(self.rounds_to_spread + 1);
         let lossy = self.losses[node.index()].bits_at(self.round_at(now)) & recent_rounds;
         2 * lossy.count_ones() > self.rounds_to_spread
@@ -123,10 +128,11 @@ impl RecentFaults {
         let subject = &self.members[pair.subject.index()];
         let shortest = self.interval.fraction(SHORTEST_PAUSE);
         let was_paused = |member: &FaultsOfMember| {
-            member.resumed >= Some(from)
+            member.resumed.is_some_and(|resumed| resumed >= from)
                 || member.paused_since.is_some_and(|since| now - since >= shortest)
         };
-        let was_overloaded = |member: &FaultsOfMember| member.last_queued >= Some(from);
+        let was_overloaded =
+            |member: &FaultsOfMember| member.last_queued.is_some_and(|sent| sent >= from);
 
         if self.partitions.borrow().blocked_since(pair.observer, pair.subject, from) {
             Some(Cause::Partition)

@@ -1,4 +1,11 @@
 //! The verdicts that lead to a restart, and what the restarts cost.
+//!
+//! With the action `restart` or `fence`, a node that is marked down goes through `add_verdict`,
+//! `take_verdicts` (the simulation schedules the kill), `node_killed` and `node_runs`.
+//!
+//! A restart is *unnecessary* if the node worked, and *repeated* if it continues a restart loop.
+//! For example, a false positive kills a healthy node, which then starts so slowly that it is
+//! killed twice more. Of these three restarts, one is unnecessary and two are repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,7 +108,8 @@ impl RestartLog {
         }
     }
 
-    /// Whether an action is killing a node because of a false positive.
+    /// Whether an action is killing a node because of a false positive. A node without an entry in
+    /// `false_verdicts` was only ever killed for starting slowly, which is a mistake, too.
     pub(crate) fn is_killed_by_mistake(&self, node: NodeId) -> bool {
         self.is_killed(node) && self.false_verdicts.get(&node).is_none_or(|is_false| *is_false)
     }
@@ -117,6 +125,7 @@ impl RestartLog {
 
     /// The run ends.
     pub(super) fn finish(&mut self, end: Time) -> Option<Restarts> {
+        // `node_runs` counts the downtime, and removes the node from `killed`.
         while let Some(&node) = self.killed.keys().next() {
             self.node_runs(node, end);
         }

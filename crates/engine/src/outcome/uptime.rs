@@ -1,4 +1,9 @@
 //! Which nodes are up and watched, and for how long. Rates are counts divided by these times.
+//!
+//! A *subject* is a node that is meant to be watched, and a *pair* is an observer with one of its
+//! subjects. Before any number changes, the time since the last change is added to the sums. For
+//! example, if one of 10 subjects crashes after 60 s of a run of 100 s, they were up for 10 × 60 +
+//! 9 × 40 = 960 node-seconds.
 
 use hbsim_base::units::{Span, Time};
 
@@ -31,12 +36,17 @@ pub(crate) struct Uptime {
     /// How many of them are up.
     unwatched_up: u32,
     elects_leader: bool,
+    /// The end of the warm-up.
     count_from: Time,
     /// Until when the following times have been added up.
     counted_until: Time,
+    /// The sum of `subjects_up` over time.
     node_nanos: u128,
+    /// The sum of `unwatched_up` over time.
     unwatched_node_nanos: u128,
+    /// The sum of `pairs_up` over time.
     pair_nanos: u128,
+    /// The sum of `unwatched` over time.
     unmonitored_nanos: u128,
 }
 
@@ -148,6 +158,7 @@ impl Uptime {
 
         // Followers watch their leader without a detector, and some protocols need none at all.
         if self.elects_leader || self.observer_counts.is_empty() {
+            // Any subject that is up will do, except for the node itself.
             return self.subjects_up > u32::from(!self.is_down(node));
         }
         !self.is_unwatched(node)

@@ -2,6 +2,10 @@
 //!
 //! Unless the protocol has the [`Authority`](crate::protocol::Authority), each opinion that
 //! a subject is dead is such a vote.
+//!
+//! Most topologies have few votes, and keep a set of voters for each subject. Gossip uses a matrix
+//! of bits, with a row for each *followed* member: one whose heartbeats are simulated. For example,
+//! the vote of n70 is bit 6 of the second 64-bit word in the row of its subject.
 
 use std::rc::Rc;
 
