@@ -34,7 +34,7 @@ pub use packets::{
 };
 pub use partitions::Partitions;
 pub use receive_queue::WaitTimes;
-pub(crate) use stable_link::StableLink;
+pub(crate) use stable_link::{Precision, StableLink};
 pub use tcp::{ConnectionPolicy, USUAL_RTO};
 
 /// The configuration of the network, shared by all runs.

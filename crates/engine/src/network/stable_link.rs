@@ -19,6 +19,15 @@ pub(crate) struct StableLink<'a> {
     pub(super) loss_random: RandomByTime,
 }
 
+/// How precisely the arrival of a message is calculated.
+#[derive(Clone, Copy)]
+pub(crate) enum Precision {
+    Exact,
+    /// The result may be too late, but is in the right second. That is cheaper, and enough to show
+    /// that a message is in time and to count the messages per second.
+    UpperBound,
+}
+
 impl StableLink<'_> {
     /// When the message that is sent at this time arrives; `None` if it is lost.
     #[inline(always)]
@@ -42,9 +51,8 @@ impl StableLink<'_> {
         sent + self.quality.map_or(latency, |quality| quality.latency(latency))
     }
 
-    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may
-    /// be an upper bound within the same second.
-    pub(crate) fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+    /// Fills `arrived` with the arrival times of these messages, up to the first one that is lost.
+    pub(crate) fn arrivals(&self, sent: &[Time], precision: Precision, arrived: &mut Vec<Time>) {
         let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
         let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };
         let sent = &sent[..first_lost.unwrap_or(sent.len())];
@@ -52,10 +60,12 @@ impl StableLink<'_> {
         // The latencies are added in place.
         arrived.clear();
         arrived.extend_from_slice(sent);
-        match self.quality {
-            Some(_) => arrived.iter_mut().for_each(|time| *time = self.arrival(*time)),
-            None if is_exact => self.sampler.add_latencies(arrived, self.latency_random),
-            None => self.sampler.add_upper_bounds(arrived, self.latency_random),
+        match (self.quality, precision) {
+            (Some(_), _) => arrived.iter_mut().for_each(|time| *time = self.arrival(*time)),
+            (None, Precision::Exact) => self.sampler.add_latencies(arrived, self.latency_random),
+            (None, Precision::UpperBound) => {
+                self.sampler.add_upper_bounds(arrived, self.latency_random)
+            }
         }
     }
 }

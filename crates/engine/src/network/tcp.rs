@@ -7,6 +7,10 @@
 //! This module has no events: `simulation/tcp.rs` sends the packets and sets the timers.
 //! The timeouts are those of Linux. `docs/reference/validation.md` compares them with a packet
 //! capture.
+//!
+//! Each direction of a connection is a [`Stream`] of [`Segment`]s, which are delivered in order. If
+//! heartbeat 1 is lost and heartbeat 2 arrives, their states are `[Lost, Arrived]`. The receiver
+//! gets both when the retransmission of the first arrives.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
@@ -57,7 +61,7 @@ const SMALLEST_WINDOW: u8 = 2;
 pub const USUAL_RTO: Span = Span::from_millis(208);
 
 /// How long a sender waits after this many retransmissions. The first is the tail loss probe, which
-/// doubles nothing.
+/// doubles nothing. So the waits are 1, 1, 2, 4, 8, … times `rto`.
 pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
     const LONGEST: Span = Span::from_secs(120);
     const MAX_DOUBLINGS: u8 = 40;
@@ -69,6 +73,7 @@ pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
 /// The timeout during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then
 /// twice as long each time.
 pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
+    // `retransmission_timeout` begins with two equal waits, so three more make five.
     retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
 }
 

@@ -152,6 +152,9 @@ pub(crate) struct RoundTimes {
 }
 
 /// The messages between the sender and one receiver, by round.
+///
+/// Unless a detector learns or the protocol has its own timeout, the arrival that ends a round may
+/// be an upper bound within the same second.
 #[derive(Debug)]
 pub(crate) struct ReceiverTimes {
     /// The receiver.

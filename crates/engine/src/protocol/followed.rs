@@ -6,6 +6,10 @@
 //!
 //! The rest is sorted by its faults, and divided into groups. One random member stands for each
 //! group. Groups with the longest faults are small, so that a rare long pause is not missed.
+//!
+//! For example, one of 3,200 members crashes, and there are no other faults. That member is a group
+//! by itself, and the others form 32 groups of up to 100. So a table has 33 *entries* instead of
+//! 3,200. The size of a group is the *weight* of its entry.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -45,6 +49,7 @@ pub struct FollowedMembers {
 /// What the faults of a run do to a member.
 #[derive(Clone, Copy, Default, PartialEq)]
 struct Exposure {
+    /// Whether it crashes, hangs or is absent. Such a member is always followed.
     crashes: bool,
     /// Its longest partition, and its side in it.
     cut_off: (Span, usize),
@@ -157,6 +162,7 @@ impl FollowedMembers {
     pub(crate) fn entry_of(&self, member: NodeId) -> Option<usize> {
         match self.entries.get(member.index()) {
             Some(entry) => entry.map(|entry| entry as usize),
+            // There is no sample, so the entry of each member is its number.
             None => Some(member.index()),
         }
     }

@@ -7,6 +7,13 @@
 //! n0 leads     n0 is cut off     n1 is elected         a packet passes between n0 and n1
 //!                                n0 is declared dead   n0 is alive again
 //! ```
+//!
+//! A predecessor is not declared dead after a *handover*, of which there are two kinds:
+//!
+//! - n0 steps down, and then sends a packet to n1, for example its vote. When n1 takes over, it
+//!   knows that n0 is alive.
+//! - In a protocol without terms, n0 keeps leading while it is cut off, and n1 leads the rest. When
+//!   the partition ends, n1 steps down, and n0 *returns* as the leader. Nobody has missed n1.
 
 use std::collections::BTreeSet;
 
@@ -23,10 +30,10 @@ pub(crate) struct Succession {
     resigned_at: Option<Time>,
     /// The nodes that have received a packet which the leader sent after its resignation.
     heard_after_resignation: BTreeSet<NodeId>,
-    /// The nodes that have exchanged a packet with the leader.
+    /// The nodes that have exchanged a packet with the leader: its side of a partition.
     contacts: BTreeSet<NodeId>,
-    /// A leader that was replaced without ever stepping down, and has outlasted its successor.
-    /// Without a quorum, that is how a split brain ends.
+    /// A former leader that never stepped down, and reaches the side of its successor again. It is
+    /// about to call `take_over`.
     pub(crate) returning: Option<NodeId>,
     /// The former leaders that are dead for the cluster.
     pub(crate) dead: BTreeSet<NodeId>,
@@ -35,21 +42,23 @@ pub(crate) struct Succession {
 impl Succession {
     /// A node takes over. Returns its predecessor, if that is declared dead now.
     pub(crate) fn take_over(&mut self, leader: NodeId) -> Option<NodeId> {
-        // Nobody misses a leader that has made way, or has taken part in the election.
         let has_made_way = self.resigned_at.is_some() && self.returning == Some(leader);
-        let is_handed_over = has_made_way || self.heard_after_resignation.contains(&leader);
-        let missed = self.leader.filter(|node| *node != leader && !is_handed_over);
+        let is_known_alive = self.heard_after_resignation.contains(&leader);
+        let is_reelected = self.leader == Some(leader);
+        let declared_dead =
+            if has_made_way || is_known_alive || is_reelected { None } else { self.leader };
 
+        // Only the verdicts are kept. All other fields describe the previous leadership.
         let mut dead = std::mem::take(&mut self.dead);
         dead.remove(&leader);
-        if let Some(predecessor) = missed {
+        if let Some(predecessor) = declared_dead {
             dead.insert(predecessor);
         }
         *self = Succession { leader: Some(leader), dead, ..Succession::default() };
-        missed
+        declared_dead
     }
 
-    /// A node does not lead, or no longer.
+    /// Notes that a node does not lead. It need not have been the leader before.
     pub(crate) fn resign(&mut self, node: NodeId, now: Time) {
         if self.leader == Some(node) {
             self.resigned_at.get_or_insert(now);
@@ -59,13 +68,16 @@ impl Succession {
         }
     }
 
-    /// A packet between the leader and a former one ends the verdict. Either direction counts,
-    /// because in some protocols followers never answer their leader.
+    /// Notes what a packet proves about the leader and its predecessors.
     #[inline]
     pub(crate) fn packet_arrived(&mut self, from: NodeId, to: NodeId, sent: Time) {
-        if self.resigned_at.is_some_and(|time| time <= sent) && self.leader == Some(from) {
+        let is_after_resignation = self.resigned_at.is_some_and(|time| time <= sent);
+        if is_after_resignation && self.leader == Some(from) {
             self.heard_after_resignation.insert(to);
         }
+
+        // A former leader is alive again when it exchanges a packet with the present one. Either
+        // direction counts, because in some protocols followers never answer their leader.
         if !self.dead.is_empty()
             && let Some(other) = self.partner_of_leader(from, to)
         {
@@ -73,12 +85,13 @@ impl Succession {
         }
     }
 
-    /// Looks for a leader that returns, in a protocol that has no terms to prevent that. `acting` is
-    /// the newest of the nodes that are up and consider themselves the leader.
+    /// Sets `returning` if this packet shows that a former leader is back, and updates `contacts`.
+    /// `acting` is the newest of the nodes that are up and consider themselves the leader.
     pub(crate) fn look_for_return(&mut self, from: NodeId, to: NodeId, acting: Option<NodeId>) {
         // An old leader is only back when it reaches the side of its successor.
         let reaches_cluster = self.leader == Some(to) || self.contacts.contains(&to);
-        if acting == Some(from) && acting != self.leader && reaches_cluster {
+        let is_from_former_leader = acting == Some(from) && self.leader != Some(from);
+        if is_from_former_leader && reaches_cluster {
             self.returning = acting;
         }
         if let Some(partner) = self.partner_of_leader(from, to) {

@@ -4,8 +4,9 @@
 //! of its backlog. A periodic timer only joins it again when it has had its turn. So a long wait
 //! does not just shift the heartbeats, but becomes a long silence.
 //!
-//! A task remembers its place in the backlog, not a time, because the node can be paused while the
-//! task waits.
+//! Such a message or timer is a *task*. It remembers its place in the backlog, not a time, because
+//! the node can be paused while the task waits. For example, a node has done 50 s of work, and
+//! requests for another 2 s wait. A new task is served when the node has done 52 s of work.
 
 use std::collections::VecDeque;
 
@@ -51,7 +52,8 @@ impl<T: FullTopology> BusyNodes<T> {
                 let node_index = state.node_order.index_of(member);
                 state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
             }
-            // A waiting timer is known by its position, which could change in the ring.
+            // A waiting timer is known by its position, which could change in the ring. Starting
+            // the ring before the nodes set their timers keeps all timers out of it.
             state.agenda.periodic_timers.start();
         }
         BusyNodes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
@@ -67,8 +69,12 @@ impl<T: FullTopology> BusyNodes<T> {
         let receiver = state.node_states[in_flight.to];
         let is_for_application =
             receiver.has(NodeFlag::SharesBacklog) || state.needs_application(&in_flight.message);
+        if !is_for_application || !receiver.is_up() {
+            return false;
+        }
         let task = Task::Message { channel, in_flight, arrived: state.now };
-        if !is_for_application || !receiver.is_up() || !self.enqueue(state, in_flight.to, task) {
+        let is_waiting = self.enqueue(state, in_flight.to, task);
+        if !is_waiting {
             return false;
         }
 

@@ -3,13 +3,28 @@
 //! Simultaneous events are delivered in the order in which they were scheduled. The event loop then
 //! reorders checks and timers: see `agenda`.
 //!
-//! The queue is a lazy radix sort on the integer time, most significant byte first: eight levels of
-//! 256 slots. An event is stored at the level of the highest byte in which its time differs from
-//! the current time. A slot is opened only when the current time reaches it. A small slot is then
-//! sorted and delivered; a large one is distributed over the level below. So each event is moved
-//! two or three times, always sequentially, while a binary heap would access log₂ n scattered
-//! places. All slots share one arena of chunks, so memory is proportional to the number of waiting
-//! events.
+//! The queue is a hierarchical timer wheel. It has one *level* for each of the eight bytes of a
+//! time, and on each level one *slot*, an unsorted list of events, for each value of that byte. An
+//! event is stored at the level of the highest byte in which its time differs from `base`, the time
+//! that the wheel has reached. With a `base` of `0x01_00_00` nanoseconds:
+//!
+//! ```text
+//! time of the event    level    slot    the slot covers
+//! 0x01_00_07             0      0x07         1 ns
+//! 0x01_05_20             1      0x05       256 ns
+//! 0x03_44_10             2      0x03    65,536 ns
+//! ```
+//!
+//! Events are delivered from one slot at a time, the *open* slot. When that is used up, `base`
+//! moves to the start of the earliest slot with events:
+//!
+//! - A slot with few events is sorted, and becomes the open slot.
+//! - A slot with many events is distributed over the lower levels, and the search begins again. In
+//!   the last row, `base` would be `0x03_00_00`, and the event would go to slot `0x44` of level 1.
+//!
+//! So each event is moved two or three times, always sequentially, while a binary heap would access
+//! log₂ n scattered places. Slots keep their events in *chunks* of a fixed size from one shared
+//! arena, so memory is proportional to the number of waiting events.
 
 use std::ops::Range;
 
@@ -23,9 +38,11 @@ pub(crate) struct Queue<E> {
     opened_until: u64,
     /// The events of the open slot, in the order in which they were scheduled.
     opened: Vec<QueueEntry<E>>,
-    /// The events of `opened` in delivery order. The high bits are the time since `base`, the low
-    /// bits the index in `opened`. Entries before `cursor` are already delivered.
+    /// A sort key for each event of `opened`, in delivery order. The high bits are the time since
+    /// `base`, and the low bits the index in `opened`. With 12 index bits, `0x20_003` means that
+    /// `opened[3]` is due at `base + 0x20`. Keys are cheaper to sort than whole events.
     order: Vec<u64>,
+    /// The position in `order` of the next event. The keys before it may be overwritten.
     cursor: usize,
     /// How many events at the end of `opened` are not in `order` yet.
     unordered: usize,
@@ -42,7 +59,7 @@ pub(crate) struct Queue<E> {
 const LEVELS: usize = 8;
 /// One slot for each value of a byte.
 const SLOTS: usize = 256;
-/// How many bits the index of an event in the open slot needs; see [`sortable`].
+/// How many bits the index of an event in the open slot needs; see [`max_events_to_sort`].
 const INDEX_BITS: u32 = 12;
 
 /// How many events a slot of this level can have to be sorted as a whole. Larger slots are
@@ -51,7 +68,7 @@ const INDEX_BITS: u32 = 12;
 /// Sorting thousands of events is faster than distributing them. But events that are scheduled into
 /// an open slot must be inserted in order, so slots that cover a long time are opened only with few
 /// events. In the longest ones, the time and the index do not fit into 64 bits.
-const fn sortable(level: usize) -> usize {
+const fn max_events_to_sort(level: usize) -> usize {
     match level {
         0..=3 => 1 << INDEX_BITS,
         4..=6 => 1 << 8,
@@ -125,6 +142,7 @@ impl<E: Copy> Queue<E> {
             // The indices no longer fit into the keys of `order`.
             self.close_slot(new);
         } else if count > MAX_INSERTED && count > (self.order.len() - self.cursor) / 2 {
+            // A large share of the waiting events is new, so one sort beats many insertions.
             self.append_to_order(new.start);
         } else {
             for index in new {
@@ -149,6 +167,7 @@ impl<E: Copy> Queue<E> {
         self.order[self.cursor..].sort_unstable();
     }
 
+    /// Inserts the key of `opened[index]` at its place in `order`.
     fn insert_into_order(&mut self, index: usize) {
         let key = (self.opened[index].time - self.base) << self.index_bits | index as u64;
 
@@ -194,14 +213,19 @@ impl<E: Copy> Queue<E> {
     }
 
     /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot
-    /// that is opened.
+    /// that is opened, so that the caller can prefetch what the event will need.
     #[inline(always)]
     pub(crate) fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
         if self.unordered > 0 {
             self.order_new_events();
         }
         if self.cursor >= self.order.len() {
-            if limit.nanos() <= self.opened_until || !self.open_next_slot(limit.nanos()) {
+            // The open slot is used up, and no other event is due before its end.
+            if limit.nanos() <= self.opened_until {
+                return None;
+            }
+            let has_opened = self.open_next_slot(limit.nanos());
+            if !has_opened {
                 return None;
             }
             self.opened.iter().map(|entry| &entry.event).for_each(on_open);
@@ -221,8 +245,14 @@ impl<E: Copy> Queue<E> {
     /// the last one was removed.
     #[inline(always)]
     pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
-        let index = self.order.get(self.cursor + after)? & !u64::MAX.wrapping_shl(self.index_bits);
-        Some(&self.opened[index as usize].event)
+        let index = self.index_in(*self.order.get(self.cursor + after)?);
+        Some(&self.opened[index].event)
+    }
+
+    /// The index in `opened` that a key of `order` has in its low bits.
+    #[inline(always)]
+    fn index_in(&self, key: u64) -> usize {
+        (key & !u64::MAX.wrapping_shl(self.index_bits)) as usize
     }
 
     /// Whether no event is waiting.
@@ -241,13 +271,12 @@ impl<E: Copy> Queue<E> {
     /// Removes the next event of the open slot, which must not be empty.
     #[inline(always)]
     fn take_opened(&mut self) -> QueueEntry<E> {
-        let index = self.order[self.cursor] & !u64::MAX.wrapping_shl(self.index_bits);
+        let index = self.index_in(self.order[self.cursor]);
         self.cursor += 1;
-        self.opened[index as usize]
+        self.opened[index]
     }
 
-    /// Stores an event at the level of the highest byte in which its time differs from the current
-    /// time.
+    /// Stores an event at the level of the highest byte in which its time differs from `base`.
     #[inline]
     fn insert(&mut self, entry: QueueEntry<E>) {
         // The lowest bit is set so that equal times go to level 0.
@@ -258,15 +287,16 @@ impl<E: Copy> Queue<E> {
         self.arena.append(&mut self.slots[level * SLOTS + index], entry);
     }
 
-    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. The
-    /// current time must not pass `limit`, because earlier events may still be scheduled.
+    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. Returns
+    /// whether it has. `base` must not pass `limit`, because events may still be scheduled there.
     #[inline(never)]
     fn open_next_slot(&mut self, limit: u64) -> bool {
+        // Each pass moves the earliest events to a lower level, and level 0 is never distributed.
         loop {
             // All slots of a lower level are earlier than those of a higher one.
             let Some((level, index)) = self.earliest_slot() else { return false };
 
-            // The start of the slot shares its higher bytes with the current time.
+            // The start of the slot shares its higher bytes with `base`.
             let shift = 8 * level;
             let higher_bytes =
                 if level + 1 == LEVELS { 0 } else { self.base >> (shift + 8) << (shift + 8) };
@@ -278,7 +308,7 @@ impl<E: Copy> Queue<E> {
             self.base = start;
             self.occupied[level][index / 64] &= !(1 << (index % 64));
             let slot = std::mem::take(&mut self.slots[level * SLOTS + index]);
-            if level == 0 || slot.len as usize <= sortable(level) {
+            if level == 0 || slot.len as usize <= max_events_to_sort(level) {
                 self.open(slot, level);
                 return true;
             }
@@ -286,6 +316,7 @@ impl<E: Copy> Queue<E> {
         }
     }
 
+    /// The level and the index of the earliest slot that contains events.
     fn earliest_slot(&self) -> Option<(usize, usize)> {
         self.occupied.iter().enumerate().find_map(|(level, words)| {
             let word = words.iter().position(|word| *word != 0)?;
@@ -298,7 +329,8 @@ impl<E: Copy> Queue<E> {
         self.opened_until = self.base + (1 << (8 * level));
         self.opened.clear();
         self.arena.drain(slot, &mut self.opened);
-        // On the lowest level, all events of a slot have the same time.
+        // On the lowest level, all events of a slot have the same time. Such a slot cannot be
+        // distributed however large it is, so its indices get more bits.
         self.index_bits = if level == 0 { u32::BITS } else { INDEX_BITS };
         self.cursor = 0;
         self.order.clear();
@@ -466,7 +498,7 @@ mod tests {
     #[test]
     fn simultaneous_events_keep_their_order_even_in_a_full_slot() {
         let mut queue = Queue::new();
-        let many = (sortable(3) * 5) as u32;
+        let many = (max_events_to_sort(3) * 5) as u32;
         for event in 0..many {
             queue.push(Time::from_nanos(77_000_000_000), event);
         }

@@ -14,6 +14,13 @@
 //! The timer is then set to the first round that was not counted. All results are the same as
 //! without the fast path: `crates/sim/tests/simulator/generated/shortcuts.rs` compares them.
 //!
+//! For example, a node sends a heartbeat each second from 0 s on, and the one at 40 s will be lost.
+//! At 0 s, the fast path adds 40 heartbeats to the statistics, reports them to the detectors, and
+//! sets the timer to 40 s. The lost heartbeat then goes through the event queue as usual.
+//!
+//! In this file, a function that returns `None` leaves the round to the event queue, which is
+//! always correct.
+//!
 //! A formula for a whole quiet period would be faster still, but only right on average. Here each
 //! message has the latency that it would have had in the queue. So equal digests show that the
 //! shortcut is right, without any statistics.
@@ -344,9 +351,8 @@ impl<'a> FastPath<'a> {
         // The receiver must be either healthy, or down and silent.
         let receiver_state = &state.node_states[receiver];
         let is_up = receiver_state.is_up();
-        if is_up && !is_unaffected_by_faults(state, receiver)
-            || receiver_state.has(NodeFlag::RefusesConnections)
-        {
+        let is_impaired = is_up && !is_unaffected_by_faults(state, receiver);
+        if is_impaired || receiver_state.has(NodeFlag::RefusesConnections) {
             return None;
         }
 
@@ -358,7 +364,7 @@ impl<'a> FastPath<'a> {
                 && (in_flight[to.as_usize()].received >= state.now
                     || exchange.protocol_timeout.is_some())
         };
-        if is_busy(sender, receiver) || exchange.reply.is_some() && is_busy(receiver, sender) {
+        if is_busy(sender, receiver) || (exchange.reply.is_some() && is_busy(receiver, sender)) {
             return None;
         }
 

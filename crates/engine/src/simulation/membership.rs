@@ -3,6 +3,14 @@
 //! A leave ends with a crash, and a start begins with a hang. So the rest of the engine needs no
 //! further states of a node. Only the scorer knows that these two are planned, and does not count
 //! them.
+//!
+//! ```text
+//! absence_started ──drain──▶ stop ──▶ absence_ended, member_started ──startup──▶ ready
+//! announces the leave        crashes  a new process runs, but hangs              the hang ends
+//! ```
+//!
+//! An *absence* lasts from the announcement until the node joins again. During the *drain*, the old
+//! process still runs. A node that has not joined yet is absent, too, but announces nothing.
 
 use hbsim_base::units::Span;
 
@@ -195,10 +203,11 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     fn announce_leave(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
         let announcement = ScheduledEvent::Membership(node, MembershipStep::Announce);
-        if state.faults.absences.contains(node)
-            && state.node_states[node_index].is_up()
-            && !state.delay_io(node_index, announcement)
-        {
+        if !state.faults.absences.contains(node) || !state.node_states[node_index].is_up() {
+            return;
+        }
+        let is_delayed = state.delay_io(node_index, announcement);
+        if !is_delayed {
             self.act(node_index, |topology, node, context| topology.leave(node, context));
             self.notify_observers();
         }

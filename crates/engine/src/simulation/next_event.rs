@@ -1,4 +1,7 @@
 //! Finds the next event, and loads what the events after it will need into the processor's cache.
+//!
+//! *Planned* events are the faults and the ring of periodic timers. They bypass the queue, and are
+//! merged with its events here: see `agenda`. Prefetching only affects speed, never results.
 
 use hbsim_base::units::Time;
 
@@ -18,6 +21,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             return Some(self.next_simultaneous(self.state.now, None));
         }
 
+        // The loop only repeats to skip a periodic timer whose node has crashed.
         loop {
             // An event in the queue must wait if a fault or a periodic timer is due at the same
             // time.

@@ -1,9 +1,19 @@
-//! A process stops, and handles what has waited when it resumes.
+//! What a node does when a pause ends, and when its application stalls.
 //!
-//! A *stall* stops only the application. If that sends the heartbeats itself, the whole process is
-//! paused. Otherwise a node can leave after a limit, like a Kafka consumer that does not poll. The
-//! thread that sends heartbeats then tells the observers, and is silent until the application works
-//! again. That silence is a block of input and output, so a topology needs no state for it.
+//! A pause stops the whole process, only the application, or only input and output: see
+//! [`PauseScope`]. The events that it holds up wait until the node resumes, and are then handled in
+//! the order of [`ResumeStep`].
+//!
+//! A pause of only the application is a *stall*. Its effect on heartbeats depends on the process:
+//!
+//! - If the application sends the heartbeats itself, the whole process is paused with it.
+//! - Otherwise, with a `stall_limit`, the node leaves at that limit, like a Kafka consumer that
+//!   does not poll. Take a limit of 30 s and a stall from 10 s to 60 s: at 40 s the node tells its
+//!   observers that it leaves, and its input and output are blocked until 60 s.
+//! - Otherwise the heartbeats go on.
+//!
+//! In the first two cases, the engine starts a second pause, [`FaultId::Silence`], which ends with
+//! the stall. So no topology needs a state for stalls.
 
 use hbsim_base::units::{Span, Time};
 
@@ -17,12 +27,14 @@ use crate::protocol::{
     ResumeOrder,
 };
 
-/// After a long task, an event loop reads before it looks at its timers.
+/// The pause of a process whose stalled application sends the heartbeats. Messages come first,
+/// because after a long task an event loop reads before it looks at its timers.
 const STALLED_PROCESS: &FaultEffect = &FaultEffect::Pause(PauseEffect {
     scope: PauseScope::Process,
     on_resume: Some(ResumeOrder::MessagesFirst),
 });
-const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
+/// The pause of a node that has left at its stall limit.
+const BLOCKED_IO: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
 impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// A node handles what was due during its pause.
@@ -34,7 +46,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     ) {
         let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
         let resume_order = match scope {
-            // Its timeouts have expired while it could not read.
+            // The node's timers went on while it could not read, so they are ahead of the messages.
             PauseScope::Io => ResumeOrder::TimersFirst,
             _ => resume_order.unwrap_or(self.state.properties.process.on_resume),
         };
@@ -117,7 +129,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                     self.state.discard_unread(channel, &in_flight)
                 }
                 ScheduledEvent::Departure(in_flight) => self.state.release_payload(&in_flight),
-                // No other timer of this connection may be left to end it.
+                // This may have been the connection's last timer, so nothing else would end it.
                 ScheduledEvent::Tcp(id, _) => self.tcp().discard_all(id),
                 _ => (),
             }
@@ -142,21 +154,26 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     #[cold]
     pub(super) fn stall_limit_reached(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
-        // If the stall has ended, this is `None`, which is less than any limit.
-        let stalled =
-            state.faults.paused_applications.since(node_index).map(|since| state.now - since);
-        if stalled < state.properties.process.stall_limit
-            || state.delay_io(node_index, ScheduledEvent::StallLimit(node_index))
-        {
+        let Some(limit) = state.properties.process.stall_limit else { return };
+        let Some(since) = state.faults.paused_applications.since(node_index) else { return };
+        if state.now - since < limit {
+            // This event is left over from an earlier stall.
+            return;
+        }
+
+        // A node that cannot send now gets this event again when it resumes.
+        let is_delayed = state.delay_io(node_index, ScheduledEvent::StallLimit(node_index));
+        if is_delayed {
             return;
         }
 
         self.leave(node_index);
         let node = self.state.node_order.node_at(node_index);
-        self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), SILENCE);
+        self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), BLOCKED_IO);
     }
 
-    /// A whole process continues. Its application has done no work either.
+    /// A pause of the whole process also stops the application, so the stall limit applies. But the
+    /// node can only leave now that it runs again.
     fn leave_if_paused_too_long(&mut self, node_index: NodeIndex, pause: Span) {
         let state = &self.state;
         let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
@@ -165,6 +182,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
+    /// A node tells its observers that it leaves because of the stall limit.
     fn leave(&mut self, node_index: NodeIndex) {
         // The silence begins after this message, and the stall is its cause.
         let silent_from = self.state.now.just_after();
@@ -179,10 +197,14 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 /// the events were due.
 #[derive(Clone, Copy, PartialEq)]
 enum ResumeStep {
+    /// Outgoing messages, and with `MessagesFirst` also incoming ones. The missed checks of
+    /// deadlines follow this step.
     BeforeChecks,
     /// Verdicts that a rate limit has delayed.
     Verdicts,
+    /// The timers, with `TimersFirst`.
     Timers,
+    /// Everything else, including whichever of messages and timers did not come first.
     Rest,
 }
 

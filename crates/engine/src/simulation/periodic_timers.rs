@@ -4,6 +4,9 @@
 //! ring that is then walked round by round, without the event queue. The others, such as those of
 //! restarted nodes, are *separate* timers: the event queue holds the next expiry of each. Where the
 //! fast path is possible, all timers are separate.
+//!
+//! The *phase* of a timer is its offset within the interval. With an interval of 1 s and the phases
+//! 0.2 s and 0.7 s, the ring yields 0.2 s and 0.7 s in its first round, then 1.2 s and 1.7 s.
 
 use hbsim_base::units::{Span, Time};
 

@@ -1,4 +1,9 @@
 //! Nodes that need time to handle a message, so that further messages wait.
+//!
+//! For example, three messages arrive together at a node that needs 10 ms for each. The protocol
+//! sees them after 10, 20 and 30 ms. With a configured capacity, each node has a queue for the
+//! whole run. Otherwise a node gets one when a fault slows it down, and keeps it until the fault
+//! has ended and the queue is empty.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,5 +1,9 @@
 //! Restarts nodes that are declared dead. No other action changes a node, so no other is part of
 //! the simulation.
+//!
+//! For example, a node is declared dead at 10 s, with `after` = 2 s, `takes` = 5 s and
+//! `again_after` = 30 s. It is killed at 12 s, and starts at 17 s. If it is still marked down at
+//! 42 s, it is killed again.
 
 use std::collections::BTreeMap;
 

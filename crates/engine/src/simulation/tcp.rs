@@ -1,6 +1,21 @@
 //! Sends messages over [TCP connections](crate::network::tcp): packets, acknowledgements
 //! and retransmissions.
 //!
+//! The *client* opens a connection to the *server*. Each direction is a *stream* of *segments*,
+//! each of which is one message or one step of the handshake. A *packet* carries several segments.
+//! A stream is *stalled* from a loss until the next acknowledgement. For example:
+//!
+//! ```text
+//!   0 ms   send, transmit    the packet with a heartbeat is lost
+//!          packet_lost       the stream stalls, and the retransmission timer is set
+//! 208 ms   retransmit        the segment leaves in a new packet
+//! 210 ms   packet_arrived    the acknowledgement ends the stall
+//!          next_in_order     the event loop takes the heartbeat, and what waited behind it
+//! ```
+//!
+//! If a message is stuck for `reconnect_after`, the client *gives up*: it closes the connection,
+//! and opens a new one.
+//!
 //! An acknowledgement can be lost or blocked, but takes no time. So a timer is only set when
 //! something is lost.
 //!
@@ -14,7 +29,8 @@
 //!                      └─────────────── the same deadline ────────────────┘
 //! ```
 //!
-//! So no heartbeat gets through while a round trip takes longer than the deadline.
+//! The *greeting* is one round trip between the applications. It has the same deadline as a reply,
+//! so no heartbeat gets through while a round trip takes longer than that.
 //!
 //! A monitor that takes over can have another address. A client only looks that up when it gives
 //! up. If it has not heard of the successor by then, it tries the old address once more.
@@ -60,7 +76,7 @@ enum SendTrigger {
 /// All connections, with the messages that they have not delivered yet.
 pub(super) type Connections<T> = TcpConnections<TcpMessage<<T as Topology>::Message>>;
 
-/// The connections at work: they use the network and the timers of the run.
+/// Borrows the connections together with the run, whose network and timers they need.
 pub(super) struct Tcp<'s, 'a, T: FullTopology, D: Detector> {
     connections: &'s mut Connections<T>,
     state: &'s mut SimulationState<'a, T, D>,
@@ -72,7 +88,7 @@ pub(super) enum Delivered<M> {
     Message(u8, InFlight<M>),
     /// The connection can carry messages.
     Connected { client: NodeIndex, server: NodeId, event: ConnectionEvent<M> },
-    /// It only concerns the kernel.
+    /// A step of the handshake of which no application hears.
     Nothing,
 }
 
@@ -91,17 +107,13 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
         let ends = direction
             .order([endpoint(self.state, in_flight.from), endpoint(self.state, in_flight.to)]);
-        let mut id = self.connections.find(ConnectionKey {
-            ends,
-            channel,
-            carries_heartbeats: role != MessageRole::Other,
-        });
+        let carries_heartbeats = role != MessageRole::Other;
+        let mut id = self.connections.find(ConnectionKey { ends, channel, carries_heartbeats });
 
         if role == MessageRole::Request && self.state.setup.network.connections.is_per_request {
             id = self.open_for_request(id);
         }
-        if self.state.setup.network.connections.gives_up_on_late_reply && role != MessageRole::Other
-        {
+        if self.state.setup.network.connections.gives_up_on_late_reply && carries_heartbeats {
             if self.connections.get(id).phase != ConnectionPhase::Open {
                 // The application knows that it has no connection.
                 return self.discard(id, &[TcpMessage { position, in_flight }]);
@@ -111,6 +123,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             }
         }
 
+        // The message joins a packet that leaves right now, gets its own packet, or waits.
         let connection = self.connections.get(id);
         let is_open = connection.phase == ConnectionPhase::Open;
         let stream = connection.stream(direction);
@@ -141,9 +154,17 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             // The kernel does this even while the process is paused.
             TcpEvent::Retransmit(direction) => self.retransmit(id, direction),
             // The remaining events are up to the client, so they wait while it is paused.
-            _ if self.state.delay_io(client.node, ScheduledEvent::Tcp(id, event)) => (),
-            TcpEvent::GiveUp => self.give_up_if_due(id),
-            TcpEvent::Connect => self.reconnect(id),
+            TcpEvent::GiveUp | TcpEvent::Connect => {
+                let is_delayed = self.state.delay_io(client.node, ScheduledEvent::Tcp(id, event));
+                if is_delayed {
+                    return None;
+                }
+                if let TcpEvent::GiveUp = event {
+                    self.give_up_if_due(id);
+                } else {
+                    self.reconnect(id);
+                }
+            }
         }
         None
     }
@@ -199,10 +220,10 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     fn transmit(&mut self, id: ConnectionId, direction: Direction, trigger: SendTrigger) {
         let connection = self.connections.get(id);
         let channel = connection.key.channel;
-        let is_open = connection.phase.has_connected();
+        let has_connected = connection.phase.has_connected();
         let (packet, first) = connection.stream(direction).pack(|segment| match trigger {
             // Messages wait until the handshake is complete.
-            _ if !is_open && segment.message.is_some() => false,
+            _ if !has_connected && segment.message.is_some() => false,
             SendTrigger::NewMessage => segment.state == SegmentState::Unsent,
             SendTrigger::Timeout => segment.state == SegmentState::Lost,
             SendTrigger::Acknowledgement => segment.is_waiting(),
@@ -307,15 +328,16 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let only_connects = probes_only_connect(self.state);
         let connection = self.connections.get(id);
         let key = connection.key;
-        let is_open = connection.phase.has_connected();
+        let has_connected = connection.phase.has_connected();
 
         let first = Stall { reason, failures: 0, retransmissions: 0, retransmit_at: None };
         let stall = connection.stream(direction).stall.get_or_insert(first);
         stall.reason = reason;
         stall.failures = stall.failures.saturating_add(1);
 
+        // A stream has one retransmission timer, which further losses do not restart.
         if stall.retransmit_at.is_none() {
-            let is_handshake = !is_open || only_connects && key.carries_heartbeats;
+            let is_handshake = !has_connected || (only_connects && key.carries_heartbeats);
             let timeout = match self.state.network.transport(ends, key.channel) {
                 Transport::Tcp { rto } if !is_handshake => {
                     retransmission_timeout(rto, stall.retransmissions)
@@ -329,7 +351,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
         // A stuck handshake holds up the messages of both directions.
         for affected in Direction::BOTH {
-            if affected == direction || !is_open {
+            if affected == direction || !has_connected {
                 self.report_waiting(id, affected, reason);
             }
         }
@@ -344,7 +366,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let mut unreported = Vec::new();
         let newest_first = connection.stream(direction).segments.iter_mut().rev();
         for segment in newest_first.filter(|segment| segment.is_waiting()) {
-            if !segment.report(reason) {
+            let is_first_report = segment.report(reason);
+            if !is_first_report {
                 break;
             }
             unreported.push(*segment);
@@ -360,6 +383,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         self.plan_to_give_up(id);
     }
 
+    /// The retransmission timer expires. It is ignored if its stall has ended in the meantime.
     fn retransmit(&mut self, id: ConnectionId, direction: Direction) {
         if let Some(stall) = &mut self.connections.get(id).stream(direction).stall
             && stall.retransmit_at == Some(self.state.now)
@@ -370,6 +394,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
     }
 
+    /// A packet ends its journey. A partition or a crash may have begun since it was sent.
     fn packet_arrived(
         &mut self,
         id: ConnectionId,
@@ -387,8 +412,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let [sender, receiver] = direction.order(key.ends);
         let is_misdirected =
             direction == Direction::ToServer && has_old_address(self.connections, self.state, key);
-        if self.state.generation_if_up(receiver.node) != Some(receiver.generation) || is_misdirected
-        {
+        let has_process = self.state.generation_if_up(receiver.node) == Some(receiver.generation);
+        if !has_process || is_misdirected {
             return self.packet_reached_no_process(id, direction, packet);
         }
 
@@ -451,18 +476,18 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         self.discard_all(previous);
         let id = self.connections.renew(previous, ConnectionPhase::Open);
         if requests_need_handshake(self.state) {
-            self.begin_exchange(id, ConnectionPhase::Handshake);
+            self.begin_round_trip(id, ConnectionPhase::Handshake);
         }
         id
     }
 
     fn reconnect(&mut self, id: ConnectionId) {
         self.give_up_at(id, self.state.now + self.state.setup.network.connections.connect_timeout);
-        self.begin_exchange(id, ConnectionPhase::Handshake);
+        self.begin_round_trip(id, ConnectionPhase::Handshake);
     }
 
     /// The handshake and the greeting each take one round trip.
-    fn begin_exchange(&mut self, id: ConnectionId, phase: ConnectionPhase) {
+    fn begin_round_trip(&mut self, id: ConnectionId, phase: ConnectionPhase) {
         self.connections.get(id).phase = phase;
         self.send_handshake(id, Direction::ToServer);
     }
@@ -492,7 +517,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         connection.establish(self.state.now);
         if must_greet {
             self.await_reply(id);
-            self.begin_exchange(id, ConnectionPhase::Greeting);
+            self.begin_round_trip(id, ConnectionPhase::Greeting);
             return None;
         }
 
@@ -519,11 +544,14 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         self.state.schedule(time, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
     }
 
+    /// The timer of the client expires. It replaces a connection that is still stuck, and otherwise
+    /// sets the timer for what is now the oldest message.
     fn give_up_if_due(&mut self, id: ConnectionId) {
         let connection = self.connections.get(id);
-        if connection.give_up_at.take_if(|time| *time <= self.state.now).is_none() {
+        if connection.give_up_at.is_none_or(|time| time > self.state.now) {
             return; // This timer is outdated.
         }
+        connection.give_up_at = None;
 
         let is_overdue =
             |since| since + self.state.setup.network.connections.reconnect_after <= self.state.now;
@@ -605,8 +633,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     fn note_refusal(&mut self, id: ConnectionId) {
         let connection = self.connections.get(id);
         let key = connection.key;
-        if connection.unanswered_since.take().is_some() && discovered_at(self.state, key).is_some()
-        {
+        let was_waiting = connection.unanswered_since.take().is_some();
+        if was_waiting && discovered_at(self.state, key).is_some() {
             self.connections.redirected.insert(key.ends);
         }
     }
@@ -618,6 +646,10 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     /// TCP mistakes a sudden delay for a loss. The retransmission timeout follows the round trip.
     /// If that jumps, the timeout expires before the first acknowledgement is back, and the sender
     /// sends nothing new until it is. From then on it knows the longer round trip.
+    ///
+    /// For example, a fault adds 1 s in each direction, and `rto` is 0.2 s. A packet that leaves at
+    /// 10 s times out at 10.2 s, and is acknowledged at about 12 s. Packets that are ready between
+    /// these two times, in the *silence*, leave at its end.
     #[cold]
     fn departure(&mut self, id: ConnectionId, direction: Direction, latency: Span) -> Time {
         let now = self.state.now;
@@ -702,7 +734,8 @@ fn reconnect_delay<T: FullTopology>(
     min + (max - min).fraction(random.fraction())
 }
 
-/// Whether a client sends to the predecessor of its server.
+/// Whether a client sends to the predecessor of its server. It does until it has heard of the
+/// successor, and has also been redirected by a timeout or a refusal.
 fn has_old_address<T: FullTopology>(
     connections: &Connections<T>,
     state: &SimulationState<'_, T, impl Detector>,

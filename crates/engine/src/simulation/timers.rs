@@ -1,5 +1,13 @@
 //! Timers that are periodic, or that expire at a node which is paused or busy, has crashed, or has
 //! a clock that drifts.
+//!
+//! A periodic timer is either in the *ring*, a sorted list of the timers that began with the run,
+//! or *separate*, in the event queue: see `periodic_timers`. The *generation* of a node counts its
+//! crashes. A timer remembers the generation that set it, and so ends with its process.
+//!
+//! Suppose that a timer expires each second, and its node is paused from 0.5 s to 3.5 s. Of the
+//! three expiries, none, one or all are handled at 3.5 s, as [`MissedTimers`] says. The next one is
+//! at 4 s in any case.
 
 use super::EventLoop;
 use super::events::ScheduledEvent;
@@ -138,7 +146,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 
         let expires_later = match missed {
             MissedTimers::One => {
-                // Both pauses must know of it, because either can end last.
+                // The process can be paused while its input and output are blocked. Both pauses
+                // note the expiry, because either can end last.
                 let is_first_in_pause =
                     state.faults.paused_processes.delay_first_timer(node_index, position);
                 let is_first_in_block =

@@ -1,4 +1,8 @@
 //! When planned faults can interfere with an exchange.
+//!
+//! The fast path may only calculate heartbeats in advance up to the next such time. A pause of n3
+//! from 10 s to 12 s stops it at both times, but only for the messages from and to n3. A partition
+//! between groups of nodes stops it for all nodes.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +22,8 @@ pub(super) struct FaultTimes {
 }
 
 impl FaultTimes {
-    /// Pauses of the application are left out unless a message needs it, or they last until a node
-    /// leaves.
+    /// Collects the times from the plan. The start and end of a stall are left out if no message
+    /// needs the application, but the time at which it would reach the stall limit is not.
     pub(super) fn new(
         faults: &[(Time, FaultEvent)],
         node_order: &NodeOrder,
@@ -79,6 +83,8 @@ impl FaultTimes {
     }
 }
 
+/// Whether a fault reaches beyond its target and the links of that node. A partition or a
+/// degradation that lists no nodes applies only to its target.
 fn affects_other_nodes(effect: &FaultEffect) -> bool {
     match effect {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),

@@ -1,18 +1,38 @@
 //! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
 //!
-//! `Stretch::advance` handles one batch. It calculates when the messages of many rounds are sent
-//! and arrive, finds the first round that is lost or late, and keeps the rounds before that one.
+//! In each *round* of an exchange, a node sends one message to each receiver, which may reply. The
+//! fast path *counts* a round, instead of simulating its events, if nothing is lost or late. A
+//! *stretch* is a series of such rounds.
+//!
+//! [`Stretch::advance`] handles one batch of rounds in three steps:
+//!
+//! 1. It calculates when the messages are sent and arrive. Each list of arrivals ends before its
+//!    first lost message.
+//! 2. It finds the first round that is lost or late on any link.
+//! 3. It reports the rounds before that one to the detectors, and drops the rest.
+//!
+//! For example, with an interval of 1 s, two receivers and no replies:
+//!
+//! ```text
+//! round            0       1       2       3
+//! sent           0.00    1.00    2.00    3.00
+//! arrived at A   0.02    1.03    2.01    lost     3 rounds are in time
+//! arrived at B   0.01    1.02    3.40             2 rounds are in time
+//! ```
+//!
+//! Rounds 0 and 1 are counted. Round 2 is not over when round 3 starts, so it is left to the event
+//! queue. Counting too few rounds is always safe: it only costs speed.
 
 use hbsim_base::units::{Span, Time};
 
 use crate::monitoring::{FailureDetector, QuietPair};
-use crate::network::StableLink;
+use crate::network::{Precision, StableLink};
 use crate::node_order::NodeIndex;
 use crate::protocol::exchange::{IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline};
 use crate::protocol::rng::RandomByTime;
 use crate::protocol::{Detector, Exchange, HeartbeatArrival, MissedReply, RoundTimes};
 
-/// The link to one receiver.
+/// The link to one receiver. It is *quiet*: no fault changes it during the stretch.
 pub(super) struct QuietLink<'a> {
     pub(super) receiver: NodeIndex,
     /// Whether the receiver is up.
@@ -22,7 +42,7 @@ pub(super) struct QuietLink<'a> {
     pub(super) outward: StableLink<'a>,
     /// Set if the receiver replies.
     pub(super) back: Option<StableLink<'a>>,
-    /// `None` if the observer is down.
+    /// The observer and the node that it watches over this link. `None` if the observer is down.
     pub(super) pair: Option<QuietPair>,
     /// When the last counted heartbeat arrives.
     pub(super) last_heartbeat: Option<Time>,
@@ -46,9 +66,9 @@ impl QuietLink<'_> {
     }
 
     /// When the first messages of several rounds arrive, as in [`StableLink::arrivals`].
-    fn arrivals(&self, starts: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+    fn arrivals(&self, starts: &[Time], precision: Precision, arrived: &mut Vec<Time>) {
         if self.handshake.is_none() {
-            return self.outward.arrivals(starts, is_exact, arrived);
+            return self.outward.arrivals(starts, precision, arrived);
         }
         arrived.clear();
         arrived.extend(starts.iter().map_while(|start| self.deliver(*start)));
@@ -81,7 +101,7 @@ pub(super) struct Stretch {
 
 impl Stretch {
     /// Calculates up to `max` rounds, and reports them to the detectors. Stops before the first
-    /// round that may matter.
+    /// round that is lost or late. Afterwards, `rounds` contains only the counted rounds.
     pub(super) fn advance<D: Detector>(
         &mut self,
         max: usize,
@@ -92,11 +112,15 @@ impl Stretch {
         let mut count = self.calculate(max, links, rounds);
         if self.detectors_learn {
             // Each heartbeat moves the deadline that the next one must meet.
-            count = (0..count)
-                .take_while(|round| self.report_if_in_time(*round, links, rounds, detectors))
-                .count();
+            for round in 0..count {
+                if !self.meets_deadlines(round, links, rounds, detectors) {
+                    count = round;
+                    break;
+                }
+                self.report(round, links, rounds, detectors);
+            }
         } else if let Some(last) = count.checked_sub(1) {
-            // A fixed timeout depends only on the last heartbeat.
+            // A fixed timeout depends only on the last heartbeat, so only that must be exact.
             make_exact(last, links, rounds);
             self.report(last, links, rounds, detectors);
         }
@@ -122,7 +146,7 @@ impl Stretch {
 
         match self.exchange.interval_start {
             IntervalStart::Reply | IntervalStart::Announcement => {
-                // A lost message only leaves the lists of times shorter.
+                // A loss needs no handling: its round has no end, so it is not counted below.
                 _ = match (links, &mut rounds.receivers[..]) {
                     // The usual case is compiled separately, without the loop over the links.
                     (links @ [_], receivers @ [_]) => {
@@ -170,15 +194,17 @@ impl Stretch {
         }
 
         // Upper bounds are enough, unless a detector or the protocol reads every arrival.
-        let is_exact = self.detectors_learn || self.exchange.protocol_timeout.is_some();
+        let reads_every_arrival = self.detectors_learn || self.exchange.protocol_timeout.is_some();
+        let precision = if reads_every_arrival { Precision::Exact } else { Precision::UpperBound };
         let mut sent = &rounds.sent[..max];
         for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
             // The latency of a reply depends on the exact time at which it is sent.
-            link.arrivals(sent, is_exact || link.back.is_some(), &mut receiver.arrived);
+            let outward_precision = if link.back.is_some() { Precision::Exact } else { precision };
+            link.arrivals(sent, outward_precision, &mut receiver.arrived);
             // Rounds after a lost message are not counted, so the other links can skip them.
             sent = &sent[..receiver.arrived.len()];
             match &link.back {
-                Some(back) => back.arrivals(&receiver.arrived, is_exact, &mut receiver.replied),
+                Some(back) => back.arrivals(&receiver.arrived, precision, &mut receiver.replied),
                 None => receiver.replied.clear(),
             }
         }
@@ -220,6 +246,8 @@ impl Stretch {
                 let timeout = sent + self.probe_timeout()?;
                 self.with_jitter(timeout + period.interval, timeout.just_after())
             } else if interval_start == IntervalStart::Announcement {
+                // The receiver draws the interval when the heartbeat arrives. Announcements
+                // require a single monitor, so `arrived` belongs to the only link.
                 first_reply + period.draw(self.jitter.at(arrived))
             } else {
                 self.with_jitter(first_reply + period.interval, first_reply)
@@ -264,29 +292,21 @@ impl Stretch {
             return RoundStart { time, due: time };
         }
 
+        // Due times are not stored by round, so the schedule is followed again.
         let due = rounds.sent[..count]
             .iter()
             .fold(self.next.due, |due, sent| period.next_due(due, *sent));
         RoundStart { time, due }
     }
 
-    /// How many rounds end before the next one starts, before a timeout expires, and before the
-    /// stretch ends.
+    /// How many rounds of one link can be counted. `ends` has the arrival of the last message of
+    /// each round, up to the first loss. `sent` also has the start of the following round.
     fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
-        let RoundDeadline { first, after_previous } = self.deadline;
-        let first_late = if self.is_regular() && ends.first() <= Some(&first) {
-            // In a regular schedule, the three conditions below are one limit on the duration.
-            let interval = self.exchange.period.interval;
-            let until_deadline = after_previous.max(interval) - interval;
-            let limit = self.max_duration.min(interval).min(until_deadline);
-            sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
+        let meets_first_deadline = ends.first().is_none_or(|end| *end <= self.deadline.first);
+        let first_late = if self.is_regular() && meets_first_deadline {
+            self.first_late_regular_round(sent, ends)
         } else {
-            let mut next_deadline = first;
-            sent.iter().zip(&sent[1..]).zip(ends).position(|((sent, next_sent), end)| {
-                let deadline = next_deadline;
-                next_deadline = *sent + after_previous;
-                end >= next_sent || *end > deadline || duration(*sent, *end) >= self.max_duration
-            })
+            self.first_late_round(sent, ends)
         };
         let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
 
@@ -295,6 +315,32 @@ impl Stretch {
         let ends_in_stretch =
             |round: &usize| ends[*round].max((sent[*round] + timeout).just_after()) < self.until;
         (0..count).rfind(ends_in_stretch).map_or(0, |last| last + 1)
+    }
+
+    /// The first round that overlaps the next one, misses its deadline, or takes too long.
+    #[inline(always)]
+    fn first_late_round(&self, sent: &[Time], ends: &[Time]) -> Option<usize> {
+        let mut deadline = self.deadline.first;
+        for (round, ((&start, &next_start), &end)) in
+            sent.iter().zip(&sent[1..]).zip(ends).enumerate()
+        {
+            if end >= next_start || end > deadline || duration(start, end) >= self.max_duration {
+                return Some(round);
+            }
+            deadline = start + self.deadline.after_previous;
+        }
+        None
+    }
+
+    /// A faster [`Self::first_late_round`] for rounds that start exactly one interval apart. Its
+    /// three conditions then become one limit on the duration. For example, with an interval of
+    /// 1 s and a timeout of 1.2 s, each round has 0.2 s until its deadline.
+    #[inline(always)]
+    fn first_late_regular_round(&self, sent: &[Time], ends: &[Time]) -> Option<usize> {
+        let interval = self.exchange.period.interval;
+        let until_deadline = self.deadline.after_previous.max(interval) - interval;
+        let limit = self.max_duration.min(interval).min(until_deadline);
+        sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
     }
 
     /// After this time, the reply to a probe counts as missed.
@@ -324,13 +370,13 @@ impl Stretch {
         HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }
     }
 
-    /// Reports the heartbeats of a round if all of them are in time for all detectors.
-    fn report_if_in_time<D: Detector>(
+    /// Whether all heartbeats of a round arrive by the present deadlines of all detectors.
+    fn meets_deadlines<D: Detector>(
         &self,
         round: usize,
-        links: &mut [QuietLink<'_>],
+        links: &[QuietLink<'_>],
         rounds: &RoundTimes,
-        detectors: &mut [FailureDetector<D>],
+        detectors: &[FailureDetector<D>],
     ) -> bool {
         for (number, link) in links.iter().enumerate() {
             let Some(pair) = link.pair_if_up() else { continue };
@@ -339,8 +385,6 @@ impl Stretch {
                 return false;
             }
         }
-
-        self.report(round, links, rounds, detectors);
         true
     }
 
@@ -390,7 +434,8 @@ fn duration(start: Time, end: Time) -> Span {
     Span::from_nanos(end.nanos().wrapping_sub(start.nanos()))
 }
 
-/// Replaces the rough arrival time of the last message of a round.
+/// Calculates the exact end of a round on each link. Only the last message of a round can have
+/// been calculated with [`Precision::UpperBound`].
 fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
     for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
         match &link.back {

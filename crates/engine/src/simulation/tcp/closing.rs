@@ -72,6 +72,7 @@ impl ConnectionClose {
     }
 
     /// The message arrives at the host of the observer. Returns whether the process reads it now.
+    /// If a partition blocks the message, it is sent again. If the process is paused, it waits.
     pub(in crate::simulation) fn reaches_process<T: FullTopology>(
         self,
         state: &mut SimulationState<'_, T, impl Detector>,
