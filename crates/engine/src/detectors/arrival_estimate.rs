@@ -3,6 +3,10 @@
 //! Heartbeat number i is due one interval after number i − 1. How late the last heartbeats arrived
 //! on average, compared with this schedule, predicts how late the next one arrives. Clocks need not
 //! agree: an offset between two clocks makes all heartbeats late by the same amount.
+//!
+//! For example, with an interval of 1 s, heartbeats 0, 1 and 3 arrive at 10.0 s, 11.2 s and 13.1 s.
+//! The schedule starts with the first arrival, so their *lateness* is 0 s, 0.2 s and 0.1 s, and 0.1
+//! s on average. Heartbeat 4 is then expected at 10 s + 4 × 1 s + 0.1 s = 14.1 s.
 
 use hbsim_base::units::{Span, Time};
 

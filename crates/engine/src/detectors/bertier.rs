@@ -12,6 +12,9 @@
 //!
 //! - `phi`: a larger value tolerates later heartbeats and detects crashes later.
 //! - `window`: see [`super::chen`].
+//!
+//! For example, if the margin is zero and a heartbeat arrives 100 ms later than expected, both
+//! moving averages rise by a tenth of that. With `phi = 4`, the margin becomes 10 ms + 4 × 10 ms.
 
 use hbsim_base::config::default;
 use hbsim_base::units::{Span, Time};

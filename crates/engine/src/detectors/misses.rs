@@ -8,6 +8,14 @@
 //! - Probes: a miss is a probe that timed out. A reply resets the count (`on_success = "reset"`),
 //!   or reduces it by one (`"decrement"`). With `"decrement"`, a node that fails more often than it
 //!   replies is found, too.
+//!
+//! For example, take 3 misses, an interval of 1 s, and a last heartbeat at 10.2 s. By elapsed time,
+//! the deadline is 13.2 s. With ticks at whole seconds, the tick at 11 s still sees that heartbeat,
+//! so the deadline is 14 s. If the next heartbeat was announced to come after 2 s, that replaces
+//! the interval, and the deadline is 16.2 s. `margin` is added to each of them.
+//!
+//! In the code, `count_by` is set where nodes send heartbeats, and `probe_timeout` and `on_success`
+//! are set where nodes are probed.
 
 #[cfg(test)]
 mod tests;
@@ -86,8 +94,10 @@ impl Keyword for OnSuccess {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(Rust, packed(4))] // Saves 8 bytes for each pair.
 pub struct History {
-    /// The start of monitoring. Where heartbeats announce the next one: the current timeout, as a
-    /// time after the start of the run.
+    /// One field serves two ways of counting, because there is a history for each pair of nodes:
+    ///
+    /// - `Ticks`: the start of monitoring, from which the ticks are counted.
+    /// - `Announced`: the current timeout, stored as `Time::ZERO + timeout`.
     reference: Time,
     /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the
     /// limit.

@@ -9,6 +9,9 @@
 //! lost. A network that loses every tenth heartbeat but delays none gets the shortest timeout. A
 //! long window and a long `hold` make the timeout steadier, but slower to adapt. Narrow `min` and
 //! `max` limit both the benefit and the damage.
+//!
+//! For example, with a median of 10 ms and a 95th percentile of 25 ms, a timeout of 4 s becomes 6
+//! s. With a 95th percentile of 12 ms, it becomes 3 s.
 
 mod latency_window;
 
@@ -121,7 +124,7 @@ impl Detector for Percentile {
 
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
         history.last = arrival.counts_from;
-        if self.min == self.max {
+        if self.has_fixed_timeout() {
             return;
         }
 
@@ -132,7 +135,8 @@ impl Detector for Percentile {
         }
         history.empty_at = now.saturating_add(self.window);
 
-        // Most latencies would leave the window again before the timeout may change.
+        // A latency that leaves the window before the hold ends can never affect the timeout, so it
+        // is not stored.
         let end_of_hold = history.last_change.saturating_add(self.hold);
         if history.empty_at <= end_of_hold {
             history.latencies = LatencyWindow::default();
@@ -194,12 +198,16 @@ impl DetectorFacts for Percentile {
     /// Known in advance only if the timeout cannot change.
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let fixed = SilenceBeforeSuspicion::of(self.timeout);
-        (self.min == self.max).then_some(fixed)
+        self.has_fixed_timeout().then_some(fixed)
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
         let per_window = 1.0 + self.window.seconds() / self.interval.seconds();
-        if self.min == self.max { 0.0 } else { LatencyWindow::bytes(heartbeats.min(per_window)) }
+        if self.has_fixed_timeout() {
+            0.0
+        } else {
+            LatencyWindow::bytes(heartbeats.min(per_window))
+        }
     }
 
     fn shortest_time_to_suspicion(&self, _: Span) -> Option<SilenceBeforeSuspicion> {

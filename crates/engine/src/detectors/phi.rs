@@ -12,6 +12,10 @@
 //!
 //! The factor depends on `threshold` only ([`Model::factor`]). The standard deviation is that of
 //! the window, but at least `min_deviation`. Deadlines are rounded to the nearest nanosecond.
+//!
+//! For example, take steady heartbeats every second and a threshold of 8. The normal distribution
+//! has the factor 5.6, so a `min_deviation` of 100 ms gives a timeout of 1.56 s. The exponential
+//! distribution has the factor 8 × ln 10, which gives 18.4 s.
 
 #[cfg(test)]
 mod false_positives;
@@ -121,6 +125,7 @@ impl Phi {
 
     #[inline]
     fn timeout_after_nanos(&self, mean: f64, deviation: f64) -> Span {
+        // Only the exponential distribution has no `min_deviation`.
         let silence_timeout = match self.min_deviation {
             Some(min) => mean + self.factor * deviation.max(min.nanos() as f64),
             None => self.factor * mean,
@@ -242,6 +247,7 @@ impl DetectorFacts for Phi {
 
         let interval = steady.interval.seconds();
         let delivered_share = 1.0 - steady.loss;
+        // The difference of two independent latencies has twice the variance of one.
         let latency_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
         // The number of heartbeats until one arrives has a geometric distribution.
         let mean = interval / delivered_share;

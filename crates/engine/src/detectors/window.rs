@@ -1,6 +1,10 @@
 //! Mean and variance of the last values.
 //!
 //! Sums are integers, so that adding and removing values never accumulates rounding errors.
+//!
+//! The window keeps the sum of its values and the sum of their squares, so no result needs a loop.
+//! For example, pushing 8 into the full window `[2, 4, 6]` replaces the 2. The sum goes from 12 to
+//! 18, and the squares from 56 to 116. The mean is then 6, and the variance 116 / 3 − 6² = 2.67.
 
 use hbsim_base::units::Span;
 
@@ -24,7 +28,8 @@ impl Window {
     const MAX_VALUE: i64 = 1 << 52;
     const BYTES_PER_VALUE: f64 = size_of::<i64>() as f64;
 
-    /// An empty window that gets no more values than fit into it. It only needs their sums.
+    /// An empty window for a caller that promises to push at most `max_values` values. None is ever
+    /// removed, so only their sums are stored.
     pub(super) fn that_never_fills() -> Window {
         Window { never_fills: true, ..Window::default() }
     }
@@ -81,7 +86,11 @@ impl Window {
             return 0.0;
         }
 
-        // Computed around an integer near the mean, so that large numbers are subtracted exactly.
+        // In floating point, "mean of squares − square of mean" would lose most digits. So the sums
+        // are first shifted, exactly, to an integer c near the mean. For n values x:
+        //
+        // Σ(x − c)² = Σx² − 2c Σx + n c²
+        // variance = (Σ(x − c)² − (Σx − n c)² / n) / n
         let count = i128::from(self.len());
         let centre = i128::from(self.mean() as i64);
         let count_times_centre = product(count, centre);

@@ -2,6 +2,10 @@
 //!
 //! Percentiles are exact, even for a million values. Sorted chunks of bounded length make adding
 //! and removing a value cheap.
+//!
+//! Each latency is stored twice: in the order of arrival, to find the oldest, and in the chunks, to
+//! find a rank. With the chunks `[1, 2, 4]` and `[7, 9]`, adding 3 only shifts values in the first
+//! chunk, and the search for the highest value skips that chunk by its length.
 
 use std::collections::VecDeque;
 
@@ -12,7 +16,7 @@ use hbsim_base::units::{Span, Time};
 pub(super) struct LatencyWindow {
     /// In order of arrival.
     arrivals: VecDeque<(Time, u64)>,
-    /// The latencies in ascending order, in chunks. No chunk is empty.
+    /// The latencies in ascending order, in chunks. A chunk is only empty if it is the only one.
     chunks: Vec<Vec<u64>>,
 }
 

@@ -1,4 +1,16 @@
-//! φ of a silence, and the silence that has a given φ.
+//! Converts the threshold of the phi accrual detector into the length of a silence.
+//!
+//! A silence has φ = −log₁₀ p, where p is the probability that an interval between two heartbeats
+//! is at least that long. So a threshold of 8 asks for the silence with p = 10⁻⁸:
+//!
+//! ```text
+//! normal         p = the tail beyond y standard deviations    y = 5.6
+//! logistic       p = 1 / (1 + exp(logistic_exponent(y)))      y = 5.2
+//! exponential    p = exp(−y), after y mean intervals          y = 18.4
+//! ```
+//!
+//! [`Model::factor`] solves these equations for y. It works with the *depth* −ln p, because p
+//! itself underflows for high thresholds.
 
 use core::f64::consts::LN_10;
 
@@ -42,7 +54,8 @@ impl Model {
         let depth = (threshold * LN_10).min(MAX_DEPTH);
         match self {
             Model::Normal => normal_quantile_of_depth(depth),
-            // ln(10^threshold − 1) without overflow.
+            // The exponent must be ln(exp(depth) − 1). The first form is precise for a small depth,
+            // and the second cannot overflow for a large one.
             Model::Logistic if depth < 1.0 => logistic_root(libm::log(libm::expm1(depth))),
             Model::Logistic => logistic_root(depth + libm::log1p(-libm::exp(-depth))),
             Model::Exponential => depth,
@@ -71,6 +84,7 @@ fn logistic_root(exponent: f64) -> f64 {
     for _ in 0..MAX_STEPS {
         let (found, slope) = logistic_exponent(y);
         let next = y - (found - target) / slope;
+        // Exact steps would only go down and stay positive, so the precision is exhausted.
         if next >= y || next <= 0.0 {
             break;
         }
