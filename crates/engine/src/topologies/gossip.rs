@@ -310,8 +310,8 @@ impl Gossip {
         alive
     }
 
-    /// Members that are away as planned are no partners. If all dead ones are avoided, their
-    /// verdicts see to that.
+    /// Stops choosing a member that has left as a partner. With `avoid = "dead"`, `on_opinion` does
+    /// that instead.
     fn set_away(&self, state: &mut Member, member: NodeId) {
         if self.avoid == ExcludedPartners::Nobody {
             state.partners.set_excluded(member, true);
@@ -415,7 +415,7 @@ enum Follow {
 
 impl Follow {
     fn default_for(context: &TopologyReadContext<'_>) -> Follow {
-        if context.members > Some(1000) && !context.needs_all_verdicts {
+        if context.members.is_some_and(|members| members > 1000) && !context.needs_all_verdicts {
             Follow::Sample
         } else {
             Follow::All
@@ -474,7 +474,7 @@ impl Traffic for Gossip {
             Message::Table(_) => 0,
             Message::TableExchange(_) => 1,
             Message::TableRequest => 2,
-            // No exchange has both.
+            // These share an index in `message_kinds`, because no `ExchangeMode` sends both.
             Message::Digest(_) | Message::Ack => 3,
             Message::DigestReply(..) => 4,
             Message::Delta(..) => 5,

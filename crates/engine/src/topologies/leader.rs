@@ -13,6 +13,16 @@
 //!
 //! The leader watches the followers with the detector of the scenario. Its heartbeats contain the
 //! nodes that it considers dead.
+//!
+//! Some keys select the variants of real systems:
+//!
+//! - `pre_vote`: a member first asks whether the others would vote for it, and only starts a new
+//!   term if a majority would. So a member that was cut off cannot depose a working leader.
+//! - `check_quorum`: a leader steps down if it gets no replies from a majority.
+//! - `heartbeats = "all"`: every member sends heartbeats to every other, as in MongoDB.
+//!
+//! `impl Topology` shows which method handles each timer and message. Elections and heartbeats
+//! follow, and then the keys, the support for the fast path, and the model for predictions.
 
 mod state;
 #[cfg(test)]
@@ -277,7 +287,8 @@ impl Leader {
         self.reset_election_timer(state, context);
 
         state.votes_received.clear();
-        if self.count_vote(state, context, context.me()) {
+        state.votes_received.add(context.me());
+        if has_majority(state, context) {
             self.start_election(state, context);
         } else {
             for other in others(context.cluster(), context.me()) {
@@ -295,7 +306,8 @@ impl Leader {
         self.reset_election_timer(state, context);
 
         state.votes_received.clear();
-        if self.count_vote(state, context, context.me()) {
+        state.votes_received.add(context.me());
+        if has_majority(state, context) {
             self.become_leader(state, context);
         } else if self.candidate == CandidateRule::First && self.election_delay > Span::ZERO {
             context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
@@ -316,8 +328,7 @@ impl Leader {
         }
 
         let voters = state.votes_received.as_slice();
-        let is_highest =
-            voters.len() >= majority(context.cluster()) && voters.last() == Some(&context.me());
+        let is_highest = has_majority(state, context) && voters.last() == Some(&context.me());
         match self.candidate {
             CandidateRule::First if state.role == ElectionRole::Candidate => {
                 request_votes(state, context)
@@ -336,7 +347,8 @@ impl Leader {
         context: &mut impl Context<Self>,
         voter: NodeId,
     ) {
-        if !self.count_vote(state, context, voter) {
+        state.votes_received.add(voter);
+        if !has_majority(state, context) {
             return;
         }
         match self.candidate {
@@ -346,17 +358,6 @@ impl Leader {
                     .wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
             }
         }
-    }
-
-    /// Counts a vote, and returns whether there is a majority.
-    fn count_vote(
-        &self,
-        state: &mut MemberState,
-        context: &impl Context<Self>,
-        voter: NodeId,
-    ) -> bool {
-        state.votes_received.add(voter);
-        state.votes_received.as_slice().len() >= majority(context.cluster())
     }
 
     fn on_vote_request(
@@ -387,9 +388,11 @@ impl Leader {
         granted: bool,
     ) {
         self.observe_term(state, context, term);
-        let counts = granted && term == state.term && state.role == ElectionRole::Candidate;
-        if counts && self.count_vote(state, context, from) {
-            self.become_leader(state, context);
+        if granted && term == state.term && state.role == ElectionRole::Candidate {
+            state.votes_received.add(from);
+            if has_majority(state, context) {
+                self.become_leader(state, context);
+            }
         }
     }
 
@@ -479,6 +482,11 @@ impl Leader {
             self.reset_election_timer(state, context);
         }
     }
+}
+
+/// Whether a majority has voted for this member in its current election or pre-vote.
+fn has_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
+    state.votes_received.as_slice().len() >= majority(context.cluster())
 }
 
 fn request_votes(state: &MemberState, context: &mut impl Context<Leader>) {
@@ -675,7 +683,8 @@ impl Leader {
         }
     }
 
-    /// Follows the sender of a heartbeat, unless its term is over.
+    /// Follows the sender of a heartbeat, unless its term is over. For heartbeats that the fast
+    /// path skips, `apply_rounds_to_follower` does the same.
     fn on_heartbeat(
         &self,
         state: &mut MemberState,
@@ -806,7 +815,8 @@ impl Leader {
         self.election_timeout.min + self.tick.unwrap_or_default()
     }
 
-    /// Steps down if no majority has replied within the minimum election timeout.
+    /// Steps down if no majority has replied within the minimum election timeout. For checks that
+    /// the fast path skips, see `apply_rounds_to_leader`.
     fn on_quorum_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         if state.role != ElectionRole::Leader || context.now() < state.next_quorum_check {
             return; // This timer is outdated.
@@ -1059,7 +1069,12 @@ impl Shortcuts for Leader {
     }
 }
 
-/// The heartbeats of an established leader, described for the fast path.
+/// Support for the fast path, which skips the events of uneventful *rounds*: a heartbeat to all
+/// followers, and their replies. See `protocol/exchange.rs`.
+///
+/// `heartbeat_exchange` says whether rounds may be skipped. No handler runs for a skipped round, so
+/// the two `apply_rounds` methods afterwards update the state and the timers as the handlers would
+/// have done.
 impl Leader {
     /// The exchange of a leader whom all living members follow, if they agree which members are
     /// dead.
@@ -1077,21 +1092,13 @@ impl Leader {
 
         // The earliest timeout that expires unless the next heartbeat or its reply arrives.
         let mut first_deadline = Time::NEVER;
-        let mut living = 1;
+        let mut living = 1; // The leader itself.
         for node in others(view.cluster, view.me) {
             receivers.push(node);
             let Some(follower) = (view.state_of)(node) else { continue };
-            let follows = follower.role == ElectionRole::Follower
-                && follower.term == leader.term
-                && follower.leader == Some(view.me)
-                && follower.has_voted
-                && !follower.in_pre_vote
-                && !follower.verdicts_stand;
-            if !follows
-                || follower.dead != leader.dead
-                || leader.dead.contains(node)
-                || leader.dead.contains(view.me)
-            {
+            let is_either_considered_dead =
+                leader.dead.contains(node) || leader.dead.contains(view.me);
+            if is_either_considered_dead || !follower.is_in_step_with(view.me, leader) {
                 return None;
             }
 
@@ -1116,22 +1123,30 @@ impl Leader {
         })
     }
 
-    /// Leaves a follower in the state that these heartbeats and its election timer would cause.
+    /// Replays skipped heartbeats at a follower. This must agree with `on_heartbeat` and
+    /// `on_election_timeout`.
+    ///
+    /// Each heartbeat moves the election deadline, but timers cannot be cancelled. For example, a
+    /// timer is set for 200 ms, and heartbeats move the deadline to 380 ms. The timer still expires
+    /// at 200 ms, and is then set for 380 ms. The replay tracks that timer in `next_check`, and
+    /// only sets the last one.
     fn apply_rounds_to_follower(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
         rounds: &RoundTimes,
     ) {
-        let me = rounds.receivers.partition_point(|receiver| receiver.node < context.me());
-        let arrivals = &rounds.receivers[me].arrived;
+        let my_position = rounds.receivers.partition_point(|receiver| receiver.node < context.me());
+        let arrivals = &rounds.receivers[my_position].arrived;
 
-        // Replay the heartbeats. A timer that expires before one of them is only set again.
         let mut next_check = state.next_election_check;
         for (&sent, &arrived) in rounds.sent.iter().zip(arrivals) {
+            // The timer expired before this heartbeat, and was set for the deadline of that time.
             if next_check <= arrived {
                 next_check = state.election_deadline.just_after();
             }
+
+            // The new timeout is random, so it can end before the timer that is set.
             state.election_deadline = self.election_deadline(context, arrived);
             next_check = next_check.min(state.election_deadline.just_after());
             state.leader_received_at = arrived;
@@ -1144,7 +1159,11 @@ impl Leader {
         }
     }
 
-    /// Leaves the leader in the state that these replies and its quorum checks would cause.
+    /// Replays skipped replies at the leader. This must agree with `record_reply` and
+    /// `on_quorum_check`.
+    ///
+    /// All quorum checks between these replies succeed, because only rounds that are in time are
+    /// skipped. But each check determines the time of the next, so they are replayed one by one.
     fn apply_rounds_to_leader(
         &self,
         state: &mut MemberState,
@@ -1155,7 +1174,8 @@ impl Leader {
             return;
         }
 
-        // Replay the quorum checks, each with the replies that had arrived before it.
+        // Each pass records the replies that arrived before `next_check`, and then moves that check
+        // forward. The loop ends with the first check that comes after all replies.
         let mut next_check = state.next_quorum_check;
         loop {
             let mut are_all_recorded = true;

@@ -13,6 +13,15 @@
 //! The detector of the scenario decides when the lease has expired. It runs at the store, as with
 //! Patroni on etcd. With `poll_every` it runs at each candidate, as in the leader election of
 //! Kubernetes.
+//!
+//! The store answers with its `Record` of the lease, from which a member derives its `Role`:
+//!
+//! ```text
+//! Candidate ──▶ Leader      the store has granted its request within `renew_deadline`
+//! Leader ──▶ Demoting       a renewal was not confirmed within `renew_deadline`
+//! Demoting ──▶ Candidate    `demotion_takes` has passed
+//! Leader ──▶ Candidate      the record no longer names it (only without `poll_every`)
+//! ```
 
 mod store;
 
@@ -73,10 +82,22 @@ pub(crate) enum Node {
     Store(Store),
 }
 
+/// Whether a member acts as the leader. The store may see that differently.
+#[derive(Debug, Default, PartialEq)]
+enum Role {
+    /// It waits for the lease.
+    #[default]
+    Candidate,
+    /// It accepts writes, and renews the lease.
+    Leader,
+    /// It has given up the lease, but still accepts writes.
+    Demoting,
+}
+
 /// The state of a member.
 #[derive(Debug, Default)]
 pub(crate) struct Member {
-    leads: bool,
+    role: Role,
     /// The newest record that it has seen.
     record: Option<Record>,
     /// When it saw that record first.
@@ -87,9 +108,7 @@ pub(crate) struct Member {
     /// for it.
     trying_since: Option<Time>,
     /// Whether it has given up a lease that the store still had in its name.
-    has_given_up: bool,
-    /// Whether it has given up, but still accepts writes.
-    is_demoting: bool,
+    has_declared_itself_dead: bool,
 }
 
 impl Topology for Lease {
@@ -120,7 +139,7 @@ impl Topology for Lease {
                     due_time,
                     Timer::Heartbeat,
                 );
-                if member.leads {
+                if member.role == Role::Leader {
                     self.renew(member, context);
                 } else if self.store_watches() {
                     send_to_store(context, Message::Read);
@@ -129,7 +148,7 @@ impl Topology for Lease {
             }
             Timer::Poll => {
                 self.schedule_poll(context);
-                if member.leads || member.is_demoting {
+                if member.role != Role::Candidate {
                     return;
                 }
                 if let Some(record) = member.record
@@ -140,16 +159,18 @@ impl Topology for Lease {
                     send_to_store(context, Message::Read);
                 }
             }
-            Timer::RenewDeadline(since) if member.leads && member.trying_since == Some(since) => {
-                member.leads = false;
+            Timer::RenewDeadline(since)
+                if member.role == Role::Leader && member.trying_since == Some(since) =>
+            {
+                member.role = Role::Demoting;
                 member.trying_since = None;
-                member.is_demoting = true;
                 context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
 
                 // A living leader has lost its role. That is a false positive, even before the
                 // lease expires.
-                member.has_given_up = member.record.is_some_and(|record| record.holder == Some(me));
-                if member.has_given_up {
+                member.has_declared_itself_dead =
+                    member.record.is_some_and(|record| record.holder == Some(me));
+                if member.has_declared_itself_dead {
                     context.declare_dead(me);
                 }
             }
@@ -212,6 +233,7 @@ impl Topology for Lease {
 }
 
 impl Lease {
+    /// Whether the detector runs at the store. Otherwise each candidate polls, and runs its own.
     fn store_watches(&self) -> bool {
         self.poll_every.is_none()
     }
@@ -231,7 +253,8 @@ impl Lease {
         send_to_store(context, Message::Renew);
     }
 
-    /// Since when a member has waited for a reply that can still be in time.
+    /// When the member sent its unanswered request. `None` if there is none, or if a reply would
+    /// now be too late.
     fn pending_request(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
         member.trying_since.filter(|since| context.now() - *since < self.renew_deadline)
     }
@@ -242,14 +265,16 @@ impl Lease {
         send_to_store(context, Message::Acquire(record));
     }
 
-    /// Whether a candidate may take the lease. It cannot watch itself, so it waits for its own
-    /// former process to stop.
+    /// Whether a polling candidate may take the lease. Usually its detector decides. But a node
+    /// does not watch itself, so if the lease is in its own name, it waits for as long as a holder
+    /// needs to stop leading.
     fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
         let is_mine = record.holder == Some(context.me());
         member.has_expired || (is_mine && context.now() - member.seen_at > self.time_to_stop())
     }
 
-    /// A member receives the record of the store.
+    /// A member receives the record of the store, as a reply or because the holder has changed. It
+    /// remembers the record, adjusts its role, informs its detector, and may ask for the lease.
     fn on_record(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
         let me = context.me();
         let previous = member.record;
@@ -269,17 +294,20 @@ impl Lease {
             is_mine && member.trying_since.is_some_and(|since| since <= record.written);
         if is_granted {
             self.on_lease_granted(member, context);
-        } else if member.leads && !is_mine && self.store_watches() {
-            stop_leading(member, context);
-        } else if !member.leads && !is_mine && is_new {
-            // The record has changed, so a request that names the old record fails.
-            member.trying_since = None;
+        } else if !is_mine {
+            match member.role {
+                Role::Leader if self.store_watches() => stop_leading(member, context),
+                // A pending `Acquire` names the old record, so the store will refuse it.
+                Role::Candidate if is_new => member.trying_since = None,
+                // With `poll_every`, a leader continues until it misses its `renew_deadline`.
+                _ => (),
+            }
         }
 
         // A holder that gave up has declared itself dead. That ends when it leads again, or when
         // the lease is no longer in its name.
-        if member.has_given_up && (member.leads || !is_mine) {
-            member.has_given_up = false;
+        if member.has_declared_itself_dead && (member.role == Role::Leader || !is_mine) {
+            member.has_declared_itself_dead = false;
             context.declare_alive(me);
         }
 
@@ -287,22 +315,33 @@ impl Lease {
             watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
         }
 
-        // A store that ends leases itself also gives one back to the node in whose name it still
-        // is. One request for that is enough.
-        let wants_it_back =
-            is_mine && self.store_watches() && self.pending_request(member, context).is_none();
-        let is_candidate = !member.leads && !member.is_demoting && !is_granted;
-        if is_candidate && (record.holder.is_none() || wants_it_back) {
+        if member.role == Role::Candidate
+            && !is_granted
+            && self.asks_at_once(member, context, record)
+        {
             self.acquire(member, context, record);
         }
+    }
+
+    /// Whether a candidate that receives this record asks for the lease without waiting for it to
+    /// expire.
+    fn asks_at_once(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
+        let Some(holder) = record.holder else {
+            return true; // The lease is free.
+        };
+        // The lease can still be in the name of a candidate that has restarted or given up. A store
+        // that runs the detector gives it back, and one request for that is enough.
+        holder == context.me()
+            && self.store_watches()
+            && self.pending_request(member, context).is_none()
     }
 
     /// The store has renewed the lease, or given it to this member.
     fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
         let is_in_time = self.pending_request(member, context).is_some();
         member.trying_since = None;
-        if !member.leads && is_in_time {
-            member.leads = true;
+        if member.role != Role::Leader && is_in_time {
+            member.role = Role::Leader;
             context.set_election_role(ElectionRole::Candidate);
             context.set_election_role(ElectionRole::Leader);
         }
@@ -314,9 +353,8 @@ fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
 }
 
 fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
-    member.leads = false;
+    member.role = Role::Candidate;
     member.trying_since = None;
-    member.is_demoting = false;
     context.set_election_role(ElectionRole::Follower);
 }
 

@@ -6,6 +6,14 @@
 //!
 //! There is no monitor that can fail or be overloaded. But if all observers of a member crash
 //! together with it, its crash is never detected.
+//!
+//! The members that watch a node are its *observers*, and those that it watches are its *subjects*.
+//! All members have their observers at the same distances on the ring. With six members and the
+//! distances 1 and 2, n0 has the observers n1 and n2, and the subjects n5 and n4. In the code,
+//! `number` is an index into these distances.
+//!
+//! With `direction = "push"`, a member sends heartbeats to its observers. With `"pull"`, it probes
+//! its subjects, and only then is `probe_timeout` set.
 
 use hbsim_base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,

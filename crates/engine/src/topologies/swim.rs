@@ -11,6 +11,18 @@
 //! n0 ──"n1 is suspect"──▶ others           unless n1 refutes that in time, it is dead
 //! ```
 //!
+//! The terms are those of memberlist:
+//!
+//! - An *update* says that a member is alive, suspect or dead.
+//! - An *incarnation* is the version number in an update. A suspected member *refutes* the
+//!   suspicion by spreading "alive" with a higher incarnation.
+//! - A *nack* is the answer of a helper whose own ping has failed.
+//! - The *health score* of Lifeguard rises when a member has signs that it is itself the problem,
+//!   such as missing nacks. Its probes then wait longer.
+//! - A *push-pull* is an occasional exchange of all records between two members.
+//! - A member that has been dead for `gossip_to_dead` is *forgotten*, and no longer counts for the
+//!   size of the cluster.
+//!
 //! `impl Topology` shows which method handles which timer and message. These methods follow in five
 //! groups: probing, membership, dissemination, push-pull and reconnecting. The keys come last.
 
@@ -912,6 +924,7 @@ impl Swim {
         });
 
         message.has_joined = state.has_joined;
+        // If all members are alive with incarnation 0, there is nothing to list.
         if state.records.is_empty() && incarnation == 0 && status == MemberStatus::Alive {
             return context.send(to, message);
         }

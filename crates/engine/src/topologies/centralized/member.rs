@@ -239,11 +239,15 @@ pub(super) fn has_given_up(
     sent: Time,
 ) -> bool {
     let interval = config.heartbeat_schedule.interval;
+    // The last reply is taken to be that to the previous heartbeat: one interval earlier, but not
+    // before the start of the run.
     let previous_sent = Time::ZERO + (sent.since_start().max(interval) - interval);
     has_closed_connection(config, context, member, previous_sent)
 }
 
-/// Whether a member has made two checks since it read its last acknowledgement.
+/// Whether a member has closed its connection, because it read nothing between two of its periodic
+/// checks. With checks at 10 s and 20 s and the last reply at 7 s, the first check passes, and the
+/// second closes the connection.
 fn has_closed_connection(
     config: &Centralized,
     context: &impl Context<Centralized>,

@@ -1,4 +1,8 @@
 //! Messages and timers of a central monitor, packed into as few bytes as possible.
+//!
+//! The rest of the topology works with the enums [`Message`] and [`Timer`], and only packs them for
+//! the engine. For example, the vote "n5 is dead" has the kind 2 in its upper three bits, and the
+//! content 5 × 2 + 1 in the other 29.
 
 use std::fmt;
 
@@ -17,6 +21,12 @@ pub(crate) struct PackedMessage(u32);
 /// The names of the kinds of messages. Packed messages contain the index.
 pub(super) const MESSAGE_KINDS: &[&str] =
     &["heartbeat", "reply", "vote", "role", "role_request", "leave"];
+const HEARTBEAT: u32 = 0;
+const REPLY: u32 = 1;
+const VOTE: u32 = 2;
+const ROLE: u32 = 3;
+const ROLE_REQUEST: u32 = 4;
+const LEAVE: u32 = 5;
 
 /// The upper three bits are the kind. The rest is the content: a number, or a node and one more
 /// bit.
@@ -33,15 +43,15 @@ impl Message {
     #[inline]
     pub(super) fn packed(self) -> PackedMessage {
         let (kind, content) = match self {
-            Message::Heartbeat(number) => (0, number & CONTENT_MASK),
-            Message::Reply(number) => (1, number & CONTENT_MASK),
+            Message::Heartbeat(number) => (HEARTBEAT, number & CONTENT_MASK),
+            Message::Reply(number) => (REPLY, number & CONTENT_MASK),
             Message::Monitor(MonitorMessage::Vote(Vote { subject, dead })) => {
                 // The lowest bit is the vote, and the others are the node.
-                (2, subject.0 << 1 | u32::from(dead))
+                (VOTE, subject.0 << 1 | u32::from(dead))
             }
-            Message::Monitor(MonitorMessage::ActiveMonitor(active_node)) => (3, active_node.0),
-            Message::Monitor(MonitorMessage::RoleRequest) => (4, 0),
-            Message::Leave => (5, 0),
+            Message::Monitor(MonitorMessage::ActiveMonitor(active_node)) => (ROLE, active_node.0),
+            Message::Monitor(MonitorMessage::RoleRequest) => (ROLE_REQUEST, 0),
+            Message::Leave => (LEAVE, 0),
         };
         PackedMessage(kind << CONTENT_BITS | content)
     }
@@ -51,16 +61,16 @@ impl PackedMessage {
     #[inline]
     pub(super) fn unpack(self) -> Message {
         let content = self.0 & CONTENT_MASK;
-        match self.kind() {
-            0 => Message::Heartbeat(content),
-            1 => Message::Reply(content),
-            2 => {
+        match self.0 >> CONTENT_BITS {
+            HEARTBEAT => Message::Heartbeat(content),
+            REPLY => Message::Reply(content),
+            VOTE => {
                 let subject = NodeId(content >> 1);
                 let dead = content & 1 == 1;
                 Message::Monitor(MonitorMessage::Vote(Vote { subject, dead }))
             }
-            3 => Message::Monitor(MonitorMessage::ActiveMonitor(NodeId(content))),
-            4 => Message::Monitor(MonitorMessage::RoleRequest),
+            ROLE => Message::Monitor(MonitorMessage::ActiveMonitor(NodeId(content))),
+            ROLE_REQUEST => Message::Monitor(MonitorMessage::RoleRequest),
             _ => Message::Leave,
         }
     }

@@ -1,11 +1,29 @@
-//! A table with the heartbeat counters of all members.
+//! A table with a 32-bit heartbeat counter for each member.
 //!
-//! Gossip spends most of its time merging tables, so they are small. A table has the lower 16 bits
-//! of each counter. The upper 16 bits follow only once a counter needs them, which is after 18
-//! hours with an interval of a second.
+//! Merging a received table keeps the higher counter of each member, and tells which counters have
+//! risen. Merging `[8 3 5]` into `[7 4 5]` gives `[8 4 5]`, and only entry 0 has risen.
 //!
-//! Where nodes leave as planned, heartbeats have even counters. An odd one says that its member has
-//! left. So this news spreads like any heartbeat, and the counters of the next process replace it.
+//! # Layout
+//!
+//! Gossip spends most of its time merging, so tables are kept small. A *narrow* table stores only
+//! the lower 16 bits of each counter. When a counter outgrows them, which takes 18 hours with an
+//! interval of a second, the table becomes *wide*: the upper halves of all counters are appended.
+//!
+//! ```text
+//!          counters       stored 16-bit words
+//! narrow   7, 65535, 5    [7, 65535, 5]
+//! wide     7, 65536, 5    [7, 0, 5,  0, 1, 0]
+//! ```
+//!
+//! Tables are processed in *blocks* of 64 entries, because an [`EntrySet`] has one `u64` for each
+//! block. A loop first writes one byte, 0 or 1, for each entry, which the compiler can vectorize.
+//! [`pack_flags`] then turns these 64 *flags* into the bits of the set.
+//!
+//! # Planned leaves
+//!
+//! If the scenario has planned leaves, a member counts 2, 4, 6, and announces its leave with the
+//! next odd number, 7. So a leave spreads like any heartbeat, and a higher even counter overrides
+//! it when the member returns.
 
 use std::borrow::Cow;
 
@@ -16,18 +34,19 @@ use crate::protocol::followed::Entries;
 use crate::protocol::prefetch::prefetch_all;
 
 /// The bit of a counter that says that its member has left.
-const LEFT: u32 = 1;
+const HAS_LEFT: u32 = 1;
 
 /// The table of a member.
 #[derive(Clone, Debug)]
 pub(super) struct Counters {
     members: u32,
-    /// Whether the counters have the bit [`LEFT`].
+    /// Whether the counters have the bit [`HAS_LEFT`].
     has_leaves: bool,
+    /// The lower halves of all counters, followed in a wide table by their upper halves.
     words: Entries,
 }
 
-/// The counter of a member in the words of a table.
+/// Reads the counter of `member` from the words of a narrow or a wide table.
 #[inline]
 pub(super) fn counter_in(words: &[u16], members: usize, member: usize) -> u32 {
     let lower = words[member];
@@ -68,13 +87,19 @@ impl Counters {
     #[inline]
     pub(super) fn set(&mut self, member: usize, counter: u32) {
         if counter > u32::from(u16::MAX) {
-            self.words.resize(2 * self.members as usize, 0);
+            self.widen();
         }
         let words = self.words.as_mut_slice();
         words[member] = counter as u16;
         if let Some(upper) = words.get_mut(self.members as usize + member) {
             *upper = (counter >> 16) as u16;
         }
+    }
+
+    /// Appends upper halves of zero, unless the table is wide already.
+    #[inline]
+    fn widen(&mut self) {
+        self.words.resize(2 * self.members(), 0);
     }
 
     /// Sets the counter of a member that has had this many heartbeats.
@@ -85,12 +110,13 @@ impl Counters {
     /// Raises the counter of a member. Where nodes leave, that is to the next even number.
     #[inline(always)]
     pub(super) fn count_heartbeat(&mut self, member: usize) {
-        let skipped = if self.has_leaves { LEFT } else { 0 };
+        // Setting the bit first makes both 6 and 7 continue with 8.
+        let skipped = if self.has_leaves { HAS_LEFT } else { 0 };
         self.set(member, (self.get(member) | skipped) + 1);
     }
 
     pub(super) fn mark_left(&mut self, member: usize) {
-        self.set(member, self.get(member) | LEFT);
+        self.set(member, self.get(member) | HAS_LEFT);
     }
 
     /// The entries of the members that have left.
@@ -100,9 +126,9 @@ impl Counters {
         for (bits, block) in left.words_mut().iter_mut().zip(blocks) {
             let mut flags = [0; ENTRIES_PER_WORD];
             for (flag, counter) in flags.iter_mut().zip(block) {
-                *flag = u8::from(u32::from(*counter) & LEFT != 0);
+                *flag = u8::from(u32::from(*counter) & HAS_LEFT != 0);
             }
-            *bits = as_bits(&flags);
+            *bits = pack_flags(&flags);
         }
         left
     }
@@ -112,8 +138,9 @@ impl Counters {
     pub(super) fn merge(&mut self, theirs: &[u16]) -> EntrySet {
         let members = self.members();
         let mut risen = EntrySet::none_of(members);
-        if self.words.len().max(theirs.len()) > members {
-            self.merge_with_upper_halves(theirs, risen.words_mut());
+        let is_either_wide = self.words.len().max(theirs.len()) > members;
+        if is_either_wide {
+            self.merge_wide(theirs, risen.words_mut());
             return risen;
         }
 
@@ -122,18 +149,19 @@ impl Counters {
         let (their_blocks, their_rest) = theirs.as_chunks::<ENTRIES_PER_WORD>();
         let bits = risen.words_mut();
         for number in 0..blocks.len() {
-            bits[number] = merge_block(&mut blocks[number], &their_blocks[number]);
+            bits[number] = merge_narrow_block(&mut blocks[number], &their_blocks[number]);
         }
         if !rest.is_empty() {
-            bits[blocks.len()] = merge_block(rest, their_rest);
+            bits[blocks.len()] = merge_narrow_block(rest, their_rest);
         }
         risen
     }
 
-    /// Does the work of `merge` if one of the tables has counters of more than 16 bits.
-    fn merge_with_upper_halves(&mut self, theirs: &[u16], risen: &mut [u64]) {
+    /// Merges two tables of which at least one is wide. Writes one bit mask per block to `risen`.
+    fn merge_wide(&mut self, theirs: &[u16], risen: &mut [u64]) {
         let members = self.members();
-        self.words.resize(2 * members, 0);
+        self.widen();
+        // The received table is only copied if it must be widened, too.
         let mut theirs = Cow::Borrowed(theirs);
         if theirs.len() == members {
             theirs.to_mut().resize(2 * members, 0);
@@ -146,46 +174,55 @@ impl Counters {
             let mine = lower[block.clone()].iter_mut().zip(&mut upper[block.clone()]);
             let theirs = their_lower[block.clone()].iter().zip(&their_upper[block]);
             let mut flags = [0; ENTRIES_PER_WORD];
-            for (((lower, upper), (their_lower, their_upper)), flag) in
-                mine.zip(theirs).zip(&mut flags)
-            {
-                // Without branches, the compiler can vectorize this loop.
+            for ((my_halves, their_halves), flag) in mine.zip(theirs).zip(&mut flags) {
+                let (lower, upper) = my_halves;
+                let (their_lower, their_upper) = their_halves;
+
+                // The upper halves decide, and the lower ones break a tie. Unlike `||` and `&&`,
+                // `|` and `&` do not branch, so the compiler can vectorize this loop.
                 let has_risen =
                     (*their_upper > *upper) | ((*their_upper == *upper) & (*their_lower > *lower));
                 *flag = u8::from(has_risen);
                 *lower = if has_risen { *their_lower } else { *lower };
                 *upper = (*upper).max(*their_upper);
             }
-            *bits = as_bits(&flags);
+            *bits = pack_flags(&flags);
         }
     }
 }
 
 /// Takes over the higher ones of up to 64 counters. Returns a bit for each that has risen.
 #[inline(always)]
-fn merge_block(mine: &mut [u16], theirs: &[u16]) -> u64 {
+fn merge_narrow_block(mine: &mut [u16], theirs: &[u16]) -> u64 {
     let mut all_flags = [0; ENTRIES_PER_WORD];
     let flags = &mut all_flags[..mine.len()];
     let theirs = &theirs[..mine.len()];
-    // `zip` would not be inlined, and costs a third of a short table.
+    // This loop uses indices because `zip` would not be inlined, which costs a third of the time
+    // for a short table.
     for entry in 0..mine.len() {
+        // `ahead` is 0 unless their counter is higher, so adding it gives the maximum of the two.
         let ahead = theirs[entry].saturating_sub(mine[entry]);
         flags[entry] = u8::from(ahead != 0);
         mine[entry] = mine[entry].wrapping_add(ahead);
     }
-    as_bits(&all_flags)
+    pack_flags(&all_flags)
 }
 
-/// Packs flags that are 0 or 1 into the bits of a word. One by one, that would take five times as
-/// long as the merge.
+/// Sets bit `i` of the result to `flags[i]`: `[1, 0, 1, 1, 0, …]` becomes `0b1101`.
+///
+/// One multiplication packs eight flags. Packing them one by one would take five times as long as
+/// the merge itself.
 #[inline(always)]
-fn as_bits(flags: &[u8; ENTRIES_PER_WORD]) -> u64 {
-    /// A product with this number has the lowest bits of all eight bytes in its highest byte.
+fn pack_flags(flags: &[u8; ENTRIES_PER_WORD]) -> u64 {
+    /// In eight bytes that are read as a `u64`, flag `i` is bit `8 * i`. This factor has the bits
+    /// `56 - 7 * i`, so multiplying copies flag `i` to bit `56 + i`, in the highest byte. All other
+    /// copies land outside that byte, and never on the same bit, so nothing carries.
     const GATHER: u64 = 0x0102_0408_1020_4080;
     let (groups, _) = flags.as_chunks::<8>();
     let mut bytes = [0; 8];
     for group in 0..bytes.len() {
-        [.., bytes[group]] = u64::from_le_bytes(groups[group]).wrapping_mul(GATHER).to_le_bytes();
+        let product = u64::from_le_bytes(groups[group]).wrapping_mul(GATHER);
+        bytes[group] = (product >> 56) as u8;
     }
     u64::from_le_bytes(bytes)
 }

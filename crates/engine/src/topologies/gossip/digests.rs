@@ -1,9 +1,16 @@
-//! Gossip with digests: a digest, a reply with newer entries and a list of wanted entries, and a
-//! delta with those.
+//! Gossip with digests: two members compare their counters, and send each other only the entries
+//! that are newer.
 //!
-//! The payload of a digest is the table of its sender. That of a delta is a table in which entries
-//! that are not sent are zero. A reply has one word per member that says whether its entry is
-//! wanted, followed by such a table.
+//! ```text
+//! n0 has [8 3 5], and n1 has [7 4 5]
+//! n0 ──Digest───────▶ n1    [8 3 5]
+//! n0 ◀──DigestReply── n1    [WANTED INCLUDED SAME] [0 4 0]
+//! n0 ──Delta────────▶ n1    [8 0 0]
+//! ```
+//!
+//! The reply begins with a *mark* for each member, which is the result of the comparison. In the
+//! simulation, every payload is a whole table. Entries that a real system would leave out are zero,
+//! so merging ignores them. The size of a message on the network follows from its [`EntryCount`].
 
 use std::cmp::Ordering;
 
@@ -70,7 +77,8 @@ pub(super) fn send_wanted_entries(
     reply: PayloadId,
 ) {
     let marks = &context.payload(reply)[..counters.members()];
-    // The other member lacks the latest counter of this one, even if that is not in a sample.
+    // In a large cluster, tables only have entries for a sample of the members. If this member is
+    // not among them, no mark asks for its latest counter, but a real system would send it.
     let at_least = usize::from(my_entry(context).is_none());
     let wanted = count_marks(context.followed(), marks, |mark| mark == WANTED).max(at_least);
     if wanted > 0 {

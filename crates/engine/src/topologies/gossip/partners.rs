@@ -1,4 +1,9 @@
 //! The random choice of gossip partners.
+//!
+//! In each round, a member contacts `fanout` random partners. It never draws *excluded* members:
+//! itself, and those that it avoids because they are dead or have left. It may add up to two extra
+//! partners, so that the parts of a split cluster meet again: an excluded member, and a *seed*,
+//! which is one of the first few members.
 
 use smallvec::SmallVec;
 
@@ -46,7 +51,8 @@ impl Partners {
         let others = members - self.excluded.len() as u32;
         draw_distinct(&mut self.selected, fanout.min(others), others, below);
 
-        // These are positions among the members that can be chosen. They become ids here.
+        // The drawn numbers are positions among the members that can be chosen, and become ids
+        // here. If 1 and 2 are excluded, the positions 0, 1, 2 are the members 0, 3, 4.
         let all_excluded = self.excluded.as_slice();
         for partner in self.selected.as_mut_slice() {
             for excluded in all_excluded {
@@ -90,6 +96,8 @@ impl Partners {
             excluded_partner = others.copied().nth(position as usize).map(NodeId);
         }
 
+        // A seed among the partners is enough, unless fewer members are trusted than there are
+        // seeds. Otherwise a seed is contacted by chance, or always if nobody is trusted.
         let other_seeds = seeds - u32::from(me.0 < seeds);
         let has_seed = self.selected.iter().any(|partner| *partner < seeds) && trusted >= seeds;
         let mut seed_partner = None;

@@ -1,5 +1,11 @@
 //! A coordinator. If it is active, it watches the members of its region, and reports to the global
 //! monitors and the standbys. If it is a standby, it remembers these reports for a takeover.
+//!
+//! Suppose that the active coordinator reports "n1 is dead", and then crashes. The standby that
+//! takes over *inherits* this death: n1 stays dead until it sends a heartbeat. The new coordinator
+//! has not heard from any member yet, so its [`Roster`] tracks which of them have sent a heartbeat
+//! or timed out since. Until all have, its reports are marked as incomplete, which tells the
+//! receivers that a member that is not listed may be dead, too.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -325,6 +331,7 @@ impl Roster {
         Roster { contacts: vec![Contact::Unknown; count as usize], silent: count, unknown: count }
     }
 
+    /// Records a heartbeat or the death of a member, unless all members have been heard already.
     #[inline]
     fn record(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
         if !self.contacts.is_empty() {

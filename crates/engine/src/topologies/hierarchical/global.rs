@@ -1,5 +1,16 @@
 //! A global monitor. It learns from coordinators which members are dead, and watches the
 //! coordinators itself.
+//!
+//! News about a member passes three steps:
+//!
+//! - A coordinator sends a single change, or its periodic report of all dead members.
+//!   [`ReportedDeaths`] finds what is new in it.
+//! - The global monitor adopts that as its own opinion, and counts it as its own vote.
+//! - If the quorum is above one, the global monitors exchange their votes, again as single changes
+//!   and periodic lists. The member is declared dead when enough of them agree.
+//!
+//! Reports also serve as the heartbeats of a coordinator. If they stop, the coordinator is
+//! considered dead, and [`SilentRegion`] decides about its members.
 
 use hbsim_base::config::Keyword;
 use hbsim_base::units::Time;

@@ -2,6 +2,17 @@
 //!
 //! Messages can be lost or overtake each other. For each member, the message that was sent last
 //! counts. So a list also replaces verdicts that were lost.
+//!
+//! For example, in the order of arrival:
+//!
+//! ```text
+//! message               sent at   dead afterwards
+//! n1 is dead            5 s       n1
+//! complete list [n2]    4 s       n1, n2    the news about n1 is newer than the list
+//! complete list [n2]    6 s       n2
+//! ```
+//!
+//! An incomplete list only adds deaths, and says nothing about the members that it leaves out.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -82,6 +82,19 @@ impl MemberState {
         *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");
     }
 
+    /// Whether this member follows the leader and agrees with it, so that a further heartbeat would
+    /// only restart its election timeout.
+    #[inline]
+    pub(super) fn is_in_step_with(&self, leader_id: NodeId, leader: &MemberState) -> bool {
+        self.role == ElectionRole::Follower
+            && self.term == leader.term
+            && self.leader == Some(leader_id)
+            && self.has_voted
+            && !self.in_pre_vote
+            && !self.verdicts_stand
+            && self.dead == leader.dead
+    }
+
     /// Moves all timeouts by the time for which the process was paused.
     pub(super) fn postpone_timeouts(&mut self, delay: Span) {
         let times = [
@@ -96,7 +109,9 @@ impl MemberState {
         }
     }
 
-    /// As leader: the latest time since which a majority has replied, including the leader itself.
+    /// As leader: the latest time since which a majority has replied. The leader's own entry is
+    /// `Time::NEVER`, which sorts as the newest. With `[NEVER, 9 s, 7 s, 4 s, 2 s]` and a majority
+    /// of three, the result is 7 s.
     pub(super) fn majority_replied_since(&mut self, majority: usize) -> Time {
         self.sorted_replies.clone_from(&self.last_replies);
         let (_, replied_at, _) =

@@ -47,12 +47,14 @@ impl Store {
         }
 
         match message {
+            // The holder extends its lease.
             Message::Renew | Message::Acquire(_) if self.record.holder == Some(from) => {
                 self.record.written = context.now();
                 if lease.store_watches() {
                     context.heartbeat_received(from, sent);
                 }
             }
+            // Compare-and-swap: nobody has written since the candidate read the record.
             Message::Acquire(seen) if seen == self.record => {
                 return self.hand_over(lease, context, Some(from));
             }

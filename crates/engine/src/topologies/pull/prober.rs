@@ -1,4 +1,9 @@
 //! A node that probes others: which of its probes are open, and when the next ones are due.
+//!
+//! The probed nodes are its *subjects*. A probe is *open* from `send_probe` until a reply ends it
+//! (`complete_probe`), or a timeout or a refused connection does (`fail_probe`). Only the first of
+//! these events counts. For example, a probe at 10 s with a timeout of 1 s fails just after 11 s,
+//! and a reply at 11.2 s cannot complete it any more.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -154,7 +159,6 @@ impl Prober {
     pub(super) fn on_connection(
         &mut self,
         config: &Pull,
-
         context: &mut impl Context<Pull>,
         peer: NodeId,
         event: ConnectionEvent<Message>,
@@ -214,6 +218,7 @@ impl Prober {
         self.probes.get(number).map(Probes::last_sent)
     }
 
+    /// The index of a subject in `probes`.
     #[inline]
     fn number_of(&self, subject: NodeId) -> usize {
         (subject.0 - self.first_subject) as usize

@@ -6,6 +6,10 @@
 //! other.
 //!
 //! The functions return a [`FailoverAction`]. The topology carries it out and sends the messages.
+//!
+//! Standbys wait for different times, so that they do not take over together. Suppose that the
+//! interval is 1 s, the timeout is 3 s, and the last announcement of m0 arrives at 10 s. Then m1
+//! takes over just after 13 s. m2 would do so after 14 s, but hears from m1 first.
 
 use std::ops::Range;
 

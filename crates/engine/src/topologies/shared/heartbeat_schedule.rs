@@ -1,4 +1,16 @@
 //! When a node sends its heartbeats, and how large they are: the keys that all topologies have.
+//!
+//! The *phase* is the time of a node's first heartbeat. Suppose that it is 0.3 s, the interval is 1
+//! s, and a heartbeat is complete when its reply arrives after 0.1 s:
+//!
+//! ```text
+//! fixed rate     0.3 s, 1.3 s, 2.3 s    the interval counts from when the last one was due
+//! fixed delay    0.3 s, 1.4 s, 2.5 s    the interval counts from when the last one was complete
+//! ```
+//!
+//! A topology calls `start` once. For each heartbeat, it calls `repeat_at_fixed_rate` when the
+//! timer expires, and `repeat_after_fixed_delay` when the heartbeat is complete. Each of the two
+//! does nothing in the other mode, so the topology need not know the mode.
 
 use hbsim_base::config::{Keyword, TableReader, default, optional};
 use hbsim_base::units::{MinMax, Span, Time};

@@ -2,6 +2,16 @@
 //!
 //! Either all monitors watch all members, and may need a quorum. Or one monitor is active, and the
 //! others are standbys.
+//!
+//! - With `redundancy = "all"`, `failover` and `failover_state` are `None`. If the quorum is above
+//!   one, monitors exchange votes (see `quorum.rs`), and their timer repeats these votes.
+//! - With `redundancy = "standby"`, both are set, and nobody votes. The timer drives announcements
+//!   and takeovers (see `failover.rs`).
+//!
+//! `Monitors` is the configuration, and `MonitorGroupState` is the state of one monitor. A
+//! topology forwards its events to `start`, `on_timer`, `on_monitor_message` and `on_opinion`. The
+//! first three return a `RoleChange` if the topology may have to react, for example by starting
+//! to probe.
 
 use hbsim_base::config::{Keyword, TableReader, default, keys_of, optional};
 use hbsim_base::units::{Span, Time, counted};
@@ -433,24 +443,26 @@ impl Monitors {
     ) -> Option<RoleChange> {
         let me = context.me();
         let members = context.cluster().all_members();
-        let action = action?;
-        if action == FailoverAction::StepDown {
-            for member in members {
-                context.unwatch(member);
+        let change = match action? {
+            FailoverAction::TakeOver => RoleChange::Activated,
+            FailoverAction::AnnounceActive => RoleChange::Confirmed,
+            FailoverAction::StepDown => {
+                for member in members {
+                    context.unwatch(member);
+                }
+                return Some(RoleChange::Deactivated);
             }
-            return Some(RoleChange::Deactivated);
-        }
+        };
 
         for other in failover_state.others(me) {
             context.send(other, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
         }
-        if action == FailoverAction::AnnounceActive {
-            return Some(RoleChange::Confirmed);
+        if change == RoleChange::Activated {
+            for member in members {
+                context.watch(member);
+            }
         }
-        for member in members {
-            context.watch(member);
-        }
-        Some(RoleChange::Activated)
+        Some(change)
     }
 
     #[inline(never)]

@@ -1,4 +1,9 @@
 //! Which probes of a subject still wait for a reply.
+//!
+//! Probes are identified by the time at which they were sent. Closing one also closes all earlier
+//! ones, so the open probes are a range of times, `open_from..sent_before`. For example, after
+//! probes at 1 s, 2 s and 3 s, the reply to the second leaves only the third open. When the first
+//! one times out later, `close` returns false, and it does not count as missed.
 
 use hbsim_base::units::Time;
 

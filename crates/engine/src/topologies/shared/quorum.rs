@@ -3,6 +3,16 @@
 //! An observer votes as soon as its opinion changes, and repeats its vote every interval. A vote
 //! that is not repeated expires after three intervals. So neither a lost message nor a crashed
 //! voter has a lasting effect.
+//!
+//! Each observer counts the votes for itself. With a quorum of two, the monitor m0 might see:
+//!
+//! ```text
+//! m0 considers n5 dead     votes: m0
+//! m1 votes "n5 is dead"    votes: m0, m1    m0 declares n5 dead
+//! m1 withdraws its vote    votes: m0        m0 declares n5 alive
+//! ```
+//!
+//! If the vote of m1 had merely expired, n5 would have stayed dead: see `VoteChange::Lapsed`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,6 +68,25 @@ struct DeadVote {
     expires: Time,
 }
 
+/// What happens to the vote of one observer about one subject.
+#[derive(Clone, Copy, PartialEq)]
+enum VoteChange {
+    /// The voter considers the subject dead. The vote counts until this time.
+    DeadUntil(Time),
+    /// The voter no longer considers the subject dead.
+    Withdrawn,
+    /// The voter has fallen silent or restarted. That is no sign of life of the subject, so a
+    /// verdict stands as long as this observer considers the subject dead itself.
+    Lapsed,
+}
+
+impl VoteChange {
+    #[inline]
+    fn of(vote: Vote, expires: Time) -> VoteChange {
+        if vote.dead { VoteChange::DeadUntil(expires) } else { VoteChange::Withdrawn }
+    }
+}
+
 /// How long a vote counts. Two repetitions can be lost.
 const VOTE_LIFETIME_INTERVALS: u64 = 3;
 /// How long a withdrawal is remembered.
@@ -103,7 +132,7 @@ impl Quorum {
         voter: NodeId,
         vote: Vote,
     ) {
-        self.record_vote(state, context, voter, Some(Time::NEVER), vote);
+        self.record_vote(state, context, voter, vote.subject, VoteChange::of(vote, Time::NEVER));
     }
 
     /// Counts a vote that the voter will repeat. A late copy of a vote that was withdrawn does not
@@ -137,7 +166,7 @@ impl Quorum {
         } else if state.withdrawn.get(&key).is_some_and(|withdrawn| sent <= *withdrawn) {
             return; // The withdrawal has overtaken this vote.
         }
-        self.record_vote(state, context, voter, Some(expires), vote);
+        self.record_vote(state, context, voter, vote.subject, VoteChange::of(vote, expires));
     }
 
     /// Removes expired votes. Returns the votes of this observer, which must be repeated.
@@ -166,7 +195,7 @@ impl Quorum {
             }
         }
         for (subject, voter) in expired {
-            self.record_vote(state, context, voter, None, Vote { subject, dead: false });
+            self.record_vote(state, context, voter, subject, VoteChange::Lapsed);
         }
 
         self.schedule_refresh(state, context, timer);
@@ -182,40 +211,39 @@ impl Quorum {
     ) {
         let subjects: Vec<NodeId> = state.considered_dead_by(voter).collect();
         for subject in subjects {
-            self.record_vote(state, context, voter, None, Vote { subject, dead: false });
+            self.record_vote(state, context, voter, subject, VoteChange::Lapsed);
         }
     }
 
     /// Stores or removes a vote, and declares the subject dead or alive if that makes or breaks the
     /// quorum.
-    ///
-    /// `expires` is `None` if the vote has lapsed without being withdrawn. That is no sign of life,
-    /// so the verdict then stands as long as this observer considers the subject dead itself.
     #[inline(never)]
     fn record_vote<T: Topology>(
         self,
         state: &mut QuorumState,
         context: &mut impl Context<T>,
         voter: NodeId,
-        expires: Option<Time>,
-        Vote { subject, dead }: Vote,
+        subject: NodeId,
+        change: VoteChange,
     ) {
-        if !dead && !state.subjects.contains_key(&subject) {
-            return;
+        if !matches!(change, VoteChange::DeadUntil(_)) && !state.subjects.contains_key(&subject) {
+            return; // There is no vote to remove.
         }
 
         let index = state.add_subject(subject);
         let votes = &mut state.votes[index];
-        let counts_until = if dead { expires } else { None };
-        match (position_of(votes, voter), counts_until) {
-            (Ok(position), Some(expires)) => votes[position].expires = expires,
-            (Err(position), Some(expires)) => votes.insert(position, DeadVote { voter, expires }),
-            (Ok(position), None) => _ = votes.remove(position),
-            (Err(_), None) => (),
+        match (position_of(votes, voter), change) {
+            (Ok(position), VoteChange::DeadUntil(expires)) => votes[position].expires = expires,
+            (Err(position), VoteChange::DeadUntil(expires)) => {
+                votes.insert(position, DeadVote { voter, expires })
+            }
+            (Ok(position), _) => _ = votes.remove(position),
+            (Err(_), _) => (),
         }
 
         let quorum_reached = votes.len() >= self.size as usize;
-        let verdict_stands = expires.is_none() && position_of(votes, context.me()).is_ok();
+        let verdict_stands =
+            change == VoteChange::Lapsed && position_of(votes, context.me()).is_ok();
         if votes.is_empty() {
             votes.shrink_to_fit();
             state.subjects.remove(&subject);

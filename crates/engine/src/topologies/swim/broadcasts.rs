@@ -1,4 +1,12 @@
 //! The queue of updates that are still to be sent.
+//!
+//! An *update* is news such as "n3 is suspect". A member attaches updates to the messages that it
+//! sends, each update `limit` times. If not all fit into a message, those that were sent least
+//! often go first. With a limit of 2 and room for 2, the updates a, b, c (the newest) leave as `[c,
+//! b]`, `[a, c]`, and a last message with a and b.
+//!
+//! Usually the queue is a short list, and `take_from_queue` is the whole algorithm. A long queue is
+//! converted to a [`Backlog`], which chooses the same updates faster.
 
 mod backlog;
 

@@ -1,8 +1,17 @@
-//! What a member knows about the others.
+//! What a SWIM member knows about the others: a record with the status and the incarnation of each.
+//! An *incarnation* is a version number, which a member raises to refute a suspicion.
 //!
-//! After a partition, thousands of members have thousands of records each, and nine of ten updates
-//! are old news. Reading a record for each would be a cache miss. So one byte for each member sums
-//! up its record, and these bytes fit into the cache.
+//! After a partition, thousands of members have thousands of records each, and nine of ten received
+//! updates change nothing. Reading a record for each would be a cache miss. So each record also has
+//! a *summary* of one byte, and these bytes fit into the cache:
+//!
+//! ```text
+//! summary = 4 × incarnation + stage    stages: alive 0, suspect 1, confirmed suspect 2, dead 3
+//! ```
+//!
+//! An update can only matter if its summary is higher. If a member is known to be alive in
+//! incarnation 2 (summary 8), then "dead in incarnation 1" (7) is outdated, but "dead in
+//! incarnation 2" (11) is not. Every method that changes a record must also update its summary.
 
 use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, Suspicion};
@@ -17,7 +26,7 @@ const MEMBERS_PER_RECORD: u32 = 64;
 #[derive(Clone, Debug)]
 pub(super) struct Records {
     records: NodeMap<MemberRecord>,
-    /// One for each member, or none.
+    /// By member. Empty while there are only few records: see [`MEMBERS_PER_RECORD`].
     summaries: Vec<Summary>,
     members: u32,
 }
@@ -74,6 +83,7 @@ impl Records {
         self.records.iter()
     }
 
+    /// `None` if the caller must read the record instead.
     #[inline]
     fn summary(&self, member: NodeId) -> Option<Summary> {
         self.summaries.get(member.index()).copied().filter(|summary| *summary != Summary::UNKNOWN)

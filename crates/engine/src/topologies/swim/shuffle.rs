@@ -4,6 +4,10 @@
 //! Instead, this is a generalised Feistel cipher with cycle walking (Black and Rogaway, "Ciphers
 //! with Arbitrary Finite Domains", 2002). It encrypts pairs (left, right) with a × b ≥ n, and adds
 //! modulo a and b instead of using exclusive or. Results outside the list are encrypted again.
+//!
+//! For example, 10 items lie on a grid of 3 × 4, where position 7 is the pair (1, 3). Each round
+//! shifts one coordinate by a hash of the other. That can be undone, so no two pairs get the same
+//! result. A result of 10 or 11 is no item, so it is encrypted again ("cycle walking").
 
 use crate::protocol::rng::mix;
 
@@ -44,6 +48,7 @@ impl Shuffle {
     #[inline]
     pub(super) fn item(self, key: u64, position: u32) -> u32 {
         let mut item = position;
+        // This ends, because repeating a permutation leads back to `position` at the latest.
         loop {
             item = self.encipher(key, item);
             if item < self.len {

@@ -2,6 +2,10 @@
 //!
 //! There is no record of a member that is alive with incarnation 0. So memory does not grow with
 //! the size of the cluster as long as nothing happens.
+//!
+//! An *incarnation* is a version number, which a member raises to refute a suspicion. The belief
+//! about a silent member goes from `Alive` through `Suspect` and `Dead` to `Forgotten`. An update
+//! "alive" with a higher incarnation leads back to `Alive`.
 
 use hbsim_base::units::{Span, Time};
 use smallvec::SmallVec;

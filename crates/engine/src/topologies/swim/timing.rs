@@ -1,5 +1,10 @@
 //! How timeouts and intervals depend on the size of the cluster. These are the formulas of
 //! hashicorp/memberlist (`util.go`, `suspicion.go`), with the same integer arithmetic.
+//!
+//! For example, take 100 members, an interval of 1 s, a `mult` of 4 and a `max_mult` of 6. The
+//! minimum timeout of a suspicion is 4 × log₁₀(100) × 1 s = 8 s. With Lifeguard, a suspicion starts
+//! with 6 × 8 s = 48 s. A *confirmation* is the same suspicion from a further member. The first one
+//! shortens the timeout to about 23 s, and the second to the minimum.
 
 use hbsim_base::units::Span;
 
@@ -38,8 +43,8 @@ impl SuspicionTimeoutRange {
         SuspicionTimeoutRange { max: self.min.times(u64::from(max_mult)), confirmations, ..self }
     }
 
-    /// The timeout after so many confirmations: max − (max − min) · ln(C + 1) / ln(K + 1), rounded
-    /// down to a millisecond.
+    /// The timeout after `count` confirmations, rounded down to a millisecond: max − (max − min) ·
+    /// ln(count + 1) / ln(confirmations + 1).
     pub(super) fn after_confirmations(self, count: u32) -> Span {
         let SuspicionTimeoutRange { min, max, confirmations } = self;
         if confirmations == 0 {

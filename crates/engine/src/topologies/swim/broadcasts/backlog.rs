@@ -1,9 +1,22 @@
-//! A long queue of updates, from which a message takes the first ones without sorting the rest.
+//! A priority queue for the thousands of updates that a SWIM member must spread after a partition.
 //!
-//! After a partition, each member has thousands of updates. They stay in the order in which they
-//! were added, divided into *blocks* of 64, so that a bit mask can select any updates of a block.
-//! The updates of a block that were sent equally often form a *group*. Sending updates only moves
-//! their bits from the mask of one group to the mask of the next.
+//! A message takes the updates that were sent least often, and among those the newest. Sorting all
+//! updates for each message would be too slow, so an update never moves once it is stored. The list
+//! of updates is divided into *blocks* of 64, and a `u64` *mask* selects updates of one block. The
+//! updates of a block that were sent equally often form a *group*, and only groups are sorted.
+//!
+//! For example, with the updates a, b and c in bits 0, 1 and 2, a `limit` of two transmissions, and
+//! room for two updates in a message:
+//!
+//! ```text
+//!                     group "never sent"   group "sent once"   waiting
+//! add a, b, c         111                                      111
+//! message with c, b   001                  110                 111
+//! message with a, c                        011                 011      c has reached the limit
+//! ```
+//!
+//! When a newer update about the same member replaces an update, only its bit in `waiting` is
+//! cleared. So the mask of a group must always be read through [`Backlog::waiting_in`].
 
 use std::cmp::Reverse;
 use std::num::NonZeroU32;
@@ -23,25 +36,26 @@ const STORED_PER_WAITING: usize = 16;
 pub(super) struct Backlog {
     /// How often an update is sent.
     pub limit: u32,
-    /// All that were added, the newest last.
+    /// All updates that were ever added, the newest last.
     updates: Vec<Update>,
     /// For each block, a mask of the updates that were neither replaced nor sent often enough.
     waiting: Vec<u64>,
     /// The number of bits that are set in `waiting`.
     len: usize,
-    /// Each group with the mask of its updates, some of which may have been replaced since. Sorted:
-    /// the last group is sent first.
-    groups: Vec<(Group, u64)>,
-    /// For each member, the position of its newest update in `updates`, plus one. Without a zero,
-    /// the map needs half the memory.
-    ends: NodeMap<NonZeroU32>,
+    /// Sorted by priority, so the last group is sent first.
+    groups: Vec<Group>,
+    /// For each member, the position of its newest update in `updates`, counted from 1. The map
+    /// needs half the memory if its values cannot be zero.
+    newest_by_member: NodeMap<NonZeroU32>,
 }
 
-/// The updates of one block that were sent equally often. The highest group is sent first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The updates of one block that were sent equally often.
+#[derive(Clone, Copy, Debug)]
 struct Group {
-    transmits: Reverse<u32>,
+    transmits: u32,
     block: u32,
+    /// Which updates of the block belong to the group. Some may have been replaced since.
+    mask: u64,
 }
 
 impl Backlog {
@@ -59,6 +73,8 @@ impl Backlog {
         self.len
     }
 
+    /// Whether most of the memory holds updates that are no longer sent. `updates` never shrinks,
+    /// so the owner should then replace this backlog.
     pub(super) fn is_mostly_empty(&self) -> bool {
         self.updates.len() > STORED_PER_WAITING * self.len
     }
@@ -66,9 +82,9 @@ impl Backlog {
     /// Adds an update that was sent `transmits` times. It replaces any other about its member.
     pub(super) fn add(&mut self, update: Update, transmits: u32) {
         let position = self.updates.len();
-        let end = NonZeroU32::MIN.saturating_add(position as u32);
-        if let Some(older_end) = self.ends.insert(update.member, end) {
-            let older = older_end.get() as usize - 1;
+        let counted_from_one = NonZeroU32::MIN.saturating_add(position as u32);
+        if let Some(replaced) = self.newest_by_member.insert(update.member, counted_from_one) {
+            let older = replaced.get() as usize - 1;
             self.remove(older / BLOCK_LEN, 1 << (older % BLOCK_LEN));
         }
 
@@ -78,51 +94,61 @@ impl Backlog {
         self.waiting.resize(block + 1, 0);
         self.waiting[block] |= bit;
         self.len += 1;
-        self.add_to_group(Group { transmits: Reverse(transmits), block: block as u32 }, bit);
+        self.insert_group(Group { transmits, block: block as u32, mask: bit });
     }
 
-    fn add_to_group(&mut self, group: Group, bits: u64) {
-        // The group is nearly always close to the end, so the search starts there.
-        match self.groups.iter().rposition(|(other, _)| *other <= group) {
-            Some(position) if self.groups[position].0 == group => self.groups[position].1 |= bits,
-            Some(position) => self.groups.insert(position + 1, (group, bits)),
-            None => self.groups.insert(0, (group, bits)),
+    /// Inserts a group in the order of priority, or merges it with a group of the same priority.
+    fn insert_group(&mut self, group: Group) {
+        // Its place is nearly always close to the end, so the search starts there.
+        match self.groups.iter().rposition(|other| other.priority() <= group.priority()) {
+            Some(position) if self.groups[position].priority() == group.priority() => {
+                self.groups[position].mask |= group.mask
+            }
+            Some(position) => self.groups.insert(position + 1, group),
+            None => self.groups.insert(0, group),
         }
     }
 
-    fn remove(&mut self, block: usize, bits: u64) {
-        self.len -= (self.waiting[block] & bits).count_ones() as usize;
-        self.waiting[block] &= !bits;
+    /// Stops sending these updates of a block. Some of them may have been removed before.
+    fn remove(&mut self, block: usize, mask: u64) {
+        self.len -= (self.waiting[block] & mask).count_ones() as usize;
+        self.waiting[block] &= !mask;
     }
 
-    /// Fills `taken` with the updates for one message.
+    /// The mask of a group, without the updates that were replaced.
+    fn waiting_in(&self, group: Group) -> u64 {
+        group.mask & self.waiting[group.block()]
+    }
+
+    /// Fills `taken` with up to `room` updates for one message.
     pub(super) fn take_updates(&mut self, room: usize, taken: &mut Updates) {
-        // Sent updates only move to their next group at the end, so that none is taken twice.
-        let mut sent = SmallVec::<[(Group, u64); USUAL_UPDATES]>::new();
+        let mut sent = SmallVec::<[Group; USUAL_UPDATES]>::new();
         while taken.len() < room
-            && let Some((group, in_group)) = self.groups.pop()
+            && let Some(group) = self.groups.pop()
         {
-            let waiting = in_group & self.waiting[group.block()];
-            let mut taken_bits = 0;
-            for position in newest_first(waiting).take(room - taken.len()) {
-                taken.push(self.updates[group.block() * BLOCK_LEN + position]);
-                taken_bits |= 1 << position;
+            let waiting = self.waiting_in(group);
+            let mut taken_mask = 0;
+            for bit in newest_first(waiting).take(room - taken.len()) {
+                taken.push(self.updates[group.block() * BLOCK_LEN + bit]);
+                taken_mask |= 1 << bit;
             }
-            if waiting != taken_bits {
+
+            if waiting != taken_mask {
                 // The message is full, and the rest stays in its group.
-                self.groups.push((group, waiting ^ taken_bits));
+                self.groups.push(Group { mask: waiting & !taken_mask, ..group });
             }
-            if taken_bits != 0 {
-                sent.push((group, taken_bits));
+            if taken_mask != 0 {
+                sent.push(Group { mask: taken_mask, ..group });
             }
         }
 
-        for &(group, bits) in &sent {
-            let transmits = group.transmits.0 + 1;
+        // The sent updates are only queued again now, so that no message has an update twice.
+        for &group in &sent {
+            let transmits = group.transmits + 1;
             if transmits >= self.limit {
-                self.remove(group.block(), bits);
+                self.remove(group.block(), group.mask);
             } else {
-                self.add_to_group(Group { transmits: Reverse(transmits), ..group }, bits);
+                self.insert_group(Group { transmits, ..group });
             }
         }
     }
@@ -130,12 +156,15 @@ impl Backlog {
     /// The updates that wait, in any order.
     pub(super) fn broadcasts(&self) -> Vec<Broadcast> {
         let mut broadcasts = Vec::with_capacity(self.len);
-        for (group, bits) in &self.groups {
-            for position in newest_first(bits & self.waiting[group.block()]) {
-                let number = group.block() * BLOCK_LEN + position;
-                let update = self.updates[number];
-                let transmits = group.transmits.0;
-                broadcasts.push(Broadcast { update, transmits, number: number as u32 });
+        for &group in &self.groups {
+            for bit in newest_first(self.waiting_in(group)) {
+                let position = group.block() * BLOCK_LEN + bit;
+                let update = self.updates[position];
+                broadcasts.push(Broadcast {
+                    update,
+                    transmits: group.transmits,
+                    number: position as u32,
+                });
             }
         }
         broadcasts
@@ -143,6 +172,11 @@ impl Backlog {
 }
 
 impl Group {
+    /// Fewer transmissions give a higher priority. In a tie, the newer block wins.
+    fn priority(self) -> (Reverse<u32>, u32) {
+        (Reverse(self.transmits), self.block)
+    }
+
     fn block(self) -> usize {
         self.block as usize
     }
