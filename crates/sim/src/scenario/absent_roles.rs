@@ -1,4 +1,4 @@
-//! The faults of a scenario that has got another topology.
+//! Adapts the faults of a scenario after its topology was changed.
 //!
 //! A crash of the monitor hits the global monitor of a hierarchy, but means nothing in gossip. So
 //! faults lose the nodes that the topology lacks. A fault that has none left becomes
@@ -10,7 +10,7 @@ use hbsim_engine::protocol::Cluster;
 
 use super::Scenario;
 
-/// The keys of a fault that name nodes.
+/// The keys of a fault that hold *selectors*: texts that name nodes, such as `"n1"` or `"leader"`.
 const SELECTOR_KEYS: [&str; 5] = ["nodes", "isolate", "groups", "links.from", "links.to"];
 
 /// What faults can name.
@@ -95,8 +95,12 @@ impl AvailableTargets {
                 ValueKind::Text(fitted)
             }
             ValueKind::List(items) if !items.is_empty() => {
-                let rest = items.iter().filter_map(|item| self.fit_selectors(item, absent));
-                let rest = Vec::from_iter(rest);
+                let mut rest = Vec::new();
+                for item in items {
+                    if let Some(fitted) = self.fit_selectors(item, absent) {
+                        rest.push(fitted);
+                    }
+                }
                 if rest.is_empty() {
                     return None;
                 }

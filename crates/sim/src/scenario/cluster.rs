@@ -1,4 +1,8 @@
 //! The `[cluster]` table: the machines, and where they are. It holds for every topology.
+//!
+//! Machines have consecutive numbers, so a set of them is a range. For example,
+//! `regions = { eu = 100, us = 200 }` gives eu the members `0..100` and us `100..300`. The topology
+//! may add machines in other roles, such as monitors.
 
 use std::ops::Range;
 
@@ -11,45 +15,62 @@ use hbsim_engine::topologies::{NodePart, TopologyReadContext};
 use super::regions;
 use super::regions::{RegionNames, Regions};
 
+// `table!` declares the struct together with its reader. A field has one of three forms:
+//
+//     name: Type = rules             a key of the file, such as `default(false)`
+//     name: Type = rules => value    a key that is converted; in `value`, `name` is what was read
+//     name: Type => value            no key, but a field that starts with this value
+//
+// `such_as`, `or` and `misnamed` are for messages and the reference. They give an example, say what
+// holds without the key, and name a wrong spelling that users may try.
 hbsim_base::table! {
     /// The nodes.
     pub struct ClusterConfig {
         /// The number of nodes. They are named `n0`, `n1` and so on.
         nodes: Option<u32> = optional().at_least(1).such_as("1000"),
+
         /// The number of nodes in each region.
         #[serde(serialize_with = "regions::serialize_regions",
             skip_serializing_if = "Vec::is_empty")]
         pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1)
             .such_as("{ eu = 100, us = 200 }")
             => regions.map_or(Vec::new(), |regions| regions.0),
+
         /// The regions of the monitors, global monitors or stores. They are taken in turn.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         monitors_in: Vec<String> = optional::<RegionNames>().needs("regions")
             .or("all regions, as they are written").misnamed("monitor_region")
             => monitors_in.map_or(Vec::new(), |names| names.0),
+
         /// Whether the nodes and their monitors run on the same machine. They then share its
         /// faults, and the network of the conditions does not affect them.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         pub(crate) one_host: bool = default(false),
+
         /// How long the application of a node needs after a join or a restart until it works. Its
         /// process runs already.
         #[serde(skip_serializing_if = "Span::is_zero")]
         pub startup: Span = default(Span::ZERO),
+
         /// Which part of a node sends heartbeats and answers probes. If the application does, a
         /// stall or a hang stops them.
         pub(crate) heartbeats_by: NodePart = default(NodePart::Process),
+
         /// How fast each machine processes messages.
         pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
+
         /// The members that share their coordinators. Only a hierarchy has any.
+        // `Protocol::read` fills this in, once it has read the topology.
         #[serde(skip)]
         pub groups: Vec<(String, Range<u32>)> => Vec::new(),
     }
     one_of [nodes] or [regions];
-    check ClusterConfig::check;
+    check ClusterConfig::complete_monitor_regions;
 }
 
 impl ClusterConfig {
-    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+    /// Reports unknown regions in `monitors_in`, and fills in all regions if it names none.
+    fn complete_monitor_regions<C>(&mut self, table: &TableReader<'_>, _: &C) {
         let regions = table.keys_in("regions");
         for unknown in self.monitors_in.iter().filter(|name| !regions.contains(name)) {
             let reason = format!("there is no region `{}`", printable(unknown));
@@ -60,14 +81,19 @@ impl ClusterConfig {
         }
     }
 
-    /// The regions with their machines of all roles.
-    pub(super) fn place(&self, cluster: Cluster) -> Vec<Region> {
-        let mut placed = Vec::new();
-        for (number, (name, members)) in (0..).zip(&self.regions) {
-            let count = self.coordinators_per_group(cluster);
-            let first = cluster.range(NodeRole::Coordinator).start + number * count;
-            let mut machines = vec![members.clone(), first..first + count];
+    /// The regions with their machines of all roles. `cluster` says which numbers each role has.
+    pub(super) fn machines_by_region(&self, cluster: Cluster) -> Vec<Region> {
+        let coordinators_per_region = self.coordinators_per_group(cluster);
+        let mut next_coordinator = cluster.range(NodeRole::Coordinator).start;
 
+        let mut regions = Vec::new();
+        for (name, members) in &self.regions {
+            // In a hierarchy, each region gets the next block of coordinators.
+            let coordinators = next_coordinator..next_coordinator + coordinators_per_region;
+            next_coordinator = coordinators.end;
+            let mut machines = vec![members.clone(), coordinators];
+
+            // Monitors are dealt out in turn: with `["eu", "us"]`, three go to eu, us and eu.
             let monitors = cluster.range(NodeRole::Monitor).chain(cluster.range(NodeRole::Global));
             for (monitor, region) in monitors.zip(self.monitors_in.iter().cycle()) {
                 if region == name {
@@ -76,9 +102,9 @@ impl ClusterConfig {
             }
 
             machines.retain(|range| !range.is_empty());
-            placed.push(Region { name: name.clone(), machines });
+            regions.push(Region { name: name.clone(), machines });
         }
-        placed
+        regions
     }
 
     /// The number of members.
@@ -90,6 +116,7 @@ impl ClusterConfig {
         cluster.coordinators / self.groups.len().max(1) as u32
     }
 
+    /// What the reader of `[topology]` needs to know about this table.
     pub(super) fn for_topology(&self) -> TopologyReadContext<'_> {
         TopologyReadContext {
             regions: &self.regions,

@@ -48,6 +48,7 @@ fn is_duration(table: &str, name: &str) -> bool {
 /// Replaces each formula by its result.
 pub(super) fn resolve(mut document: Cow<'_, Document>) -> Result<Cow<'_, Document>, Error> {
     // A formula can use the result of another, so errors only count in a round without progress.
+    // A round with progress replaces at least one formula, so the loop ends.
     loop {
         let unresolved = keys_with_formulas(&document);
         if unresolved.is_empty() {
@@ -88,10 +89,11 @@ pub(super) fn resolve(mut document: Cow<'_, Document>) -> Result<Cow<'_, Documen
 /// The result of a formula, which is a duration.
 fn evaluate(value: &Value, document: &Document) -> Result<FormulaValue, FormulaError> {
     let ValueKind::Text(text) = &value.kind else { unreachable!("a formula is a text") };
-    // The parser gives advice for conditions.
+    // The parser's help is about conditions, and would mislead here.
     let mut formula =
         Formula::parse(value, text).map_err(|error| FormulaError { help: None, ..error })?;
 
+    // Expand short names such as `interval`, and make sure that each key has a value by now.
     for path in &mut formula.paths {
         let name = path.steps.join(".");
         let key = main_key(&name).unwrap_or(&name);

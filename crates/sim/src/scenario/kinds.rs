@@ -1,14 +1,23 @@
 //! Changes the kind of the topology or of the detector, in the same way for every command.
 //!
-//! A file describes its own kinds. Its keys stay if the readers of the new kinds accept them, and
-//! are dropped otherwise. So a new topology or detector needs no code here.
+//! Suppose that a file has a centralized topology with 3 monitors, an interval of 2 s, and a
+//! detector that counts 6 misses. `--set topology=swim` alone would make it invalid, because SWIM
+//! has no monitors and counts no misses. So [`change_kinds`] adapts the other keys:
 //!
-//! A key is *given* if an option or a sweep has set it, and a *misfit* if a reader refuses it.
+//! - It *drops* `topology.monitors` and `detector.misses`. It finds such *misfits* by reading the
+//!   scenario and looking at which keys are refused, so it needs no list of them.
+//! - It *chooses* `detector.kind=timeout` and `detector.timeout=12s`, so that the cluster waits as
+//!   long as before. These rules go by the names of keys. If a new kind needs a value for another
+//!   key, add a rule to `complete_topology` or `complete_detector`.
+//!
+//! A key is *given* if it comes from an option or a sweep. The user has asked for such a key, so it
+//! is only dropped under the rule of [`GivenMisfits`].
 
 use std::sync::LazyLock;
 
 use hbsim_base::config::{
-    Assignment, DefaultValue, Document, InputFiles, Table, TableDeclaration, ValueKind,
+    Assignment, DefaultValue, Document, InputFiles, KeyDeclaration, Table, TableDeclaration,
+    ValueKind,
 };
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;
@@ -25,13 +34,14 @@ pub const DETECTOR_KIND: &str = "detector.kind";
 pub(super) const TIMEOUT_KEY: &str = "detector.timeout";
 
 /// The tables with keys that can depend on a kind. An error in one can cause false errors in the
-/// later ones. Nodes never change.
+/// later ones, so misfits are dropped in this order.
 const DEPENDENT_TABLES: [&str; 5] = ["topology", "detector", "verdict", "network", "clients"];
 
-/// With another kind, a preset no longer is its real system.
-const OF_REAL_SYSTEM: [&str; 4] = ["parameters", "rules", "not_simulated", "evidence"];
+/// The keys with which a preset describes a real system. They no longer hold with another kind.
+const REAL_SYSTEM_KEYS: [&str; 4] = ["parameters", "rules", "not_simulated", "evidence"];
 
-/// Both keys count the machines that decide for the cluster.
+/// Pairs of an old key and the new key that takes its value. Both count the machines that decide
+/// for the cluster.
 const MONITOR_COUNTS: [[&str; 2]; 2] = [["monitors", "globals"], ["globals", "monitors"]];
 
 /// Several topologies have this key, but their entries hold different things.
@@ -71,14 +81,51 @@ pub struct KindChange {
     pub(crate) chosen: Vec<Assignment>,
 }
 
-/// A document after options or a sweep have set its kinds.
+/// The inputs of a change. They stay as they are: all edits go to a [`KindChange`].
 struct Request<'a> {
-    document: &'a Document,
-    /// The document as it is written, without options.
+    /// The file alone. It has the old kinds.
     written: &'a Document,
+    /// The file with the given keys. It has the new kinds.
+    requested: &'a Document,
     files: &'a InputFiles,
-    /// The scenario with the kinds of the file. A file with a sweep may be too incomplete for that.
-    original: Option<&'a Scenario>,
+    /// `None` if the file is no valid scenario by itself, as can happen in a file with a sweep.
+    old: Option<&'a OldSettings>,
+}
+
+/// What the new kinds need to know in order to behave like the old ones.
+struct OldSettings {
+    topology_kind: String,
+    /// False if the topology detects failures itself, as SWIM does.
+    has_detector: bool,
+    interval: Span,
+    timeout: Span,
+}
+
+impl OldSettings {
+    fn of(scenario: Scenario) -> OldSettings {
+        let interval = scenario.heartbeat_timing().interval;
+        // The wait for a confirmation has a key of its own.
+        let confirmation =
+            scenario.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+        let timeout = rounded_up(Span::from_seconds(scenario.time_scale().timeout - confirmation));
+        OldSettings {
+            topology_kind: scenario.topology.kind().to_owned(),
+            has_detector: !scenario.detector.is_disabled(),
+            interval,
+            timeout: timeout.max(interval),
+        }
+    }
+}
+
+/// What happens to a given key that the new kinds refuse.
+#[derive(Clone, Copy)]
+enum GivenMisfits<'a> {
+    /// With `--set fanout=2 --sweep topology=gossip,pull`, the key is meant for gossip, so pull
+    /// drops it. A key that none of the tried kinds uses stays, and so becomes an error.
+    DropIfUsedBy(&'a TriedKinds),
+    /// For the dry runs that find out whether another kind uses a key. Under this rule, a dry run
+    /// never starts a further one.
+    Drop,
 }
 
 /// Makes the keys of a document fit the kinds that it was given. What cannot fit stays, and is
@@ -96,15 +143,9 @@ pub fn change_kinds(
 
     let mut written = document.as_written();
     written.remove("sweep");
-    let original = with_original_kinds(&document, &written, files)?;
-    let request =
-        Request { document: &document, written: &written, files, original: original.as_ref() };
-
-    // A key that an option has set is only dropped if another of the tried kinds uses it.
-    let is_swept = |path: &str| {
-        tried.swept.iter().any(|swept| is_within(swept, path) || is_within(path, swept))
-    };
-    let mut change = request.fit(&|given| !is_swept(given) && request.fits_any(given, tried))?;
+    let old = read_with_old_kinds(&document, &written, files)?.map(OldSettings::of);
+    let request = Request { written: &written, requested: &document, files, old: old.as_ref() };
+    let mut change = request.fit(GivenMisfits::DropIfUsedBy(tried))?;
 
     // Tell the user what was changed.
     let is_about_topology = request.changes(TOPOLOGY_KIND) || !document.is_given(DETECTOR_KIND);
@@ -137,9 +178,11 @@ fn needs_timeout_detector(document: &Document) -> bool {
         && document.text_at(DETECTOR_KIND).is_some_and(lacks_timeout)
 }
 
-/// The scenario with all changes that fit the kinds of the file. It is an error if the file has a
-/// key that does not fit them.
-fn with_original_kinds(
+/// Reads the scenario with the kinds of the file, and with the given keys that fit those kinds.
+///
+/// It is an error if a key of the file does not fit the file's own kinds, because dropping that key
+/// would hide a mistake. The result is `None` if the scenario is invalid for another reason.
+fn read_with_old_kinds(
     document: &Document,
     written: &Document,
     files: &InputFiles,
@@ -150,7 +193,9 @@ fn with_original_kinds(
             set(&mut original, path, ValueKind::Text(kind.to_owned()));
         }
     }
-    while let Some(given) = first_misfit(&original, files, &|path| document.is_given(path)) {
+    while let Some(given) =
+        misfits(&original, files).into_iter().find(|path| document.is_given(path))
+    {
         original.remove(&given);
     }
 
@@ -159,7 +204,8 @@ fn with_original_kinds(
         Err(error) => error,
     };
     match Scenario::read(written, files.clone()) {
-        // The changes need the new kinds, as a fault of a new role does.
+        // The given keys only work with the new kinds, such as a crash of a coordinator. So use the
+        // file alone.
         Ok(scenario) => Ok(Some(scenario)),
         Err(of_file) => {
             // Only what is refused with and without the options is a mistake in the file.
@@ -174,23 +220,19 @@ fn with_original_kinds(
     }
 }
 
-/// The first key that a reader refuses and that may be dropped.
-fn first_misfit(
-    document: &Document,
-    files: &InputFiles,
-    may_drop: &dyn Fn(&str) -> bool,
-) -> Option<String> {
-    let error = Scenario::read(document, files.clone()).err()?;
+/// The paths of the keys that are refused when the document is read, except for `topology.kind`.
+fn misfits(document: &Document, files: &InputFiles) -> Vec<String> {
+    let mut paths = Vec::new();
+    let Err(error) = Scenario::read(document, files.clone()) else { return paths };
     for table in DEPENDENT_TABLES {
         for path in error.misfits().map(|misfit| misfit.path.as_str()) {
             let is_in_table = path.rsplit_once('.').is_some_and(|(parent, _)| parent == table);
-            if is_in_table && path != TOPOLOGY_KIND && document.at(path).is_some() && may_drop(path)
-            {
-                return Some(path.to_owned());
+            if is_in_table && path != TOPOLOGY_KIND && document.at(path).is_some() {
+                paths.push(path.to_owned());
             }
         }
     }
-    None
+    paths
 }
 
 /// Whether the topology takes no `[detector]` at all, as a protocol of the user's own may do.
@@ -208,46 +250,49 @@ fn set(document: &mut Document, path: &str, value: impl ToString) {
 impl Request<'_> {
     /// Whether this key names another kind than in the file.
     fn changes(&self, kind: &str) -> bool {
-        self.document.text_at(kind) != self.written.text_at(kind)
+        self.requested.text_at(kind) != self.written.text_at(kind)
     }
 
-    /// Drops and chooses keys until they fit the kinds. `may_drop_given` decides about the keys
-    /// that an option or a sweep has set.
-    fn fit(&self, may_drop_given: &dyn Fn(&str) -> bool) -> Result<KindChange, Error> {
-        let mut change = KindChange::of(self.document.clone());
-        // An option that replaces a whole table says all that the user wants there.
-        let has_new_detector = self.changes(DETECTOR_KIND) && !self.document.is_given("detector")
-            || needs_timeout_detector(self.document);
-        if self.changes(TOPOLOGY_KIND) || has_new_detector {
-            change.document = parameters::resolve(self.document)?.into_owned();
+    /// Whether the file's detector keys were written for another kind of detector.
+    fn has_new_detector(&self) -> bool {
+        // An option that replaces the whole table leaves none of the file's keys.
+        let keeps_table = !self.requested.is_given("detector");
+        (self.changes(DETECTOR_KIND) && keeps_table) || needs_timeout_detector(self.requested)
+    }
+
+    /// Drops and chooses keys until they fit the new kinds.
+    fn fit(&self, rule: GivenMisfits<'_>) -> Result<KindChange, Error> {
+        let mut change = KindChange::of(self.requested.clone());
+
+        // A preset becomes an ordinary scenario: its parameters are turned into keys.
+        if self.changes(TOPOLOGY_KIND) || self.has_new_detector() {
+            change.document = parameters::resolve(self.requested)?.into_owned();
             let mut was_real_system = false;
-            for key in OF_REAL_SYSTEM {
+            for key in REAL_SYSTEM_KEYS {
                 was_real_system |= change.document.remove(key).is_some();
             }
             if was_real_system {
                 change.dropped.push("the names and rules of the real system".to_owned());
             }
         }
-        if self.changes(TOPOLOGY_KIND) && !self.document.is_given("topology") {
+
+        // An option that replaces the whole table says all that the user wants there.
+        if self.changes(TOPOLOGY_KIND) && !self.requested.is_given("topology") {
             self.complete_topology(&mut change);
         }
-        if needs_timeout_detector(self.document) {
+        if needs_timeout_detector(self.requested) {
             change.choose(DETECTOR_KIND, "timeout");
         }
 
-        // Read the scenario again and again, each time without one more key that was refused.
+        // Repair one misfit at a time, because the others may only follow from it. The loop ends,
+        // because each pass drops or chooses a key, and never drops a key that was chosen.
         loop {
+            // The previous pass may have replaced the detector.
             self.complete_detector(&mut change);
-            let may_drop = |path: &str| {
-                if change.has_chosen(path) {
-                    return false;
-                }
-                if self.document.is_given(path) {
-                    return path != DETECTOR_KIND && may_drop_given(path);
-                }
-                self.changes(TOPOLOGY_KIND) || (has_new_detector && path.starts_with("detector."))
-            };
-            match first_misfit(&change.document, self.files, &may_drop) {
+            let misfit = misfits(&change.document, self.files)
+                .into_iter()
+                .find(|path| !change.has_chosen(path) && self.may_drop(path, rule));
+            match misfit {
                 // Every topology takes a plain timeout.
                 Some(path) if path == DETECTOR_KIND => change.choose(&path, "timeout"),
                 Some(path) => change.drop_key(&path),
@@ -262,10 +307,33 @@ impl Request<'_> {
         Ok(change)
     }
 
-    /// Whether a key stays with one of the kinds that are tried.
-    fn fits_any(&self, path: &str, tried: &TriedKinds) -> bool {
+    /// Whether a misfit may be dropped. If not, the user gets an error about it later.
+    fn may_drop(&self, path: &str, rule: GivenMisfits<'_>) -> bool {
+        if !self.requested.is_given(path) {
+            // A new topology can affect every table of the file, a new detector only its own.
+            return self.changes(TOPOLOGY_KIND)
+                || (self.has_new_detector() && path.starts_with("detector."));
+        }
+        if path == DETECTOR_KIND {
+            // A detector that the user has asked for is never replaced.
+            return false;
+        }
+        match rule {
+            GivenMisfits::Drop => true,
+            GivenMisfits::DropIfUsedBy(tried) => {
+                let is_swept = tried
+                    .swept
+                    .iter()
+                    .any(|swept| is_within(swept, path) || is_within(path, swept));
+                !is_swept && self.is_used_by_any(path, tried)
+            }
+        }
+    }
+
+    /// Whether a dry run with one of the tried kinds gives a valid scenario that still has the key.
+    fn is_used_by_any(&self, path: &str, tried: &TriedKinds) -> bool {
         // One document for each combination of a topology and a detector.
-        let mut documents = vec![self.document.clone()];
+        let mut documents = vec![self.requested.clone()];
         for (key, kinds) in [(TOPOLOGY_KIND, &tried.topologies), (DETECTOR_KIND, &tried.detectors)]
         {
             for mut document in documents.clone() {
@@ -276,32 +344,23 @@ impl Request<'_> {
             }
         }
 
-        documents.iter().any(|document| {
-            let Ok(KindChange { mut document, .. }) = Request { document, ..*self }.fit(&|_| true)
-            else {
-                return false;
-            };
+        for requested in &documents {
+            let dry_run = Request { requested, ..*self }.fit(GivenMisfits::Drop);
+            let Ok(KindChange { mut document, .. }) = dry_run else { continue };
             leave_out_absent_roles(&mut document, self.files);
-            document.at(path).is_some() && Scenario::read(&document, self.files.clone()).is_ok()
-        })
-    }
-
-    /// The interval and the timeout that the new kinds should have.
-    fn timing(&self) -> Option<(Span, Span)> {
-        let original = self.original?;
-        let interval = original.heartbeat_timing().interval;
-        // The wait for a confirmation has a key of its own.
-        let confirmation =
-            original.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
-        let timeout = rounded_up(Span::from_seconds(original.time_scale().timeout - confirmation));
-        Some((interval, timeout.max(interval)))
+            if document.at(path).is_some() && Scenario::read(&document, self.files.clone()).is_ok()
+            {
+                return true;
+            }
+        }
+        false
     }
 
     fn given_timeout(&self) -> Option<Span> {
-        if !self.document.is_given(TIMEOUT_KEY) {
+        if !self.requested.is_given(TIMEOUT_KEY) {
             return None;
         }
-        self.document.text_at(TIMEOUT_KEY)?.parse().ok()
+        self.requested.text_at(TIMEOUT_KEY)?.parse().ok()
     }
 
     /// Carries the number of monitors and the timing of the file over to the new topology.
@@ -311,7 +370,7 @@ impl Request<'_> {
             TOPOLOGIES.keys_of_kind(kind).iter().any(|key| key.name == name)
         };
         for [old, new] in MONITOR_COUNTS {
-            if has_key(self.document, new)
+            if has_key(self.requested, new)
                 && has_key(self.written, old)
                 && let Some(entry) = change.document.remove(&format!("topology.{old}"))
             {
@@ -319,14 +378,15 @@ impl Request<'_> {
             }
         }
 
-        if !self.document.is_given(ENTRY_BYTES) {
+        if !self.requested.is_given(ENTRY_BYTES) {
             change.drop_key(ENTRY_BYTES);
         }
 
-        // The defaults of an election are much shorter than those of all other topologies.
-        let Some((interval, timeout)) = self.timing() else { return };
+        // The defaults of an election are much shorter than those of all other topologies. So a
+        // change to or from an election must state the old times.
+        let Some(&OldSettings { interval, timeout, .. }) = self.old else { return };
         let had_election = has_key(self.written, "election_timeout");
-        let has_election = has_key(self.document, "election_timeout");
+        let has_election = has_key(self.requested, "election_timeout");
         if had_election || has_election {
             change.choose_if_missing("topology.interval", interval);
         }
@@ -341,42 +401,40 @@ impl Request<'_> {
         }
     }
 
-    /// Gives the new detector the keys with which it waits about as long as the old one.
+    /// Gives the new detector the keys with which it waits about as long as the old one. A timeout
+    /// of 12 s at an interval of 2 s becomes `timeout = "12s"`, `misses = 6` or `margin = "10s"`.
     fn complete_detector(&self, change: &mut KindChange) {
-        let Some(original) = self.original else { return };
-        let Some((interval, timeout)) = self.timing() else { return };
-        if original.detector.is_disabled()
-            && self.document.text_at(TOPOLOGY_KIND) != Some(original.topology.kind())
-        {
+        let Some(old) = self.old else { return };
+        let OldSettings { interval, timeout, .. } = *old;
+
+        // The old topology needed no detector, but the new one may.
+        if !old.has_detector && self.requested.text_at(TOPOLOGY_KIND) != Some(&old.topology_kind) {
             change.choose_if_missing(DETECTOR_KIND, "timeout");
         }
-        let [old, new] = [self.written, &change.document]
-            .map(|document| document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned());
 
-        if old == new && change.dropped.is_empty() {
+        let old_kind = self.written.text_at(DETECTOR_KIND).unwrap_or_default();
+        let new_kind = change.document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned();
+        let is_new_kind = old_kind != new_kind;
+        if !is_new_kind && change.dropped.is_empty() {
+            // If a key is missing, this change is not the cause, and must not hide the error.
             return;
         }
 
-        for key in DETECTORS.keys_of_kind(&new) {
+        for key in DETECTORS.keys_of_kind(&new_kind) {
             let path = format!("detector.{}", key.name);
-            // The same name can have another meaning: a window counts heartbeats or seconds, and a
-            // timeout starts with the last heartbeat or with the first probe that has no reply.
-            let has_other_type = DETECTORS.keys_of_kind(&old).iter().any(|other| {
-                other.name == key.name && other.value_type.to_string() != key.value_type.to_string()
-            });
-            if old != new
-                && (has_other_type || old == "unanswered")
-                && !self.document.is_given(&path)
-                && !change.has_chosen(&path)
-            {
+            let is_from_file = !self.requested.is_given(&path) && !change.has_chosen(&path);
+            if is_new_kind && is_from_file && had_other_meaning(key, old_kind) {
                 change.drop_key(&path);
             }
 
             match (key.name, &key.default) {
                 ("timeout", DefaultValue::Required) => change.choose_if_missing(&path, timeout),
-                ("misses", _) if old != new && !self.document.is_given("detector") => {
+                // The default of `misses` would not keep the old timeout. It only applies if an
+                // option has replaced the whole table.
+                ("misses", _) if is_new_kind && !self.requested.is_given("detector") => {
                     change.choose_if_missing(&path, timeout.nanos().div_ceil(interval.nanos()))
                 }
+                // A margin begins when the next heartbeat is due, one interval after the last.
                 ("margin", DefaultValue::Required) => {
                     change.choose_if_missing(&path, (timeout - interval).max(interval))
                 }
@@ -384,6 +442,19 @@ impl Request<'_> {
             }
         }
     }
+}
+
+/// Whether a key of the new detector meant something else to the old detector.
+fn had_other_meaning(key: &KeyDeclaration, old_kind: &str) -> bool {
+    // This detector's timeout starts with the first probe without a reply, not the last heartbeat.
+    if old_kind == "unanswered" {
+        return true;
+    }
+    // For example, a `window` can be a number of heartbeats or a duration.
+    DETECTORS
+        .keys_of_kind(old_kind)
+        .iter()
+        .any(|old| old.name == key.name && old.value_type.to_string() != key.value_type.to_string())
 }
 
 impl KindChange {
@@ -413,7 +484,8 @@ impl KindChange {
         self.chosen.iter().any(|assignment| assignment.key == path)
     }
 
-    /// What was dropped and chosen, if anything. For a swept key, its empty column says so.
+    /// A note such as "dropped detector.misses; chose detector.margin=5s". It leaves out swept keys
+    /// that were dropped, because their empty columns in the results already show that.
     fn text(&self, swept: &[String]) -> Option<String> {
         let dropped =
             Vec::from_iter(self.dropped.iter().filter(|path| !swept.contains(path)).cloned());

@@ -2,6 +2,16 @@
 //!
 //! The keys of the scenario decide what is simulated. The value of a parameter is calculated from
 //! them. Setting a parameter sets the keys that depend on it.
+//!
+//! For example, a preset may declare the *parameter* `session.timeout.ms`, which has the `unit`
+//! 1 ms and `equals` the *key* `detector.timeout`. That works in both directions:
+//!
+//! - If the file has `timeout = "45s"`, [`read_tables`] gives the parameter the value 45000.
+//! - [`resolve`] turns `--set session.timeout.ms=6000` into a `detector.timeout` of 6 s. It also
+//!   calculates the keys in `sets` again, and refuses values that a [`Rule`] forbids.
+//!
+//! The value of a parameter is always a number. If the parameter takes `words`, that number is the
+//! position of the word in the list.
 
 #[cfg(test)]
 mod tests;
@@ -153,6 +163,7 @@ impl Values {
         Values(parameters.iter().filter_map(named).collect())
     }
 
+    /// Whether the condition of a `when` holds. Without a condition, it always does.
     fn satisfy(&self, condition: Option<&Formula>) -> bool {
         condition.is_none_or(|condition| condition.matches(self) == Ok(Some(true)))
     }
@@ -204,7 +215,7 @@ impl Parameter {
         self.equals.as_path().is_some_and(|path| path == key)
     }
 
-    /// Its own line and those that it needs, each after its place.
+    /// The configuration lines that set this parameter, each as `[place, line]`.
     fn lines(&self, values: &Values) -> Vec<[&str; 2]> {
         let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
         for NeededLine { line, place, when } in &self.needs {
@@ -250,6 +261,7 @@ impl Parameter {
     fn value_in(&self, document: &Document) -> Option<f64> {
         match self.equals.evaluate(document.root()).ok()? {
             Some(value) => self.without_unit(&value),
+            // The scenario lacks the keys. A default of 0 says that this means "switched off".
             None => (self.default == 0.0).then_some(0.0),
         }
     }

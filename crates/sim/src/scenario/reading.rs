@@ -116,7 +116,7 @@ impl World {
         let cluster = protocol.cluster;
         let properties = protocol.properties.as_ref();
         let known = if properties.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
-        let regions = members.map(|members| members.place(known));
+        let regions = members.map(|members| members.machines_by_region(known));
         let context = FaultReadContext {
             cluster,
             regions: regions.as_deref(),

@@ -1,5 +1,14 @@
 //! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system
 //! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
+//!
+//! [`full_path`] tries these meanings in order, and takes the first that exists:
+//!
+//! 1. The exact name of a setting of the real system, or a key of the user's own protocol.
+//! 2. One of the [`MAIN_KEYS`], such as `interval`.
+//! 3. A key of a fault that is named by its kind: `pause.for` may be `faults.1.for`.
+//! 4. A key at the top of the file, such as `seed`.
+//! 5. A key in any table of the scenario or, for a real system, another spelling of a setting.
+//! 6. A key of another kind of topology or detector, such as `fanout`.
 
 use hbsim_base::config::{Document, Value, ValueKind};
 use hbsim_base::error::{SourceLocation, printable};

@@ -20,6 +20,8 @@ pub(super) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
         None => {
             SteadyHeartbeats { interval, mean_latency: latency, latency_deviation: deviation, loss }
         }
+        // A probe and its reply are two messages. Their means and their variances add up, and both
+        // must arrive.
         Some(_) => SteadyHeartbeats {
             interval,
             mean_latency: 2.0 * latency,
@@ -35,8 +37,9 @@ pub(super) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
 /// The variance is the integral of the squared distance between quantile and mean. The steps are
 /// equal in the logarithm of the tail probability, because rare long latencies can contribute most.
 fn standard_deviation(latency: &impl Latency) -> f64 {
+    /// In each decade, the tail probability falls to a tenth.
     const DECADES: i32 = 12;
-    const STEPS: i32 = 200;
+    const STEPS_PER_DECADE: i32 = 200;
     /// If the last decade contributes more than this share, the integral does not converge.
     const MAX_LAST_DECADE: f64 = 1e-3;
 
@@ -48,13 +51,14 @@ fn standard_deviation(latency: &impl Latency) -> f64 {
         return f64::INFINITY;
     }
 
-    let step = core::f64::consts::LN_10 / f64::from(STEPS);
+    let step = core::f64::consts::LN_10 / f64::from(STEPS_PER_DECADE);
     let mut variance = 0.0;
     let mut last_decade = 0.0;
-    for step_index in 0..DECADES * STEPS {
-        if step_index % STEPS == 0 {
+    for step_index in 0..DECADES * STEPS_PER_DECADE {
+        if step_index % STEPS_PER_DECADE == 0 {
             last_decade = 0.0;
         }
+        // Walk from the median into both tails. A step covers the probability `share * step`.
         let share = 0.5 * libm::exp(-step * (f64::from(step_index) + 0.5));
         let short = latency.quantile(share) - mean;
         let long = latency.quantile(1.0 - share) - mean;

@@ -80,6 +80,7 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     let interval = topology.heartbeat_schedule.interval.seconds();
     let (gap, gap_after_failure) = gaps(scenario);
 
+    // The timeout lasts until the node is declared dead, so it includes the confirmation.
     let MinMax { min, max } = first_timeouts(scenario);
     let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
     let mut heartbeats = timeout / interval;
@@ -91,7 +92,8 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
         if !scenario.detector.counts_late_replies() {
             heartbeats -= probe_timeout.seconds() / interval;
         }
-        // The detector assumes one interval for each probe. Use the real gaps instead.
+        // The detector assumes one interval for each probe. Use the real gaps instead: the first
+        // missed probe follows a success, and each further one follows a failure.
         timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
     }
 

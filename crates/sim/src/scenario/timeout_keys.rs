@@ -1,4 +1,8 @@
 //! Which keys make a cluster wait longer. That depends on its topology and its detector.
+//!
+//! Mostly it is one key, such as `detector.timeout`. But a detector that counts misses needs two:
+//! at an interval of 2 s, a timeout of 7 s is `misses = 3` and `margin = "1s"`. An election needs a
+//! range, whose ends keep their ratio: 150 to 300 ms becomes 7 to 14 s.
 
 use hbsim_base::units::Span;
 use hbsim_engine::detectors::{TimeoutKey, in_one_unit};
@@ -6,7 +10,7 @@ use hbsim_engine::topologies::DetectionModel;
 
 use super::Scenario;
 
-/// Whole misses and a margin make up a timeout.
+/// In a search, this key stands for the whole timeout: the missed intervals plus the margin.
 const MISSES_AND_MARGIN: &str = "detector.margin";
 const ELECTION_TIMEOUT: &str = "topology.election_timeout";
 /// Candidates with the same election timeout split the vote again and again. MongoDB avoids that
