@@ -1,5 +1,9 @@
 //! Sweeps: one file that describes many scenarios, a cell for each combination of values.
 //!
+//! An *axis* is a key with the values to try. The axes `interval = ["1s", "2s"]` and
+//! `nodes = [10, 20, 30]` give six combinations. Their *positions* count from 0, and the last axis
+//! changes fastest, so position 4 is an interval of 2 s with 20 nodes.
+//!
 //! The table `[sweep]` is removed from the document, so that the rest is an ordinary scenario. The
 //! document of a cell is a copy with some values replaced. Each value keeps its location, so that
 //! errors point to the axis that caused them. Cells are created on demand, so the number of cells
@@ -181,7 +185,7 @@ impl Sweep {
         input_files: &InputFiles,
         position: u64,
     ) -> Result<Option<Cell>, Error> {
-        cells::selected_cell(self, base, input_files, position, None)
+        cells::selected_cell(self, base, input_files, position, &mut cells::PathSearch::default())
     }
 
     /// All selected cells that can be simulated, with their positions. The iterator ends after the
@@ -208,7 +212,8 @@ impl Sweep {
                 Err(error) => error,
             };
 
-            // Leave out one more key that does not apply, and try again.
+            // Leave out one more key that does not apply, and try again. No key is left out twice,
+            // so the loop ends.
             let is_new = |path: &String| unused_keys.iter().all(|(known, _)| known != path);
             let is_unused = |key: &&Misfit| key.cause == MisfitCause::Unused && is_new(&key.path);
             let unused = error.misfits().find(is_unused).map(|key| key.path.clone());

@@ -1,10 +1,19 @@
 //! An iterator over the cells of a sweep that match the conditions of `where`.
+//!
+//! A *cell* is one combination of the swept values. The iterator skips a cell if a condition
+//! excludes it, or if it is *impossible*, which means that its values contradict each other.
+//!
+//! Three mistakes only show after the last cell, so the iterator keeps track of them on its way:
+//!
+//! - No cell is left to simulate.
+//! - A key applies to no cell, such as `topology.fanout` if no cell uses gossip.
+//! - A condition has a path that no cell has, such as the misspelt `topology.intervl`.
 
 use std::collections::BTreeSet;
 
 use hbsim_base::config::formula::{Formula, FormulaError, PathLookup};
 use hbsim_base::config::{Document, InputFiles, Value, closest_match};
-use hbsim_base::error::{Diagnostics, Error};
+use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 
 use super::{Cell, Combination, Sweep};
 use crate::scenario::Scenario;
@@ -14,24 +23,32 @@ pub struct SweepCells<'a> {
     sweep: &'a Sweep,
     base: &'a Document,
     input_files: &'a InputFiles,
-    next: u64,
-    seen_paths: SeenPaths,
-    /// Why the first cell that cannot be simulated is impossible.
+    next_position: u64,
+    has_ended: bool,
+    /// Whether any cell so far can be simulated.
+    has_valid_cell: bool,
+    path_search: PathSearch,
+    /// The error of the first impossible cell.
     first_contradiction: Option<Error>,
     /// The keys that have made a cell impossible, and so apply to it.
     contradicted_keys: BTreeSet<String>,
-    /// The keys that have applied to no cell so far, each with its error. `None` until a cell can
-    /// be simulated.
-    unused_keys: Option<Vec<(String, Error)>>,
+    /// The keys that have applied to no valid cell so far, each with its error.
+    unused_keys: Vec<(String, Error)>,
 }
 
-/// The paths that were found in the cells so far. A path of a condition that is in no cell is
-/// probably misspelt, but that is only known after all cells.
-pub(super) struct SeenPaths {
-    /// For each condition, whether each of its paths was found in any cell.
-    found: Vec<Vec<bool>>,
+/// Looks for the paths of the conditions in one cell after the other. The default looks for none.
+#[derive(Default)]
+pub(super) struct PathSearch {
+    /// The paths that no cell has had so far.
+    missing: Vec<MissingPath>,
     /// All paths of the cells, for suggestions. Collected only as long as a path is missing.
     known_paths: BTreeSet<String>,
+}
+
+struct MissingPath {
+    steps: Vec<String>,
+    /// Where a condition has this path.
+    location: SourceLocation,
 }
 
 impl<'a> SweepCells<'a> {
@@ -40,26 +57,26 @@ impl<'a> SweepCells<'a> {
         base: &'a Document,
         input_files: &'a InputFiles,
     ) -> SweepCells<'a> {
-        let seen_paths = SeenPaths::new(&sweep.filters);
-
         SweepCells {
             sweep,
             base,
             input_files,
-            next: 0,
-            seen_paths,
+            next_position: 0,
+            has_ended: false,
+            has_valid_cell: false,
+            path_search: PathSearch::new(&sweep.filters),
             first_contradiction: None,
             contradicted_keys: BTreeSet::new(),
-            unused_keys: None,
+            unused_keys: Vec::new(),
         }
     }
 
-    /// Reports what is wrong with the sweep as a whole. That mostly takes only its first cell.
+    /// Reports what is wrong with the sweep as a whole. It stops as soon as all three mistakes are
+    /// ruled out, which is usually after the first cell.
     pub fn check(mut self) -> Result<(), Error> {
         while let Some(cell) = self.next() {
             cell?;
-            let uses_all_keys = self.unused_keys.as_ref().is_some_and(Vec::is_empty);
-            if uses_all_keys && !self.seen_paths.has_missing_paths() {
+            if self.unused_keys.is_empty() && self.path_search.is_done() {
                 break;
             }
         }
@@ -67,19 +84,16 @@ impl<'a> SweepCells<'a> {
     }
 
     fn next_cell(&mut self) -> Result<Option<(u64, Scenario)>, Error> {
-        while self.next < self.sweep.combinations {
-            let position = self.next;
-            self.next += 1;
-            let seen = Some(&mut self.seen_paths);
-            let Some(cell) =
-                selected_cell(self.sweep, self.base, self.input_files, position, seen)?
-            else {
-                continue;
-            };
+        while self.next_position < self.sweep.combinations {
+            let position = self.next_position;
+            self.next_position += 1;
+            let search = &mut self.path_search;
+            let cell = selected_cell(self.sweep, self.base, self.input_files, position, search)?;
+            let Some(cell) = cell else { continue };
 
             match cell.scenario {
                 Ok(scenario) => {
-                    self.note_unused_keys(cell.unused_keys);
+                    self.record_valid_cell(cell.unused_keys);
                     return Ok(Some((position, scenario)));
                 }
                 Err(error) => {
@@ -93,46 +107,40 @@ impl<'a> SweepCells<'a> {
         Ok(None)
     }
 
-    /// Keeps only those unused keys that are unused in this cell, too.
-    fn note_unused_keys(&mut self, here: Vec<(String, Error)>) {
-        match &mut self.unused_keys {
-            Some(keys) => keys.retain(|(path, _)| here.iter().any(|(other, _)| other == path)),
-            None => self.unused_keys = Some(here),
+    /// A key only remains unused if every valid cell leaves it unused.
+    fn record_valid_cell(&mut self, unused_here: Vec<(String, Error)>) {
+        if self.has_valid_cell {
+            self.unused_keys.retain(|(path, _)| unused_here.iter().any(|(other, _)| other == path));
+        } else {
+            self.unused_keys = unused_here;
         }
+        self.has_valid_cell = true;
     }
 
-    /// After the last cell: whether any can be simulated, and each key and path is in one of them.
+    /// Reports the three mistakes that only show after the last cell.
     fn check_whole_sweep(&self) -> Result<(), Error> {
         let diagnostics = Diagnostics::default();
-        let conditions = &self.sweep.filters;
-        let Some(unused_keys) = &self.unused_keys else {
-            // No cell can be simulated.
+        if !self.has_valid_cell {
             if let Some(error) = &self.first_contradiction {
                 return Err(error.clone());
             }
             let reason =
                 format!("none of the {} cells matches the conditions", self.sweep.combinations);
             let help = Some("relax a condition".to_owned());
-            diagnostics.add(&conditions[0].source.origin, reason, help);
+            diagnostics.add(&self.sweep.filters[0].source.origin, reason, help);
             return Err(self.base.error(diagnostics));
-        };
+        }
 
-        for (path, error) in unused_keys {
+        for (path, error) in &self.unused_keys {
             if !self.contradicted_keys.contains(path) {
                 return Err(error.about_key(path));
             }
         }
 
-        for (condition, found) in conditions.iter().zip(&self.seen_paths.found) {
-            for (path, is_found) in condition.paths.iter().zip(found) {
-                if *is_found {
-                    continue;
-                }
-                let name = path.steps.join(".");
-                let help = self.seen_paths.suggestion(&name);
-                let reason = format!("no cell has `{name}`");
-                diagnostics.add(&condition.source.location_of(&path.span), reason, Some(help));
-            }
+        for path in &self.path_search.missing {
+            let name = path.steps.join(".");
+            let help = self.path_search.suggestion(&name);
+            diagnostics.add(&path.location, format!("no cell has `{name}`"), Some(help));
         }
         if diagnostics.count() > 0 { Err(self.base.error(diagnostics)) } else { Ok(()) }
     }
@@ -142,28 +150,27 @@ impl Iterator for SweepCells<'_> {
     type Item = Result<(u64, Scenario), Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.next == ENDED {
+        if self.has_ended {
             return None;
         }
         let cell = self.next_cell().transpose();
-        if !matches!(cell, Some(Ok(_))) {
-            self.next = ENDED;
-        }
+        self.has_ended = !matches!(cell, Some(Ok(_)));
         cell
     }
 }
 
-/// The next position of an iterator that has ended.
-const ENDED: u64 = u64::MAX;
-
-/// The cell at a position, if the conditions select it. Paths found on the way are added to
-/// `seen`.
+/// The cell at a position; `None` if a condition excludes it. The cell's paths are ticked off in
+/// `search`.
+///
+/// The conditions are tried on the *document*, which only has the written keys, and if necessary
+/// again on the *resolved* scenario, which also has all defaults. A condition gives `Ok(None)` if
+/// it depends on a path that is not there, and that does not exclude the cell.
 pub(super) fn selected_cell(
     sweep: &Sweep,
     base: &Document,
     input_files: &InputFiles,
     position: u64,
-    mut seen: Option<&mut SeenPaths>,
+    search: &mut PathSearch,
 ) -> Result<Option<Cell>, Error> {
     let combination = Combination::at(position as u32);
     let in_cell = |error| sweep.with_cell_name(error, position);
@@ -174,33 +181,31 @@ pub(super) fn selected_cell(
 
     // First try the conditions on the document, so that an excluded cell need not be valid.
     let document = sweep.document(base, combination).map_err(in_cell)?;
-    if let Some(seen) = &mut seen {
-        seen.add_document(&sweep.filters, document.root());
-    }
+    search.tick_off_written(document.root());
     let results: Vec<_> =
         sweep.filters.iter().map(|condition| condition.matches(document.root())).collect();
     if results.contains(&Ok(Some(false))) {
         // The cell is excluded, but its defaults may still contain a missing path.
-        if let Some(seen) = seen.filter(|seen| seen.has_missing_paths())
+        if !search.is_done()
             && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
         {
-            seen.add_resolved(&sweep.filters, &resolved);
+            search.tick_off_resolved(&resolved);
         }
         return Ok(None);
     }
 
     let cell = read()?;
+    // An impossible cell has no defaults on which the conditions could be tried.
     let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
-    let is_decided = results.iter().all(|result| *result == Ok(Some(true)));
-    if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
+    let all_hold = results.iter().all(|result| *result == Ok(Some(true)));
+    if all_hold && search.is_done() {
         return Ok(Some(cell));
     }
 
     // A condition can also be about a default, which only the whole scenario has.
     let resolved = resolved_toml(scenario).map_err(in_cell)?;
-    if let Some(seen) = seen {
-        seen.add_resolved(&sweep.filters, &resolved);
-    }
+    search.tick_off_resolved(&resolved);
+
     let mut is_selected = true;
     let diagnostics = Diagnostics::default();
     for condition in &sweep.filters {
@@ -223,39 +228,33 @@ fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, Error> {
     value.map_err(|error| Error::system(format!("the scenario cannot be written as TOML: {error}")))
 }
 
-impl SeenPaths {
-    fn new(conditions: &[Formula]) -> SeenPaths {
-        let found = conditions.iter().map(|condition| vec![false; condition.paths.len()]).collect();
-        SeenPaths { found, known_paths: BTreeSet::new() }
-    }
-
-    fn has_missing_paths(&self) -> bool {
-        self.found.iter().flatten().any(|is_found| !is_found)
-    }
-
-    /// Adds the paths in the document of a cell.
-    fn add_document(&mut self, conditions: &[Formula], root: &Value) {
-        if self.has_missing_paths() {
-            self.mark_found(conditions, |steps| Value::get(root, steps).is_some());
-        }
-    }
-
-    /// Adds the paths in the scenario of a cell, including defaults.
-    fn add_resolved(&mut self, conditions: &[Formula], root: &toml::Value) {
-        if self.has_missing_paths() {
-            if self.known_paths.len() < MAX_KNOWN_PATHS {
-                collect_paths("", root, &mut self.known_paths);
-            }
-            self.mark_found(conditions, |steps| root.lookup(steps).is_some());
-        }
-    }
-
-    fn mark_found(&mut self, conditions: &[Formula], exists: impl Fn(&[String]) -> bool) {
-        for (condition, is_found) in conditions.iter().zip(&mut self.found) {
-            for (path, is_found) in condition.paths.iter().zip(is_found) {
-                *is_found = *is_found || exists(&path.steps);
+impl PathSearch {
+    fn new(conditions: &[Formula]) -> PathSearch {
+        let mut search = PathSearch::default();
+        for condition in conditions {
+            for path in &condition.paths {
+                let location = condition.source.location_of(&path.span);
+                search.missing.push(MissingPath { steps: path.steps.clone(), location });
             }
         }
+        search
+    }
+
+    fn is_done(&self) -> bool {
+        self.missing.is_empty()
+    }
+
+    /// Stops looking for the paths that the document of a cell has.
+    fn tick_off_written(&mut self, root: &Value) {
+        self.missing.retain(|path| root.get(&path.steps).is_none());
+    }
+
+    /// Stops looking for the paths that the scenario of a cell has, including its defaults.
+    fn tick_off_resolved(&mut self, root: &toml::Value) {
+        if !self.is_done() && self.known_paths.len() < MAX_KNOWN_PATHS {
+            collect_paths("", root, &mut self.known_paths);
+        }
+        self.missing.retain(|path| root.lookup(&path.steps).is_none());
     }
 
     /// Help for a path that no cell has.
