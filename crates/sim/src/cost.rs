@@ -1,4 +1,9 @@
 //! Estimates the messages and the memory of a run before it starts. Its time can only be measured.
+//!
+//! The memory is a sum of terms, each a number of things times the bytes of one. The topology's
+//! [`Cost`] says what one member needs, such as its messages per interval. The *footprint* has the
+//! sizes of the engine's types. A message takes memory while it is *in flight*: with one message
+//! per second and a latency of 0.1 s, 1,000 members have 100 in flight.
 
 mod detector;
 #[cfg(test)]

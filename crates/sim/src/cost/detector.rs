@@ -1,5 +1,10 @@
 //! The cost of a detector: the part of a run that is needed again for each further detector of the
 //! same traffic.
+//!
+//! Most memory is needed per *pair* of an observer and a *subject*, the node that it watches. Three
+//! monitors of 1,000 members make 3,000 pairs. In gossip, a pair is an entry in a member's table.
+//! A pair has a fixed size, which is in the *footprint*, and may have a *history* of past
+//! heartbeats. It needs more while the observer has the *opinion* that the subject has failed.
 
 use hbsim_base::units::Time;
 use hbsim_engine::detectors::{SilenceStart, SteadyHeartbeats};

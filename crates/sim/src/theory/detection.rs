@@ -1,4 +1,8 @@
 //! Claims about the time until the cluster declares a crashed node dead.
+//!
+//! A *claim* is a predicted value with its formula, which a simulation can confirm or refute. Where
+//! observers watch heartbeats, the time has two parts: one [`Observer`] detects the crash, and then
+//! the cluster makes its [`Decision`], for which it may wait for a vote or a report.
 
 use hbsim_base::units::MinMax;
 use hbsim_engine::metrics::{DetectedBy, Metric};

@@ -1,4 +1,8 @@
 //! The time between two heartbeats of a node.
+//!
+//! This *gap* can differ from the configured interval. With an interval of 1 s and a jitter of
+//! ±10 %, gaps last 0.8 to 1.2 s at a fixed rate, where each heartbeat is shifted from its planned
+//! time. They last 0.9 to 1.1 s with a fixed delay, where each wait follows the previous heartbeat.
 
 use hbsim_engine::topologies::{IntervalMode, WaitsFor};
 
@@ -61,6 +65,7 @@ impl HeartbeatGap {
             mean: interval * (1.0 + f64::midpoint(jitter.min, jitter.max)) + reply.mean,
             max: interval * (1.0 + jitter.max) + reply.max,
         };
+        // The variance of a uniform number is the square of its range, divided by 12.
         let variance = interval * interval * range * range / 12.0;
         Ok(HeartbeatGap::new(interval, limits, variance))
     }

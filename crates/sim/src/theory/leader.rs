@@ -1,4 +1,8 @@
 //! When followers detect the crash of their leader.
+//!
+//! Each follower draws its timeout from a range. With 150 to 300 ms and four followers, the
+//! shortest is 150 + 150 / 5 = 180 ms on average. It starts with the last heartbeat, which on
+//! average was sent half an interval before the crash.
 
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::metrics::DetectedBy;

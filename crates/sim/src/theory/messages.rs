@@ -1,4 +1,7 @@
 //! The claim about the number of messages.
+//!
+//! For example, 100 members that are each probed every 2 s, and reply, cause 100 × 2 / 2 s = 100
+//! messages per second. Crashes and packet loss lower that number, because fewer replies are sent.
 
 use hbsim_base::units::{format_number, format_seconds};
 use hbsim_engine::metrics::Metric;
@@ -66,7 +69,8 @@ fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: 
     // arrives.
     let initiator_up = if initiator == Initiator::Observer { 1.0 } else { up_share };
     let both_up = match (initiator, on_events) {
-        // The usual number is a lower limit. Two members may never be down at the same time.
+        // The claim is a lower limit, so assume that the two are never down at the same time. If
+        // each is up for 90 % of the time, both are then up for 80 %.
         (Initiator::Peer, EventTraffic::More(_)) => (2.0 * up_share - 1.0).max(0.0),
         _ => up_share,
     };

@@ -1,4 +1,11 @@
 //! When an observer suspects a node that has stopped sending heartbeats.
+//!
+//! Take a heartbeat every 1 s, a timeout of 3 s and a latency of 0.1 s. The observer suspects the
+//! node 3.1 s after the last heartbeat was sent. At the crash, that heartbeat has an *age* of 0 to
+//! 1 s. So the detection time is 2.1 s at the earliest, 2.6 s on average and 3.1 s at the latest.
+//!
+//! An *obstacle* is something in the scenario that these formulas do not cover. The user then sees
+//! the text of the first obstacle instead of a prediction.
 
 use hbsim_base::units::Span;
 use hbsim_engine::detectors::DetectorKind;
@@ -96,6 +103,9 @@ impl Observer<'_> {
         let detector = scenario.detector.kind.implementation();
         let topology = scenario.topology_model();
         let arrivals_vary = self.loss > 0.0 || self.latency.varies();
+        let observed_gaps_vary = arrivals_vary
+            || !self.gap.is_interval
+            || scenario.detector.timestamp == HeartbeatTimestamp::NextScan;
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
         // A handshake adds a round trip to that of the probe.
         let latencies_per_probe = if scenario.has_handshakes() { 4.0 } else { 2.0 };
@@ -106,11 +116,7 @@ impl Observer<'_> {
             Some("heartbeats wait in a queue")
         } else if self.confirmation_jitter > 0.0 && !topology.has_single_observer {
             Some("each observer confirms its suspicion after another random time")
-        } else if detector.learns()
-            && (arrivals_vary
-                || !self.gap.is_interval
-                || scenario.detector.timestamp == HeartbeatTimestamp::NextScan)
-        {
+        } else if detector.learns() && observed_gaps_vary {
             Some("the detector learns its timeout from the heartbeats")
         } else if detector.starts_with_other_interval(scenario.heartbeat_timing().interval) {
             Some("the detector still has to unlearn its first estimate")
@@ -162,12 +168,7 @@ impl Observer<'_> {
             return Some("nodes may restart before their crash is detected".to_owned());
         }
 
-        let limit = scenario.verdict.policy?.limit?;
-        let watched =
-            if scenario.topology_model().has_single_observer { cluster.members } else { 1 };
-        if expected_crashes(scenario) > f64::from(limit.max_burst(watched))
-            || !self.trusts_living_nodes()
-        {
+        if self.may_reach_verdict_limit() {
             return Some(
                 "the number of nodes that can be declared dead at a time is limited".to_owned(),
             );
@@ -175,10 +176,27 @@ impl Observer<'_> {
         None
     }
 
+    /// Whether `verdict.limit` may delay a verdict, because crashes or wrong opinions use it up.
+    fn may_reach_verdict_limit(&self) -> bool {
+        let scenario = self.scenario;
+        let Some(limit) = scenario.verdict.policy.and_then(|policy| policy.limit) else {
+            return false;
+        };
+        // A single observer watches all members. Of several, one may watch as few as one member.
+        let fewest_watched = if scenario.topology_model().has_single_observer {
+            scenario.cluster().members
+        } else {
+            1
+        };
+        let undelayed_verdicts = f64::from(limit.max_burst(fewest_watched));
+        expected_crashes(scenario) > undelayed_verdicts || !self.trusts_living_nodes()
+    }
+
     /// Whether heartbeats are neither lost nor so late that a living node is suspected.
     pub(super) fn trusts_living_nodes(&self) -> bool {
         /// Less than the nanosecond by which `at_deadline = "late"` shortens the timeout.
         const ROUNDING_ERROR: f64 = 0.5e-9;
+        // `earliest` is also the time that the next heartbeat has for its way, at the least.
         self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
@@ -199,8 +217,11 @@ impl Observer<'_> {
         }
     }
 
-    /// What jitter adds if the wait ends with the failure of a probe, because that probe can be
-    /// late, too.
+    /// What jitter adds for a detector that counts missed probes.
+    ///
+    /// Its timeout assumes whole intervals from the last answered probe to the *deciding* probe,
+    /// whose failure causes the suspicion. With jitter, that time is longer if the answered probe
+    /// was sent early, or if the deciding probe is sent late.
     fn jitter_term(&self) -> MinMeanMax {
         let has_jitter = self.scenario.topology_model().heartbeat_schedule.jitter.is_some();
         let misses = self.scenario.detector.kind.implementation().probes_to_miss();
@@ -208,13 +229,17 @@ impl Observer<'_> {
             return MinMeanMax::constant(0.0);
         }
 
-        // A crash tends to fall into a long gap. So the probe before it tends to be early, and the
-        // next one late.
-        let bias = self.gap.mean_age - self.gap.mean / 2.0;
-        let max = self.gap.max - self.gap.mean;
-        match misses {
-            Some(1) => MinMeanMax { min: max, mean: 2.0 * bias, max },
-            _ => MinMeanMax { min: 0.0, mean: bias, max },
+        // A crash tends to fall into a long gap. So on average, the probe before the crash is early
+        // by this much, and the probe after the crash is late by as much.
+        let mean_shift = self.gap.mean_age - self.gap.mean / 2.0;
+        let jitter_range = self.gap.max - self.gap.mean;
+        if misses == Some(1) {
+            // The probe right after the crash decides, so both shifts count. `earliest` assumes the
+            // longest gap, and in that gap the two probes are the whole range further apart.
+            MinMeanMax { min: jitter_range, mean: 2.0 * mean_shift, max: jitter_range }
+        } else {
+            // A later probe decides. Its jitter has nothing to do with the time of the crash.
+            MinMeanMax { min: 0.0, mean: mean_shift, max: jitter_range }
         }
     }
 
@@ -244,23 +269,32 @@ impl Observer<'_> {
         if can_expire { self.scenario.network.default.latency.tail(self.timeout.min) } else { 0.0 }
     }
 
-    /// The mean time from a deadline to the next check, if both happen at fixed times. The possible
-    /// waits are then as far apart as the greatest common divisor of the two periods.
+    /// The mean time from a deadline to the next check, if both happen at fixed times; otherwise
+    /// `None`. Deadlines are fixed if misses are counted by a timer that *ticks* once per interval.
+    ///
+    /// Only a few waits are possible then. With deadlines at 0.25 s, 2.25 s, 4.25 s and so on, and
+    /// checks at 3 s, 6 s and so on, the waits repeat as 2.75 s, 0.75 s and 1.75 s. They lie 1 s
+    /// apart, which is the greatest common divisor of the two periods.
     pub(super) fn wait_after_tick(&self) -> Option<f64> {
         let detector = &self.scenario.detector;
         let DetectorKind::Misses(misses) = &detector.kind else { return None };
-        let deadline =
-            detector.at_deadline.longest_tolerated(misses.tick_deadline()?.since_start()).nanos();
+        let tick = misses.tick_deadline()?.since_start();
+        let deadline = detector.at_deadline.longest_tolerated(tick).nanos();
         let (period, phase) = match detector.check {
-            CheckSchedule::Scan { interval, phase } => (interval.nanos(), phase?.nanos()),
+            CheckSchedule::Scan { interval, phase: Some(phase) } => {
+                (interval.nanos(), phase.nanos())
+            }
             CheckSchedule::Grid(width) => (width.nanos(), 0),
-            CheckSchedule::Timer => return None,
+            // Scans in a random phase have no fixed times, and a timer causes no wait.
+            CheckSchedule::Scan { phase: None, .. } | CheckSchedule::Timer => return None,
         };
 
         let step =
             greatest_common_divisor(period, self.scenario.heartbeat_timing().interval.nanos());
-        // The waits are `shortest`, `shortest + step` and so on, up to one period.
-        let shortest = step - (deadline % step + step - phase % step) % step;
+        // This is (deadline − phase) modulo step, without a negative number on the way.
+        let offset = (deadline % step + step - phase % step) % step;
+        // The waits go from `shortest` to `shortest + period − step`, and are equally likely.
+        let shortest = step - offset;
         Some(Span::from_nanos(shortest + (period - step) / 2).seconds())
     }
 
@@ -276,6 +310,8 @@ impl Observer<'_> {
             );
         }
 
+        // On average, loss / (1 − loss) heartbeats in a row are lost just before the crash. Each
+        // makes the timeout start one interval sooner.
         let loss = self.loss + (1.0 - self.loss) * self.expired_share();
         if loss >= 1.0 {
             return Err("every heartbeat arrives after its timeout".to_owned());

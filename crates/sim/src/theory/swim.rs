@@ -1,4 +1,8 @@
 //! The detection time where members probe each other, as in SWIM.
+//!
+//! It has three parts: the wait until any member probes the crashed one, the interval in which
+//! that probe fails, and the suspicion timeout. In a large cluster, the wait is about one interval.
+//! So an interval of 1 s and a suspicion of 4 s give about 6 s.
 
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::faults::FaultConfig;
@@ -99,6 +103,7 @@ impl ProbedMembers {
         while libm::pow(before, probers) > NEGLIGIBLE {
             probes += 1;
             let after = self.not_probed_probability(probes);
+            // The mean of xⁿ from a to b is (bⁿ⁺¹ − aⁿ⁺¹) / ((n + 1) (b − a)).
             let powers = libm::pow(before, probers + 1.0) - libm::pow(after, probers + 1.0);
             mean += powers / ((probers + 1.0) * (before - after));
             before = after;
@@ -123,6 +128,7 @@ impl ProbedMembers {
             if probes <= left {
                 1.0 - probes / all
             } else {
+                // The crashed member was among the `done`, and the next round has not reached it.
                 done / all * (1.0 - (probes - left).min(all) / all)
             }
         };

@@ -2,6 +2,10 @@
 //!
 //! Such wrong opinions are often too rare to be simulated. There are formulas for fixed timeouts
 //! and counted misses, with any latency distribution and with independent losses or bursts.
+//!
+//! For example, take a heartbeat every 1 s, a timeout of 3.5 s and 10 % packet loss. A wrong
+//! opinion begins when one heartbeat arrives and the next three are lost. That has the probability
+//! 0.9 × 0.1³, so it happens every 1,111 s to each *pair* of an observer and a node.
 
 use hbsim_base::units::{Span, format_number, format_seconds};
 use hbsim_engine::detectors::{DetectorKind, Misses};
@@ -168,6 +172,7 @@ impl WrongOpinions {
     ) -> Result<WrongOpinions, String> {
         let interval = observer.gap.mean;
         let misses = detector.misses;
+        // The time from the sending of the last missed probe until the node is declared dead.
         let last_probe_s =
             observer.timeout.max + observer.confirmation - f64::from(misses) * interval;
         let resets = scenario.detector.kind.implementation().resets_on_reply();
@@ -177,6 +182,7 @@ impl WrongOpinions {
             );
         }
 
+        // From one wrong opinion to the next, the node is first trusted and then suspected again.
         let successes = scenario.verdict.policy.map_or(1, |policy| policy.successes);
         let until_dead = mean_trials_until_streak(observer.loss, misses);
         let until_alive = mean_trials_until_streak(1.0 - observer.loss, successes);
