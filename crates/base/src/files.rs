@@ -4,6 +4,15 @@
 //! and renamed at the end. The temporary file is created before the simulation starts, so that a
 //! target that cannot be written is noticed early. hbsim replaces only files that it wrote itself.
 //! Errors name the file.
+//!
+//! For example, process 17 writes the folder `out` in these steps:
+//!
+//! 1. It creates and locks `.out.17.partial`, and writes all files there.
+//! 2. It renames an existing `out` to `.out.17.earlier`.
+//! 3. It renames `.out.17.partial` to `out`, and deletes `.out.17.earlier`.
+//!
+//! If the process is killed on the way, the next command that writes `out` cleans up
+//! (`remove_leftovers`). A single file needs no second step.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -400,6 +409,7 @@ impl Partial {
         let folder = above.find(|above| above.exists()).unwrap_or(Path::new(".")).to_path_buf();
         remove_leftovers(&folder, &name, &target);
 
+        // Try again only if another process has taken the name, or has deleted the new file.
         let mut attempt = 0;
         loop {
             let process = std::process::id();

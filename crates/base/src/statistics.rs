@@ -79,6 +79,8 @@ impl Bounds {
 }
 
 impl From<Option<Estimate>> for Bounds {
+    /// What is unknown counts as the worst case: the limits are 0 and infinity, and a missing value
+    /// is infinite.
     fn from(estimate: Option<Estimate>) -> Bounds {
         let interval = estimate.and_then(|estimate| estimate.interval);
         Bounds {

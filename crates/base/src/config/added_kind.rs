@@ -1,4 +1,8 @@
 //! A kind of table that the user's program adds. Its keys are only known at run time.
+//!
+//! For example, a user's protocol "ring" with the settings `struct { fanout: u32 }` allows
+//! `kind = "ring"` and `fanout = 3` in `[topology]`. The *family* is the enum of all kinds of that
+//! table. This crate does not know its types, so the built value travels as `dyn Any`.
 
 use std::any::Any;
 use std::fmt;
@@ -81,6 +85,7 @@ impl AddedKind {
             Ok(built) => return Some((values, built)),
             Err(reason) => reason,
         };
+        // Each key is valid alone, so their combination is wrong. That is reported at `kind`.
         if errors.is_empty() {
             errors.push(("kind", reason));
         }

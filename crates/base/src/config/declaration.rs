@@ -1,5 +1,15 @@
 //! Declares the tables of a scenario. The reader, its error messages, the JSON schema and the
 //! tables of `docs/reference/scenario.md` follow from the declaration.
+//!
+//! The file has three parts:
+//!
+//! 1. The macro [`table!`](crate::table) turns a struct into an implementation of [`Table`].
+//! 2. [`TableDeclaration`] and [`KeyDeclaration`] describe a table as plain data.
+//! 3. [`Key`], [`KeysOf`] and [`NotAKey`] are the *field readers*, one for each kind of field. All
+//!    have the methods `declare` and `read`, which the macro calls for every field.
+//!
+//! So a new option for keys, like `.above(0)`, is a method of [`Key`], and needs no change to the
+//! macro.
 
 use std::marker::PhantomData;
 use std::ops::Bound;
@@ -49,6 +59,32 @@ use crate::error::SourceLocation;
 ///
 /// The readers are `#[inline]`, so the crate that calls them compiles them. The engine declares
 /// most tables, and would spend much longer on optimising them.
+///
+/// # What it generates
+///
+/// Without `window` and the descriptions, the example becomes the plain struct and about this:
+///
+/// ```text
+/// impl Table<HeartbeatTiming> for Chen {
+///     fn declaration() -> TableDeclaration {
+///         let mut declaration = TableDeclaration::new("Chen");
+///         required("2s").above(0).declare(&mut declaration, "margin");
+///         declaration
+///     }
+///
+///     fn read(table: &mut TableReader, heartbeats: &HeartbeatTiming) -> Option<Chen> {
+///         let margin = required("2s").above(0).read(table, "margin", heartbeats);
+///
+///         let margin = margin?;
+///         let interval = heartbeats.interval;
+///         let mut read = Chen { margin, interval };
+///         if !table.has_errors() { Chen::check(&mut read, table, heartbeats); }
+///         (!table.has_errors()).then_some(read)
+///     }
+/// }
+/// ```
+///
+/// The first two rules below are what users write. Rules that begin with `@` are internal steps.
 #[macro_export]
 macro_rules! table {
     // A table with a context.
@@ -58,7 +94,7 @@ macro_rules! table {
         $($rules:tt)*
     ) => {
         $crate::table! {
-            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [] $context $context_type;
+            @generate $(#[doc = $about])+ [$($($derive),+)?] $vis $name [] $context $context_type;
                 { $($fields)* } $($rules)*
         }
     };
@@ -68,21 +104,23 @@ macro_rules! table {
         $vis:vis struct $name:ident { $($fields:tt)* } $($rules:tt)*
     ) => {
         $crate::table! {
-            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [C] context C;
+            @generate $(#[doc = $about])+ [$($($derive),+)?] $vis $name [C] context C;
                 { $($fields)* } $($rules)*
         }
     };
-    // Both forms end here. `$any` is that type parameter, if there is one.
+    // Generates the struct and its `Table` for both forms. `$generic` is `C`, or nothing.
     (
-        @declared $(#[doc = $about:literal])+ [$($derive:ident),*] $vis:vis $name:ident
-        [$($any:ident)?] $context:ident $context_type:ty;
+        @generate $(#[doc = $about:literal])+ [$($derive:ident),*] $vis:vis $name:ident
+        [$($generic:ident)?] $context:ident $context_type:ty;
         {
             $(
                 $(#[doc = $doc:literal])* $(#[serde($($serde:tt)+)])?
-                $field_vis:vis $field:ident: $type:ty $(= $key:expr)? $(=> $value:expr)?,
+                // `name: Type = key => computed,` where the last two parts are optional.
+                $field_vis:vis $field:ident: $type:ty $(= $key:expr)? $(=> $computed:expr)?,
             )*
         }
-        $(one_of $([$($set:ident)+])or+;)*
+        // `one_of [a b] or [c];` becomes `&[&["a", "b"], &["c"]]` below.
+        $(one_of $([$($set_key:ident)+])or+;)*
         $(check $check:path;)?
     ) => {
         $(#[doc = $about])+
@@ -91,19 +129,19 @@ macro_rules! table {
             $($(#[doc = $doc])* $(#[serde($($serde)+)])? $field_vis $field: $type,)*
         }
 
-        impl$(<$any>)? $crate::config::Table<$context_type> for $name {
+        impl$(<$generic>)? $crate::config::Table<$context_type> for $name {
             #[inline]
             fn declaration() -> $crate::config::TableDeclaration {
                 let about = concat!($($about),+).trim();
                 let mut declaration =
                     $crate::config::TableDeclaration::new(stringify!($name), about);
                 $(
-                    $crate::table!(@key $type; $($key)?; $($value)?)
+                    $crate::table!(@field_reader $type; $($key)?; $($computed)?)
                         .declare::<$context_type>(
                             &mut declaration, stringify!($field), concat!($($doc),*),
                         );
                 )*
-                $(declaration.key_sets.push(&[$(&[$(stringify!($set)),+]),+]);)*
+                $(declaration.key_sets.push(&[$(&[$(stringify!($set_key)),+]),+]);)*
                 declaration
             }
 
@@ -116,23 +154,28 @@ macro_rules! table {
             ) -> Option<Self> {
                 // All keys are read before any `?`, so that all errors are reported at once.
                 $(
-                    let $field = $crate::table!(@key $type; $($key)?; $($value)?)
+                    let $field = $crate::table!(@field_reader $type; $($key)?; $($computed)?)
                         .read(table, stringify!($field), concat!($($doc),*), $context);
                 )*
-                $(table.require_one_of(&[$(&[$(stringify!($set)),+]),+]);)*
+                $(table.require_one_of(&[$(&[$(stringify!($set_key)),+]),+]);)*
 
-                $(let $field = $field?; $(let $field: $type = $value;)?)*
+                // Unwrap the fields in their order, so that each `=> expression` can use the values
+                // above it.
+                $(
+                    let $field = $field?;
+                    $(let $field: $type = $computed;)?
+                )*
                 let mut read = $name { $($field),* };
                 $(if !table.has_errors() { $check(&mut read, table, $context); })?
                 (!table.has_errors()).then_some(read)
             }
         }
 
-        $crate::table!(@from_value [$($any)?] $name $context_type);
+        $crate::table!(@from_value [$($generic)?] $name $context_type);
     };
-    // The table can be the value of a key.
-    (@from_value [$($any:ident)?] $name:ident $context:ty) => {
-        impl$(<$any>)? $crate::config::FromValue<$context> for $name {
+    // Implements `FromValue`, so that the table can be the value of a key in another table.
+    (@from_value [$($generic:ident)?] $name:ident $context:ty) => {
+        impl$(<$generic>)? $crate::config::FromValue<$context> for $name {
             #[inline]
             fn value_type() -> $crate::config::ValueType {
                 $crate::config::ValueType::Table(
@@ -151,11 +194,15 @@ macro_rules! table {
             }
         }
     };
-    // How a field is read: one case for each kind of field.
-    (@key $type:ty; $key:expr;) => { $crate::config::Key::<$type>::typed($key) };
-    (@key $type:ty; $key:expr; $value:expr) => { $key };
-    (@key $type:ty; ; $value:expr) => { $crate::config::NotAKey };
-    (@key $type:ty; ;) => { $crate::config::keys_of::<$type>() };
+    // These rules choose the field reader from `type; key; computed`.
+    // `name: Type = key` reads a value of the type of the field.
+    (@field_reader $type:ty; $key:expr;) => { $crate::config::Key::<$type>::typed($key) };
+    // `name: Type = key => computed` reads a value of the type that the key states.
+    (@field_reader $type:ty; $key:expr; $computed:expr) => { $key };
+    // `name: Type => computed` reads nothing.
+    (@field_reader $type:ty; ; $computed:expr) => { $crate::config::NotAKey };
+    // `name: Type` reads all keys of that type.
+    (@field_reader $type:ty; ;) => { $crate::config::keys_of::<$type>() };
 }
 
 /// A table of the scenario file. Implemented by [`table!`](crate::table) and
@@ -186,7 +233,7 @@ pub struct TableDeclaration {
     pub parts: Vec<TableDeclaration>,
     /// Further keys that depend on the value of `kind`.
     pub kinds: Vec<(&'static str, TableDeclaration)>,
-    /// Groups of alternatives.
+    /// One entry for each rule `one_of`.
     pub key_sets: Vec<KeySets>,
 }
 
@@ -247,7 +294,8 @@ pub enum DefaultValue {
 }
 
 impl DefaultValue {
-    /// The value comes as TOML, because the code that writes all tables as TOML is needed anyway.
+    /// `text` describes a computed default, and takes precedence. `value` is `None` for a required
+    /// key. It comes as TOML, because the code that writes all tables as TOML is needed anyway.
     fn new(
         text: Option<&'static str>,
         value: Option<Result<toml::Value, toml::ser::Error>>,
@@ -369,6 +417,7 @@ pub fn default<T>(value: T) -> Key<T> {
 
 /// A key that can be left out.
 pub fn optional<T>() -> Key<Option<T>> {
+    // The key has a default, and that default is `None`.
     Key::new(Some(None))
 }
 

@@ -1,4 +1,8 @@
 //! A parsed TOML file, and the values that the command line changes in it.
+//!
+//! The file is a tree of [`Value`]s. Each remembers its origin, so that an error can point to a
+//! line or to an option. A *path* such as `faults.0.at` leads to a value, and each of its *steps*
+//! is a key of a table or an index into a list.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -78,6 +82,7 @@ impl Document {
             return Err(too_large_error(name));
         }
 
+        // The error points to the first byte that is invalid or NUL.
         let not_utf_8 = std::str::from_utf8(bytes).err().map(|error| error.valid_up_to());
         let nul = bytes.iter().position(|byte| *byte == 0);
         let text = String::from_utf8_lossy(bytes).into_owned();
@@ -237,6 +242,7 @@ fn insert_at(
     };
     match &mut at.kind {
         ValueKind::Table(entries) => {
+            // What to create if the key is missing: `faults.0=…` starts a list.
             let kind = if rest == ["0"] {
                 ValueKind::List(Vec::new())
             } else {
@@ -244,6 +250,7 @@ fn insert_at(
             };
             let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
                 key: origin.clone(),
+                // New keys come after those of the file.
                 position: usize::MAX,
                 value: Value { kind, origin: origin.clone() },
             });

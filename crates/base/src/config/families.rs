@@ -1,20 +1,53 @@
 //! Macros that list the members of a family, such as all detectors, one per line.
+//!
+//! A *family* is an enum of tables, of which a scenario chooses one *member* with the key `kind`.
+//! For example:
+//!
+//! ```text
+//! family! {
+//!     /// A shape.
+//!     pub enum Shape, a "shape" read with Paper, seen as dyn Draw;
+//!     "circle" => circle::Circle,
+//!     "square" => square::Square,
+//! }
+//! ```
+//!
+//! `"shape"` is the noun for errors (`"oval" is not a shape kind`), and `Paper` is the context with
+//! which each member is read. This generates:
+//!
+//! ```text
+//! // By `family!`:
+//! mod circle;  pub use circle::Circle;
+//! mod square;  pub use square::Square;
+//! impl Shape {
+//!     const KINDS: &[&str] = &["circle", "square"];
+//!     fn kind(&self) -> &str { … }
+//!     fn implementation(&self) -> &dyn Draw { … }
+//! }
+//!
+//! // By `kinds!`, which it calls:
+//! pub enum Shape { Circle(Circle), Square(Square) }
+//! impl Table<Paper> for Shape { … }       // reads `kind`, then the keys of that member
+//! impl FromValue<Paper> for Shape { … }   // allows `shape = { kind = "circle" }`
+//! ```
 
 /// Declares a family: the modules of its members, and an enum with one variant for each (see
 /// [`kinds!`](crate::kinds)).
 ///
 /// Each line `"kind" => module::Member,` names a file `module.rs` beside the list. It contains a
-/// type `Member` that is declared with [`table!`](crate::table). `seen as dyn Trait` adds the
-/// method `implementation()`, which returns the member as a trait object. `visited by Visitor` adds
-/// the method `visit()`, which passes the member with its own type, so that code is compiled
-/// separately for each member. A last line `_ => module::Member,` is the member for all
-/// [added kinds](super::AddedKind). The family reads it itself.
+/// type `Member` that is declared with [`table!`](crate::table). Three parts are optional:
+///
+/// - `seen as dyn Trait` adds `implementation()`, which returns the member as a trait object.
+/// - `visited by Visitor` adds `visit()`, which passes the member with its own type, so that code
+///   is compiled separately for each member.
+/// - A last line `_ => module::Member,` is the member for all [added kinds](super::AddedKind). The
+///   generated `read` does not read it, so the module of the family must.
 #[macro_export]
 macro_rules! family {
     (
         $(#[doc = $about:literal])+
-        $vis:vis enum $name:ident, a $what:literal read with $context:ty
-            $(, seen as dyn $seen:path)? $(, visited by $visitor:path)?;
+        $vis:vis enum $name:ident, a $noun:literal read with $context:ty
+            $(, seen as dyn $member_trait:path)? $(, visited by $visitor:path)?;
         $($kind:literal => $module:ident::$member:ident,)+
         $(_ => $added_module:ident::$added:ident,)?
     ) => {
@@ -23,7 +56,7 @@ macro_rules! family {
 
         $crate::kinds! {
             $(#[doc = $about])+
-            $vis enum $name, a $what read with $context;
+            $vis enum $name, a $noun read with $context;
             $($kind => $member,)+
             $(_ => $added,)?
         }
@@ -38,20 +71,22 @@ macro_rules! family {
             }
         }
 
-        $crate::family!(@seen [$($seen)?] $name $($member)+ $($added)?);
-        $crate::family!(@visited [$($visitor)?] $name $($member)+ $($added)?);
+        // The optional methods need rules of their own, because a macro cannot repeat the members
+        // inside `$(…)?`. Empty brackets choose the rule that generates nothing.
+        $crate::family!(@implementation_method [$($member_trait)?] $name $($member)+ $($added)?);
+        $crate::family!(@visit_method [$($visitor)?] $name $($member)+ $($added)?);
     };
-    (@seen [] $name:ident $($member:ident)+) => {};
-    (@seen [$seen:path] $name:ident $($member:ident)+) => {
+    (@implementation_method [] $name:ident $($member:ident)+) => {};
+    (@implementation_method [$member_trait:path] $name:ident $($member:ident)+) => {
         impl $name {
             /// The implementation as a trait object.
-            pub fn implementation(&self) -> &(dyn $seen + 'static) {
+            pub fn implementation(&self) -> &(dyn $member_trait + 'static) {
                 match self { $(Self::$member(member) => member,)+ }
             }
         }
     };
-    (@visited [] $name:ident $($member:ident)+) => {};
-    (@visited [$visitor:path] $name:ident $($member:ident)+) => {
+    (@visit_method [] $name:ident $($member:ident)+) => {};
+    (@visit_method [$visitor:path] $name:ident $($member:ident)+) => {
         impl $name {
             /// Calls the visitor with the member's own type.
             pub(crate) fn visit<V: $visitor>(&self, visitor: V) -> V::Output {
@@ -67,7 +102,7 @@ macro_rules! family {
 macro_rules! kinds {
     (
         $(#[doc = $about:literal])+
-        $vis:vis enum $name:ident, a $what:literal read with $context:ty;
+        $vis:vis enum $name:ident, a $noun:literal read with $context:ty;
         $($kind:literal => $member:ident,)+
         $(_ => $added:ident,)?
     ) => {
@@ -104,7 +139,7 @@ macro_rules! kinds {
                 table: &mut $crate::config::TableReader<'_>,
                 context: &$context,
             ) -> Option<Self> {
-                match table.kind($what, &[$($kind),+])? {
+                match table.kind($noun, &[$($kind),+])? {
                     $($kind => $crate::config::Table::read(table, context)
                         .map(Self::$member),)+
                     _ => None,

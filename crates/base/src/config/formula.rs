@@ -4,6 +4,11 @@
 //! Not every cell of a sweep has every path: `detector.timeout` is missing if the detector is
 //! `phi`. A comparison with a missing path is neither true nor false, and so is an expression that
 //! depends on it. Only a condition that is false excludes a cell.
+//!
+//! A *cell* is one combination of the swept values. For example,
+//! `detector.timeout >= 2 * topology.interval` excludes the cell with a timeout of 3 s and an
+//! interval of 2 s. Evaluation has three outcomes: `Ok(Some(value))`, `Ok(None)` if a path is
+//! missing, and `Err` for a mistake such as `5s + 1`.
 
 mod parser;
 mod tokens;
@@ -15,8 +20,8 @@ use std::ops::Range;
 use super::{FromValue, Value, ValueKind, ValuePosition, ValueType};
 pub use value::FormulaValue;
 
-/// The functions of formulas. Each has two arguments of the same type, and rounding is to a
-/// multiple of the second one.
+/// The functions that `FormulaValue::call` implements. Each has two arguments of the same type, and
+/// rounding is to a multiple of the second one: `round_up(7s, 5s)` is `10s`.
 const FUNCTIONS: [&str; 4] = ["min", "max", "round_down", "round_up"];
 
 /// A condition or a calculation.

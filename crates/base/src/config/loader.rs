@@ -1,4 +1,7 @@
 //! Loads the files that a scenario names, such as measured latencies.
+//!
+//! [`InputFiles`] finds and caches files for all scenarios of a request. Each scenario has its own
+//! [`FileLoader`], which records the files that this scenario has used.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -1,4 +1,15 @@
 //! Reads a TOML table. A key that nothing reads is reported as unknown.
+//!
+//! [`read_table`] works in three steps:
+//!
+//! 1. It opens a [`TableReader`] on the value.
+//! 2. The caller asks for each key that it knows, and the reader remembers these names. An invalid
+//!    value is added to the shared [`Diagnostics`] and gives `None`, so reading can go on.
+//! 3. The reader reports missing and unknown keys together. So `timout = "5s"` gives one error,
+//!    "did you mean `timeout`?", and no second one about the missing key.
+//!
+//! A *misfit* is an error about a key that could be right in another scenario. A sweep can often
+//! drop such a key and go on.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +46,9 @@ pub struct TableReader<'a> {
 struct KnownKey {
     name: &'static str,
     example: Option<&'static str>,
+    /// A common mistake, which is refused with a hint.
     wrong_name: Option<&'static str>,
+    /// A second name, which is accepted.
     synonym: Option<&'static str>,
 }
 
@@ -281,6 +294,9 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reports an error unless exactly the keys of one of these sets are present.
+    ///
+    /// With the sets `[min, max]` and `[mean]`, `min` alone is incomplete, and `min` with `mean` is
+    /// a conflict.
     pub fn require_one_of(&mut self, sets: KeySets) {
         let names = self.keys.iter().map(|known| known.name);
         let given: Vec<&'static str> =

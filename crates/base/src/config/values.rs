@@ -226,7 +226,8 @@ impl<C, T: Keyword> FromValue<C> for T {
     }
 }
 
-/// All words of an enum.
+/// All words of an enum. Serde has no function that lists them, so this starts to deserialise the
+/// enum, notes the names that serde offers, and ignores the failure that follows.
 fn words<T: Keyword>() -> &'static [&'static str] {
     /// Serde passes the names of the variants to the deserializer, which remembers them.
     struct VariantNames<'a>(&'a mut &'static [&'static str]);

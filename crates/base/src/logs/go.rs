@@ -2,6 +2,8 @@
 //! `gc 7 @12.345s 1%: 0.02+1.3+0.04 ms clock, …`.
 //!
 //! The first and the last phase of a collection stop the program. It runs during the others.
+//!
+//! So this line gives two pauses: 0.02 ms at an uptime of 12.345 s, and 0.04 ms after 1.3 ms more.
 
 use super::uptimes::Uptimes;
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number};

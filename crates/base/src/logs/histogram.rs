@@ -2,6 +2,14 @@
 //!
 //! A histogram has neither exact lengths nor times. So each pause has the upper limit of its
 //! bucket, and the pauses are spread evenly over the time that the histogram covers.
+//!
+//! The label `le` ("less or equal") is that limit, and counts are cumulative. These lines mean 98
+//! pauses of 0.1 s and 2 pauses of 0.5 s:
+//!
+//! ```text
+//! jvm_gc_pause_seconds_bucket{le="0.1"} 98
+//! jvm_gc_pause_seconds_bucket{le="0.5"} 100
+//! ```
 
 use std::collections::BTreeMap;
 
@@ -179,7 +187,8 @@ impl Histograms {
         buckets
     }
 
-    /// The longest observation that the sum of all observations allows.
+    /// The longest observation that the sum of all observations allows: all others are taken to lie
+    /// at the lower limit of their bucket, and this one gets the rest of the sum.
     fn longest_possible(&self, name: &str, buckets: &[Bucket]) -> f64 {
         let least: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
         let excess =

@@ -4,6 +4,17 @@
 //! A pause is a garbage collection that stops the program, a safepoint, or a stall of one thread.
 //! Its line has the time at which it ended. Only the collections of Java 8 have the time at which
 //! they started.
+//!
+//! At a *safepoint*, the JVM stops all threads. *Decorations* are the brackets before a message,
+//! and the *uptime* is the time since the start of the process.
+//!
+//! ```text
+//! [12.345s][info][gc] GC(7) Pause Young (Normal) 24M->4M(256M) 45.000ms
+//! [12.346s][info][safepoint] Safepoint "G1CollectForAllocation", … Total: 47000000 ns
+//! ```
+//!
+//! Each line is offered to each `read_…` method, which ignores lines of other forms. At the end,
+//! overlapping pauses are merged. So these two lines give one pause of 47 ms, from 12.299 s on.
 
 use super::uptimes::Uptimes;
 use super::{
@@ -59,6 +70,7 @@ struct Reader {
     safepoint_name: Option<String>,
     /// A collection of Java 8 that has not ended yet, and the number of its open brackets.
     open_collection: Option<(LoggedPause, usize)>,
+    /// The numbers of the lines that are incomplete.
     damaged: Vec<usize>,
 }
 
@@ -171,6 +183,9 @@ impl Reader {
     }
 
     /// Reads `[Full GC (Ergonomics) [PSYoungGen: …], 1.25 secs]`, which can take several lines.
+    ///
+    /// The collection is *open* until its first bracket is closed, so the depth of brackets is
+    /// counted across lines. Its length stands right before the closing bracket.
     fn read_java_8_collection(&mut self, message: &str) {
         // A collection can begin with another one. If that starts much later, the first one is
         // incomplete.
@@ -180,6 +195,7 @@ impl Reader {
 
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
+            // While a collection is open, a new one can only start at the beginning of a line.
             let may_start = self.open_collection.is_none() || (at == 0 && !is_nested);
             if bracket == "[" && may_start && starts_collection(inside) {
                 self.discard_open_collection();
@@ -291,6 +307,7 @@ fn name_of(text: &str) -> &str {
 /// Keeps the longer one of pauses that mostly overlap, such as a collection and its safepoint.
 fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
     sort_by_number(&mut pauses, |pause| pause.start.at);
+    // Returning true drops `next`, so what is worth keeping is first moved into `kept`.
     pauses.dedup_by(|next, kept| {
         let overlap = kept.start.at + kept.length - next.start.at;
         if overlap + TOLERANCE_SECONDS < kept.length.min(next.length) / 2.0 {

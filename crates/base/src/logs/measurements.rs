@@ -1,4 +1,9 @@
 //! Turns logs into a conditions file.
+//!
+//! A *conditions file* describes an environment in TOML: its latency, packet loss and faults.
+//! Ordinary pings become `latency` and `loss`. Outages, slow replies and pauses become the events
+//! of a fault of the kind `replay`. The *base* is an existing conditions file, which supplies what
+//! the logs cannot show.
 
 use super::round_trips::one_way_loss;
 use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog};

@@ -2,6 +2,17 @@
 //!
 //! A ping is lost if its sequence number has no reply, whatever other lines say about it. Windows
 //! has no sequence numbers and writes one line for each ping.
+//!
+//! One *command* on Linux writes a heading, replies and statistics. Here ping 2 is lost:
+//!
+//! ```text
+//! PING db (192.0.2.1) 56(84) bytes of data.
+//! 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms
+//! 64 bytes from 192.0.2.1: icmp_seq=3 ttl=57 time=11.9 ms
+//! 3 packets transmitted, 2 received, 33% packet loss, time 2003ms
+//! ```
+//!
+//! This file classifies the lines, and collects a [`PingSeries`] for each command.
 
 use std::net::IpAddr;
 
@@ -66,11 +77,7 @@ impl Reader {
         } else if line.contains("ping: send") {
             // A ping that could not be sent counts as lost.
             self.command.entries.push(entry);
-        } else if line.contains("ping: ")
-            && sequence.is_none()
-            && !is_reply(line)
-            && !line.to_lowercase().contains("warning")
-        {
+        } else if sequence.is_none() && is_fatal_error(line) {
             // The command has failed, for example without a route or without a name server.
             self.finish_command();
             let host = self.finished.last().map(|last| last.host.clone()).unwrap_or_default();
@@ -82,6 +89,7 @@ impl Reader {
             };
             self.finish_command();
         } else if round_trip.is_none() && is_reply(line) {
+            // A reply whose time was cut off.
             self.damaged.push(number);
             // Without the next field, the sequence number may be incomplete.
             if let Some(sequence) = sequence
@@ -90,33 +98,32 @@ impl Reader {
                 self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
             }
         } else if let Some(sequence) = sequence {
+            // The usual case: a reply, or a message about a lost ping.
             if self.command.restarts_at(sequence, &entry) {
                 self.finish_command();
             }
-            self.check_address(line, &entry)?;
+            self.record_address(line, &entry)?;
             self.command.add(sequence, entry)?;
         } else if !self.is_numbered && (round_trip.is_some() || is_windows_error(line)) {
-            self.check_address(line, &entry)?;
+            self.record_address(line, &entry)?;
             self.command.entries.push(entry);
         }
 
         Refusal::check_size(self.finished_pings + self.command.entries.len(), number)
     }
 
-    /// Refuses a reply of a second host, because its replies would hide the outages of the first.
-    fn check_address(&mut self, line: &str, entry: &Entry) -> Result<(), Refusal> {
+    /// Remembers the address of the first reply, and refuses a reply from another one. The replies
+    /// of a second host would hide the outages of the first.
+    fn record_address(&mut self, line: &str, entry: &Entry) -> Result<(), Refusal> {
         if entry.round_trip.is_none() {
             return Ok(());
         }
         let address = line.split_whitespace().rev().find_map(|word| {
             word.trim_end_matches([':', ',']).trim_matches(['(', ')']).parse().ok()
         });
-        match address {
-            Some(address) if *self.address.get_or_insert(address) != address => {
-                Err(Refusal::SecondHost)
-            }
-            _ => Ok(()),
-        }
+        let Some(address) = address else { return Ok(()) };
+        let first_address = *self.address.get_or_insert(address);
+        if address == first_address { Ok(()) } else { Err(Refusal::SecondHost) }
     }
 
     /// Reads `5 packets transmitted, 3 received, 40% packet loss, time 4005ms`.
@@ -161,11 +168,17 @@ fn round_trip(line: &str) -> Option<f64> {
     })
 }
 
-/// Whether a line is a reply of the host, and not an error message of a router.
+/// Whether a line is a reply of the host. An error of a router looks similar, but has capital
+/// letters after the colon: `92 bytes from 192.0.2.9: Destination Host Unreachable`.
 fn is_reply(line: &str) -> bool {
     let is_error = |rest: &str| rest.contains(char::is_uppercase);
     line.contains("bytes=")
         || after(line, " bytes from ").is_some_and(|rest| !after(rest, ": ").is_some_and(is_error))
+}
+
+/// Whether `ping` gives up with this line: `ping: connect: Network is unreachable`.
+fn is_fatal_error(line: &str) -> bool {
+    line.contains("ping: ") && !is_reply(line) && !line.to_lowercase().contains("warning")
 }
 
 /// Windows reports a lost ping in a sentence, in any language. Its other lines have no full stop,

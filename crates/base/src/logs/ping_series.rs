@@ -1,4 +1,20 @@
 //! The pings to one host: which of them were lost, and when each was sent.
+//!
+//! A *series* is the output of one `ping` command. It is built in two steps:
+//!
+//! 1. [`PingSeries::add`] files each line under its sequence number. Skipped numbers become lost
+//!    pings, until a late reply fills their place.
+//! 2. [`join_series`] gives each ping its *interval*, the time until the next ping. That comes from
+//!    the time stamps, or else from the statistics at the end, or else from the defaults of `ping`.
+//!
+//! ```text
+//! line                                 entries afterwards
+//! 10:00:00 … icmp_seq=1 time=9 ms      [9 ms]
+//! 10:00:03 … icmp_seq=4 time=9 ms      [9 ms, lost, lost, 9 ms]     each with an interval of 1 s
+//! ```
+//!
+//! Usually `ping` sends at a fixed rate. Two kinds of series wait for each reply instead, so a loss
+//! takes longer there: those of Windows, and a *loop* of the shell around `ping -c 1`.
 
 use std::collections::BTreeSet;
 
@@ -181,27 +197,35 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
 
 /// Joins the commands of a loop around `ping -c 1` to one series for each host.
 fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
-    if commands.len() < 2 || commands.iter().any(|command| command.entries.len() > 1) {
+    let is_loop = commands.len() > 1 && commands.iter().all(|command| command.entries.len() == 1);
+    if !is_loop {
         return commands;
     }
     commands.sort_by(|one, other| one.host.cmp(&other.host));
-    commands.dedup_by(|next, kept| {
-        if next.host == kept.host {
-            kept.entries.append(&mut next.entries);
-            kept.is_loop = true;
+
+    let mut joined: Vec<PingSeries> = Vec::new();
+    for command in commands {
+        match joined.last_mut() {
+            Some(series) if series.host == command.host => {
+                series.entries.extend(command.entries);
+                series.is_loop = true;
+            }
+            _ => joined.push(command),
         }
-        next.entries.is_empty()
-    });
-    commands
+    }
+    joined
 }
 
 impl PingSeries {
-    fn is_silent(&self) -> bool {
-        !self.entries.iter().any(Entry::has_reply)
+    fn has_replies(&self) -> bool {
+        self.entries.iter().any(Entry::has_reply)
     }
 
     /// The index of the entry with this sequence number, which is negative for a ping before the
     /// first entry. `None` if the number has jumped back.
+    ///
+    /// After the numbers 1 to 5000, the number 5003 has index 5002, and 4990 is a late reply with
+    /// index 4989. The number 7 is too far behind for a late reply, and gives `None`.
     fn index_of(&self, sequence: i64) -> Option<i64> {
         let count = self.entries.len() as i64;
         let expected = (self.first_sequence.unwrap_or(sequence) + count) % SEQUENCE_NUMBERS;
@@ -223,7 +247,8 @@ impl PingSeries {
         entry.has_reply() && self.entries.get(index).is_some_and(Entry::has_reply)
     }
 
-    /// Whether a line shows that the command was started again.
+    /// Whether a line shows that the command was started again: it has the number of a first ping,
+    /// 0 or 1, and does not fit into this series.
     pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
         sequence <= 1
             && self.index_of(sequence).is_none_or(|index| self.is_second_reply(index, entry))
@@ -251,10 +276,12 @@ impl PingSeries {
         Ok(())
     }
 
-    /// Adds the lost pings that only the statistics at the end show.
+    /// Adds the lost pings that only the statistics at the end show. If the last line has number
+    /// 97, and 100 pings were sent, the last three were lost.
     ///
-    /// An excerpt has fewer replies than the statistics. The pings after its last line are then
-    /// lost, unless the statistics have too few losses for that.
+    /// If the log has fewer replies than the statistics, it is an excerpt. The pings after its last
+    /// line may then just have been cut off, so they only count as lost if the statistics have
+    /// enough losses that the excerpt does not show.
     pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
         let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
         if replies == received {
@@ -262,8 +289,8 @@ impl PingSeries {
         }
 
         let Some(first) = self.first_sequence else { return };
-        // This takes the first ping for number 1, as on Linux. Where it has number 0, one loss too
-        // many is left.
+        // This assumes that numbers start at 1, as on Linux. Where they start at 0, `after_last` is
+        // one too large, which the `+ 1` below allows for.
         let last = first + self.entries.len() as i64 - 1;
         let after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
         let unseen_losses =
@@ -273,7 +300,8 @@ impl PingSeries {
         }
     }
 
-    /// Adds lost pings until there are `count`, or more than [`Refusal::check_size`] allows.
+    /// Adds lost pings until there are `count` entries. An absurd count is cut to one more than
+    /// [`Refusal::check_size`] allows, so that it is refused without filling the memory.
     fn add_losses_until(&mut self, count: usize, line: usize) {
         let count = count.min(line + MAX_PINGS_WITHOUT_LINE + 1);
         self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
@@ -281,15 +309,17 @@ impl PingSeries {
 
     /// How long a lost ping holds up the next one, if the command waits for each reply.
     fn seconds_per_loss(&self) -> Option<f64> {
+        let is_windows = self.first_sequence.is_none();
         if self.is_loop {
             Some(SECONDS_UNTIL_EXIT + 1.0)
-        } else if self.first_sequence.is_none() {
+        } else if is_windows {
             Some(SECONDS_PER_WINDOWS_LOSS)
         } else {
             None
         }
     }
 
+    /// The pings whose time of sending is known: the stamp of the reply minus its round trip.
     fn timed_pings(&self) -> Vec<TimedPing> {
         let mut timed: Vec<TimedPing> = Vec::new();
         for (index, entry) in self.entries.iter().enumerate() {
@@ -308,7 +338,12 @@ impl PingSeries {
     }
 
     /// For each ping, the time until the next one. `None` if the log does not show it.
-    fn intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
+    ///
+    /// Suppose that pings are usually 1 s apart, and two replies have two lost pings between them.
+    /// If the replies are 3 s apart, each interval is 1 s. If they are 30 s apart, the lost pings
+    /// explain only 1.1 s each, and the first reply gets the other 27.8 s.
+    fn measured_intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
+        // The usual interval is the median, or the mean if the time stamps are too coarse for that.
         let neighbours = timed.iter().zip(timed.iter().skip(1));
         let mean = match timed {
             [first, .., last] if first.sent < last.sent => first.mean_interval_until(last),
@@ -357,16 +392,23 @@ impl PingSeries {
         )
     }
 
+    /// Adds the pings to the end of `log`, and marks the first one with `begins`. A damaged entry
+    /// takes its time, but counts neither as a reply nor as a loss.
     fn append_to(self, log: &mut PingLog, mut begins: Begins) {
         let timed = self.timed_pings();
-        let mut intervals = self.intervals(&timed).unwrap_or_else(|| {
+        let mut intervals = if let Some(measured) = self.measured_intervals(&timed) {
+            measured
+        } else {
             let (intervals, note) = self.assumed_intervals();
-            if !self.is_silent() && !log.notes.contains(&note) {
+            if self.has_replies() && !log.notes.contains(&note) {
                 log.notes.push(note);
             }
             intervals
-        });
-        if self.is_silent()
+        };
+
+        // A command without any reply waits before it exits. Where each loss has its own wait, the
+        // intervals include that already.
+        if !self.has_replies()
             && self.seconds_per_loss().is_none()
             && let Some(last) = intervals.last_mut()
         {

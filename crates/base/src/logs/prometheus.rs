@@ -3,6 +3,13 @@
 //!
 //! The series of several machines are joined, one after the other, as if one machine had been
 //! measured for longer.
+//!
+//! A *series* has labels, and *samples* of a Unix time and a value, which are one *step* apart:
+//!
+//! ```text
+//! { "metric": { "__name__": "probe_duration_seconds", "instance": "db1" },
+//!   "values": [[1715940000, "0.012"], [1715940015, "0.011"]] }
+//! ```
 
 use std::collections::BTreeMap;
 
@@ -94,6 +101,7 @@ fn select<'a, T>(
     // Of the phases of a probe, only the round trip matters.
     let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
     let is_present = |name: &str| usable().any(|series| series.name() == name);
+    // Series without a name are the last choice.
     let Some(name) = names.iter().chain(&[""]).find(|name| is_present(name)) else {
         let help = format!("query {}", names.join(" or "));
         return Err(file_error(&log.name(), "holds no suitable series", &help));
@@ -185,7 +193,9 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     Ok(log)
 }
 
-/// A probe that fails takes as long as its timeout, which is usually a multiple of half a second.
+/// Guesses the duration from which a probe counts as failed. A failed probe takes as long as its
+/// timeout, which is usually a multiple of half a second. So a longest probe of 5.003 s gives 4.98
+/// s, and one of 3.2 s gives `None`.
 fn probe_timeout(series: &Series) -> Option<f64> {
     const TOLERANCE_SECONDS: f64 = 0.02;
     let longest = series.samples().map(|(_, value)| value).fold(0.0, f64::max);
@@ -218,7 +228,8 @@ fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
     Ok(histograms)
 }
 
-/// Reads each new maximum as a pause, or each increase of the sum.
+/// Reads each new maximum as a pause, or each increase of the sum. For example, the maxima 0, 0.2,
+/// 0.2, 0.5 and the sums 3.0, 3.2, 3.2, 3.7 both mean pauses of 0.2 s and 0.5 s.
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     const SUM: &str = "jvm_gc_pause_seconds_sum";
     let all = read_series(file, text)?;

@@ -1,4 +1,19 @@
 //! What pings say about a network: latency, single losses, outages and slow replies.
+//!
+//! A *loss group* is a run of pings that were lost in a row. Here `.` is a reply and `x` a loss:
+//!
+//! ```text
+//! ......x..............xxxxxxxx..............x.x..x.xx.x..x..............
+//!   single loss         outage                lossy period
+//! ```
+//!
+//! - A *single loss* is a group of one ping. Single losses give the rate of packet loss.
+//! - An *outage* is a longer group that this rate does not explain.
+//! - A *lossy period* has more groups close together than chance would bring.
+//! - A *slow reply* takes much longer than the median. The other replies give the usual latency.
+//! - A *gap* is a time in which no ping was sent, perhaps because the machine was frozen.
+//!
+//! The last four become events, which a simulation replays. All times are in seconds.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -22,16 +37,17 @@ const MAX_CHANCE: f64 = 0.001;
 const MIN_SINGLE_LOSSES: usize = 3;
 /// This many separate losses are a lossy period, too, if they are dense: much closer to each other
 /// than on average, and at most a minute apart.
-const LOSSES_OF_A_PERIOD: usize = 6;
+const MIN_DENSE_LOSSES: usize = 6;
 const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
 const MAX_SECONDS_BETWEEN_LOSSES: f64 = 60.0;
 
 /// Fewer single losses do not show how often chance brings several in a row.
-const LOSSES_FOR_RATE: usize = 20;
+const MIN_LOSSES_FOR_RATE: usize = 20;
 /// With pings this far apart, a single loss can hide an outage that matters.
 const COARSE_SECONDS: f64 = 5.0;
 
-/// The packet loss in one direction. A ping travels both ways.
+/// The packet loss in one direction. A ping travels both ways, so a share of `(1 - loss)²` gets a
+/// reply. For example, 19 lost pings in 100 mean a loss of 10 %.
 pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
     1.0 - libm::sqrt(replies as f64 / (lost + replies) as f64)
 }
@@ -55,6 +71,7 @@ pub struct Ping {
 /// The part of a log that begins with a ping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Begins {
+    /// The ping continues the output of the same command.
     Nothing,
     /// The output of a command.
     Command,
@@ -92,11 +109,15 @@ impl PingLog {
         Ok(log)
     }
 
-    /// Adds the time between two parts of a dated log to the last ping before it, as far as it is
-    /// unusual. The machine may have been frozen. After a longer time, somebody has probably
-    /// started `ping` again.
+    /// Accounts for the time between two parts of a log, such as two `ping` commands. `is_boundary`
+    /// says whether two neighbouring pings are in different parts.
+    ///
+    /// Suppose that a script usually waits 2 s between its commands, but once 30 s pass. The
+    /// machine may have been frozen, so 28 s are added to the interval of the ping before. A break
+    /// of more than ten minutes is skipped instead, because somebody has probably stopped `ping`.
     pub fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
-        const MAX_SECONDS: f64 = 600.0;
+        const LONGEST_FREEZE_SECONDS: f64 = 600.0;
+        // Only the wall clock of a single machine can show such breaks.
         if self.period.is_none() {
             return;
         }
@@ -130,7 +151,7 @@ impl PingLog {
             // After a lost ping, the whole gap counts, however long it is.
             let has_reply = ping.round_trip.is_some();
             let gap = if has_reply { gap - usual_wait } else { gap };
-            if has_reply && gap > MAX_SECONDS {
+            if has_reply && gap > LONGEST_FREEZE_SECONDS {
                 skipped += gap;
             } else if gap >= 1.0 {
                 ping.interval += gap;
@@ -166,17 +187,21 @@ impl PingLog {
     }
 
     /// The groups of pings that were lost in a row.
-    fn losses(&self) -> impl Iterator<Item = &[Ping]> {
+    fn loss_groups(&self) -> impl Iterator<Item = &[Ping]> {
         let groups = self.entries.chunk_by(|a, b| {
             a.round_trip.is_none() == b.round_trip.is_none() && b.begins != Begins::Host
         });
         groups.filter(|group| group[0].round_trip.is_none())
     }
 
-    /// The groups of lost pings that are outages, the longest first. Packet loss also hits several
-    /// pings in a row by chance. It will do so in a simulation, too, so those would count twice.
+    /// The loss groups that are outages, the longest first.
+    ///
+    /// Packet loss also hits several pings in a row by chance. It will do so in a simulation, too,
+    /// so replaying those groups would count them twice. For example, 200 single losses at a rate
+    /// of 1 % come with about 2 pairs. If the log has 3 pairs, none is an outage. If it has 20, 18
+    /// are.
     fn unexplained_losses(&self) -> Vec<&[Ping]> {
-        let mut groups = Vec::from_iter(self.losses());
+        let mut groups = Vec::from_iter(self.loss_groups());
         let periods = self.lossy_periods();
 
         // The probability of a loss at the time of each single loss.
@@ -193,7 +218,7 @@ impl PingLog {
         groups.sort_by_cached_key(|lost| {
             (Reverse(lost.len()), loss_in_period(&periods, lost).is_none())
         });
-        if probabilities.len() < LOSSES_FOR_RATE {
+        if probabilities.len() < MIN_LOSSES_FOR_RATE {
             return groups;
         }
 
@@ -217,17 +242,19 @@ impl PingLog {
         let interval = self.interval();
 
         let mut events = Vec::new();
-        let mut other_losses = self.losses().flatten().count();
+        let mut other_losses = self.loss_groups().flatten().count();
         for lost in &outages {
             // An outage lasts from its first lost ping until the next ping with a reply.
             let length = lost.iter().map(|ping| ping.interval).sum();
             let cause = counted(lost.len() as f64, "lost ping");
             let mut event = self.event(ReplayKind::Outage, lost[0].sent, length, &cause);
 
-            // It may have begun right after the last reply. That is assumed, unless several
-            // outages of about the same length show how long they are.
+            // The outage may have begun right after the last reply, one interval earlier. That is
+            // assumed, unless several outages of about the same length show how long they are.
+            // `similar` includes this outage itself.
             let similar = outages.iter().filter(|other| other.len().abs_diff(lost.len()) <= 1);
-            if similar.take(2).count() == 1 {
+            let is_only_one_of_its_length = similar.take(2).count() == 1;
+            if is_only_one_of_its_length {
                 event.start = event.start.plus(-interval);
                 event.length += interval;
             }
@@ -238,32 +265,31 @@ impl PingLog {
     }
 
     /// All lossy periods. The average loss would hide that their losses often coincide.
+    ///
+    /// Loss groups form a *cluster* while they follow each other in less than half their mean
+    /// distance. There are two rules:
+    ///
+    /// 1. A cluster that is too unlikely to be chance is a period as a whole, unless at least half
+    ///    of it lies in dense parts (see `MIN_DENSE_LOSSES`).
+    /// 2. Otherwise, each of its dense parts is a period.
     pub(super) fn lossy_periods(&self) -> Vec<LossyPeriod> {
-        let losses = Vec::from_iter(self.losses());
+        let losses = Vec::from_iter(self.loss_groups());
         let interval = self.interval();
         let mean_distance = self.duration / losses.len() as f64;
         let dense_distance =
             (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_SECONDS_BETWEEN_LOSSES);
 
         let mut periods = Vec::new();
-        for candidate in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
+        for cluster in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
             let mut dense_parts =
-                Vec::from_iter(candidate.chunk_by(|a, b| distance(a, b) < dense_distance));
-            dense_parts.retain(|part| part.len() >= LOSSES_OF_A_PERIOD);
-            let is_mostly_dense = 2 * dense_parts.concat().len() >= candidate.len();
+                Vec::from_iter(cluster.chunk_by(|a, b| distance(a, b) < dense_distance));
+            dense_parts.retain(|part| part.len() >= MIN_DENSE_LOSSES);
+            let is_mostly_dense = 2 * dense_parts.concat().len() >= cluster.len();
 
-            // An upper bound of the Poisson probability that this many losses follow any loss so
-            // soon.
-            let expected = distance(candidate[0], candidate[candidate.len() - 1]) / mean_distance;
-            let mut chance = losses.len() as f64;
-            for count in 1..candidate.len() {
-                chance = chance * expected / count as f64;
-            }
-
-            let is_significant =
-                single_losses(candidate) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE;
+            let chance = chance_of_cluster(cluster, losses.len(), mean_distance);
+            let is_significant = single_losses(cluster) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE;
             if is_significant && !is_mostly_dense {
-                periods.push(candidate);
+                periods.push(cluster);
             } else {
                 periods.extend(dense_parts);
             }
@@ -276,6 +302,7 @@ impl PingLog {
         // Each group counts as one loss, because the rest of it is an outage.
         let count = losses.len();
         let length = distance(losses[0], losses[count - 1]) + interval;
+        // At least half of the pings are taken to have a reply.
         let replies = ((length / interval) as usize).saturating_sub(count).max(count);
 
         let start = losses[0][0].sent;
@@ -289,6 +316,7 @@ impl PingLog {
         let usual = self.usual_round_trip();
         let interval = self.interval();
         let mut times = sorted(self.round_trips());
+        // The threshold rises until at most `limit` replies are above it.
         let threshold = times[(times.len() - 1).saturating_sub(limit)].max(usual + SLOW_SECONDS);
 
         let mut slow = Vec::new();
@@ -302,7 +330,8 @@ impl PingLog {
             }
         }
 
-        // An unusual latency may all be in one direction.
+        // A usual round trip is split equally between the two directions. In an unusual one, all of
+        // the extra time may have been spent in one direction.
         times.retain(|time| *time <= threshold);
         let longest_usual = usual + usual.min(SLOW_SECONDS);
         let one_way =
@@ -319,6 +348,7 @@ impl PingLog {
         const COARSE_STAMPS: f64 = 1.0;
 
         let interval = self.interval();
+        // In a gap, at least one whole ping is missing, even if `ping` has waited for the reply.
         let is_gap = |ping: &Ping, tolerance: f64| {
             ping.round_trip
                 .is_some_and(|round_trip| ping.interval > 2.0 * interval + round_trip + tolerance)
@@ -342,13 +372,13 @@ impl PingLog {
 
     /// What the log contains, in a few sentences.
     pub(super) fn summary(&self) -> String {
-        let lost = self.losses().flatten().count();
+        let lost = self.loss_groups().flatten().count();
         let outages = self.unexplained_losses();
         // The length of the longest outage depends on whether the second one is similar.
         let (longest_two, _) = self.outages(2);
         let losses = match longest_two.first() {
             None if lost == 0 => "None was lost.".to_owned(),
-            None if self.losses().count() < lost => {
+            None if self.loss_groups().count() < lost => {
                 format!("{lost} lost. Chance explains those in a row.")
             }
             None => format!("{lost} lost, never 2 in a row."),
@@ -386,7 +416,7 @@ impl PingLog {
                 gap.source
             );
         }
-        if interval >= COARSE_SECONDS && self.losses().any(|lost| lost.len() == 1) {
+        if interval >= COARSE_SECONDS && self.loss_groups().any(|lost| lost.len() == 1) {
             text += &format!(
                 " Warning: a failed probe counts as one lost packet, but may be an outage of up to \
                  {}.",
@@ -402,6 +432,20 @@ fn distance(earlier: &[Ping], later: &[Ping]) -> f64 {
     later[0].sent.at - earlier[0].sent.at
 }
 
+/// An upper bound of the probability that independent losses form such a cluster anywhere in a log
+/// with `all_losses` groups.
+///
+/// If `λ` losses are expected in the time of the cluster, `k` further ones follow its first with a
+/// probability of at most `λ^k / k!` (Poisson). Any loss of the log could have been the first.
+fn chance_of_cluster(cluster: &[&[Ping]], all_losses: usize, mean_distance: f64) -> f64 {
+    let expected = distance(cluster[0], cluster[cluster.len() - 1]) / mean_distance;
+    let mut chance = all_losses as f64;
+    for k in 1..cluster.len() {
+        chance = chance * expected / k as f64;
+    }
+    chance
+}
+
 fn single_losses(groups: &[&[Ping]]) -> usize {
     groups.iter().filter(|lost| lost.len() == 1).count()
 }
@@ -410,6 +454,7 @@ fn single_losses(groups: &[&[Ping]]) -> usize {
 fn loss_in_period(periods: &[LossyPeriod], lost: &[Ping]) -> Option<f64> {
     for LossyPeriod { event, .. } in periods {
         if (0.0..event.length).contains(&(lost[0].sent.at - event.start.at)) {
+            // This is `1 - (1 - one_way)²`.
             return event.loss.map(|one_way| one_way * (2.0 - one_way));
         }
     }

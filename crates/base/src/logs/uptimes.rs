@@ -2,6 +2,14 @@
 //!
 //! In both, the uptime jumps back. But only with several processes does it continue where it was
 //! before a jump.
+//!
+//! ```text
+//! one process that restarts:   500  501  502    1    2    3
+//! two processes:               500    1  501    2  502    3
+//! ```
+//!
+//! In the second log, the jump to 1 *interrupts* the uptime 500, and 501 *continues* it. A log with
+//! many such continuations is refused.
 
 use std::collections::VecDeque;
 
@@ -40,8 +48,8 @@ impl Uptimes {
         let Some(last) = self.last.replace(uptime) else { return };
         let distance = (uptime - last).abs();
 
-        // A process that collects garbage at fixed times passes the uptimes of its former life in
-        // ordinary steps.
+        // After a restart, a process passes its earlier uptimes again, but in ordinary steps. So
+        // only a step back, or an unusually long one, can be a continuation.
         let may_be_jump = has_restarted || distance > NEARER_BY * self.step;
         let is_continued =
             |earlier: &f64| (0.0..distance / NEARER_BY).contains(&(uptime - earlier));

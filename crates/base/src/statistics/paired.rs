@@ -2,6 +2,9 @@
 //!
 //! Two designs with the same seed get the same faults. A bad run is then bad for both, so the
 //! difference within each pair says far more than two intervals that overlap.
+//!
+//! For example, three runs give 10, 20 and 30 s with one design, and 11, 22 and 33 s with the
+//! other. Both means are very uncertain, but every pair has the ratio 1.1.
 
 use super::special::student_quantile;
 use super::{Bounds, Estimate, Interval, TAIL, ratio};
@@ -23,7 +26,7 @@ pub struct Measured {
 impl Measured {
     /// How much farther the interval reaches up than down. That part stands for rare events which
     /// the runs may have missed, so no variance between the runs can show it.
-    fn unseen(&self) -> f64 {
+    fn allowance_for_unseen_events(&self) -> f64 {
         let Estimate { value, interval } = self.estimate;
         interval.map_or(0.0, |Interval { low, high }| (high - value - (value - low)).max(0.0))
     }
@@ -53,6 +56,7 @@ pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Opt
     }
     let first_mean = ratio(&first.runs)?.value;
     let other_mean = ratio(&other.runs)?.value;
+    // If both means are zero, any ratio is possible.
     if first_mean + other_mean == 0.0 {
         return Some(Bounds { low: 0.0, value: 1.0, high: f64::INFINITY });
     }
@@ -61,14 +65,16 @@ pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Opt
     let quantile = student_quantile(1.0 - TAIL / questions as f64, degrees);
     let errors = Vec::from_iter(first.errors(first_mean).into_iter().zip(other.errors(other_mean)));
 
-    // The search is for the share `r / (1 + r)`, which stays finite if the first mean is zero.
+    // The search is for `share = r / (1 + r)`, which maps all ratios from 0 to infinity to the
+    // range from 0 to 1. The hypothesis `other - r * first = 0` then becomes
+    // `(1 - share) * other - share * first = 0`.
     let is_accepted = |share: f64| {
         let rest = 1.0 - share;
         let differences = errors.iter().map(|(first, other)| rest * other - share * first);
         let squares: f64 = differences.map(|difference| difference * difference).sum();
         let noise = quantile * (squares * runs as f64 / degrees).sqrt();
-        let lowest = -noise - rest * other.unseen();
-        let highest = noise + share * first.unseen();
+        let lowest = -noise - rest * other.allowance_for_unseen_events();
+        let highest = noise + share * first.allowance_for_unseen_events();
         (lowest..=highest).contains(&(rest * other_mean - share * first_mean))
     };
 

@@ -7,6 +7,11 @@
 //! more burst of the largest size (M. P. Fay and E. J. Feuer, "Confidence intervals for directly
 //! standardized rates", Statistics in Medicine 16, 1997). For single events, that is the exact
 //! Poisson interval.
+//!
+//! The *exposure* of a run is how much it has observed, such as node-days. The *dispersion* is the
+//! variance of the total divided by the total. For example, 100 single events have a dispersion of
+//! 1, and an interval from 81 to 122. In bursts of 10, they have a dispersion of 10, and say only
+//! as much as 10 events: the interval is from 48 to 184.
 
 use super::special::inverse_regularised_gamma;
 use super::{Estimate, Interval, TAIL, mean};
@@ -157,7 +162,8 @@ impl Runs {
             return as_seen;
         }
 
-        // With few runs, all events of one run may have come from a single burst.
+        // With few runs, all events of one run may have come from a single burst. That is ignored
+        // if the expected number of bursts is below the probability that the interval leaves out.
         let most_from_bursts = bursts.most_per_run * self.number;
         let may_contain_burst = most_from_bursts / bursts.largest >= tail;
         let mut dispersion = self.dispersion;
@@ -171,7 +177,8 @@ impl Runs {
     }
 }
 
-/// The limits of a total whose next incident could have the size `next`.
+/// The limits of a total, as quantiles of a gamma distribution with its mean and variance. The
+/// upper limit assumes one further incident, with `next` events.
 fn gamma_interval(total: f64, dispersion: f64, next: f64, tail: f64) -> Interval {
     if total == 0.0 {
         return Interval { low: 0.0, high: -libm::log(tail) * next };

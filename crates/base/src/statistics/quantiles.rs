@@ -1,6 +1,11 @@
 //! Quantiles of observations from all runs, with intervals from order statistics.
 //!
 //! Observations are times: they must not be negative, and may be infinite.
+//!
+//! An *order statistic* is the observation at a certain *rank* in ascending order. For example, the
+//! median of 100 independent observations is the 50th, and its interval reaches from about the 40th
+//! to the 61st. If the observations of a run resemble each other, 100 may be worth only 25
+//! independent ones. The *design effect* is then 4, and the interval covers about twice the ranks.
 
 use super::means::ratio_variance;
 use super::special::order_ranks;
@@ -90,17 +95,17 @@ impl PooledSamples {
     /// them, the high limit the last.
     fn interval(&self, level: f64, effective: f64) -> Interval {
         let ranks = order_ranks(effective, level, TAIL);
-        let stretch = self.len() as f64 / effective;
+        let real_per_effective = self.len() as f64 / effective;
         let low = if ranks.low < 1.0 {
             0.0
         } else {
-            let before = ((ranks.low - 1.0) * stretch).floor() as usize;
+            let before = ((ranks.low - 1.0) * real_per_effective).floor() as usize;
             self.pooled.get(before).copied().unwrap_or(0.0)
         };
         let high = if ranks.high > effective {
             f64::INFINITY
         } else {
-            let rank = (ranks.high * stretch).ceil() as usize;
+            let rank = (ranks.high * real_per_effective).ceil() as usize;
             self.pooled.get(rank.max(1) - 1).copied().unwrap_or(f64::INFINITY)
         };
         Interval { low, high }

@@ -8,6 +8,13 @@
 //!
 //! Arguments outside the domain of a function count as the nearest limit (a probability below 0
 //! counts as 0) and never panic.
+//!
+//! # Lentz's method
+//!
+//! A continued fraction `b₀ + a₁ / (b₁ + a₂ / (b₂ + …))` is evaluated from the front (Press et al.,
+//! "Numerical Recipes", section 5.2). Each level with the numerator `a` and the denominator `b`
+//! sets `C = b + a / C` and `D = 1 / (b + a D)`, and multiplies the result by `C D`. The fraction
+//! has converged when that factor is 1.
 
 // The formulas use the letters of their sources.
 #![allow(clippy::many_single_char_names)]

@@ -356,6 +356,7 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
     if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') {
         return Err(not_a_number());
     }
+    // The two limits on digits keep `whole * scale + part` within a `u128`.
     if whole.len() > 20 {
         return Err(ParseSpanError::TooLong);
     }
@@ -364,6 +365,7 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));
     }
 
+    // For `1.25s`, this computes (1 * 100 + 25) * 10⁹ / 100.
     let whole: u128 =
         if whole.is_empty() { 0 } else { whole.parse().map_err(|_| not_a_number())? };
     let scale = 10u128.pow(fraction.len() as u32);

@@ -1,6 +1,15 @@
 //! Parses formulas.
 //!
 //! Operator precedence, from highest to lowest: `* /`, `+ -`, comparisons, `not`, `and`, `or`.
+//!
+//! The parser descends recursively, with a method for each rule. Braces mean repetition.
+//!
+//! ```text
+//! disjunction = negation { ("and" | "or") negation }
+//! negation    = "not" negation | sum [ comparison sum ]
+//! sum         = operand { ("*" | "/" | "+" | "-") operand }
+//! operand     = "-" operand | function "(" sum "," sum ")" | "(" disjunction ")" | value | path
+//! ```
 
 use std::ops::Range;
 

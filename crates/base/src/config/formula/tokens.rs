@@ -1,4 +1,6 @@
 //! Splits a formula into tokens.
+//!
+//! For example, `detector.timeout >= 1m 30s` has three tokens: a path, an operator and a value.
 
 use std::ops::Range;
 

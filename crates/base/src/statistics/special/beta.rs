@@ -1,4 +1,18 @@
 //! The incomplete beta function and its inverse.
+//!
+//! Confidence limits of shares, ranks and means are computed from them. For example,
+//! `I_0.5(2, 2) = 0.5` is the probability of at least 2 heads in 3 tosses of a coin.
+//!
+//! Throughout, `a` and `b` are the *shapes* of the distribution, whose mean is `a / (a + b)`. `y`
+//! is `1 - x`, and is passed separately because the subtraction would lose the digits of a tiny
+//! `y`.
+//!
+//! | case                    | method                                               |
+//! |-------------------------|------------------------------------------------------|
+//! | `x` up to the mean      | a leading factor divided by a continued fraction     |
+//! | `x` above the mean      | the symmetry `I_x(a, b) = 1 - I_y(b, a)`             |
+//! | both shapes are huge    | a normal approximation                               |
+//! | the inverse             | Newton's method on the *log odds* `ln(x / y)`        |
 
 use super::normal::{normal_cdf, normal_quantile};
 use super::root::rising_root;
@@ -33,6 +47,7 @@ pub(super) fn inverse_log_odds(a: f64, b: f64, probability: f64) -> f64 {
 
     let start = starting_log_odds(a, b, probability);
     if a.min(b) > HUGE_SHAPE {
+        // For such shapes, the normal approximation needs no refinement.
         return start;
     }
     rising_root(LOG_BRACKET, start, |log_odds| {
@@ -57,12 +72,13 @@ fn beta_cdf(a: f64, b: f64, x: f64, y: f64) -> f64 {
 
     let factor = leading_factor(a, b, x, y);
     // The fraction converges fast only below the mean. Above it, the complement is used.
-    let sum = if a * y >= b * x {
+    let is_below_mean = a * y >= b * x;
+    let probability = if is_below_mean {
         factor / fraction_below_mean(a, b, x, y)
     } else {
         1.0 - factor / fraction_below_mean(b, a, y, x)
     };
-    sum.clamp(0.0, 1.0)
+    probability.clamp(0.0, 1.0)
 }
 
 /// The probability with these log odds.
@@ -82,22 +98,33 @@ fn leading_factor(a: f64, b: f64, x: f64, y: f64) -> f64 {
 ///
 /// It needs `a - (a + b) x` only in the form `a y - b x`, which keeps its
 /// digits when `a` and `b` are of very different size.
+///
+/// The fraction is `D₀ + N₁ / (D₁ + N₂ / (D₂ + …))`. With `λ = a y - b x` and `k = a + 2m - 1`:
+///
+/// ```text
+/// D₀ = a (λ + 1) / (a + 1)
+/// Nₘ = (a + m - 1) (a + b + m - 1) m (b - m) x² / k²
+/// Dₘ = m + m (b - m) x / k + (a + m) (λ + 1 + m (1 + y)) / (k + 2)
+/// ```
 fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
-    let below_mean = a * y - b * x;
-    let mut fraction = nonzero(a * (below_mean + 1.0) / (a + 1.0));
-    let mut c = fraction;
-    let mut d = 0.0;
+    let lambda = a * y - b * x;
+    let mut fraction = nonzero(a * (lambda + 1.0) / (a + 1.0));
+    let mut lentz_c = fraction;
+    let mut lentz_d = 0.0;
     for m in 1..MAX_TERMS {
         let m = f64::from(m);
-        let before = a + 2.0 * m - 1.0;
-        let scaled = m * (b - m) * x / before;
-        let numerator = (a + m - 1.0) / before * (a + b + m - 1.0) * x * scaled;
-        let rise = below_mean + 1.0 + m * (1.0 + y);
-        let denominator = m + scaled + (a + m) / (before + 2.0) * rise;
+        let k = a + 2.0 * m - 1.0;
+        let common_term = m * (b - m) * x / k;
+        let numerator = (a + m - 1.0) / k * (a + b + m - 1.0) * x * common_term;
+        let lambda_term = lambda + 1.0 + m * (1.0 + y);
+        let denominator = m + common_term + (a + m) / (k + 2.0) * lambda_term;
 
-        d = 1.0 / nonzero(denominator + numerator * d);
-        c = nonzero(denominator + numerator / c);
-        let factor = c * d;
+        // Lentz's method: `lentz_c` is the ratio of the numerators of two successive
+        // approximations, and `lentz_d` the inverse ratio of their denominators. So their product
+        // leads from one approximation to the next.
+        lentz_d = 1.0 / nonzero(denominator + numerator * lentz_d);
+        lentz_c = nonzero(denominator + numerator / lentz_c);
+        let factor = lentz_c * lentz_d;
         fraction *= factor;
         if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {
             break;
@@ -110,6 +137,8 @@ fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
 /// Stegun 26.5.22), or the leading term at the nearer end for shapes below 1.
 fn starting_log_odds(a: f64, b: f64, probability: f64) -> f64 {
     if a > 1.0 && b > 1.0 {
+        // The quantile is `x = a / (a + b exp(2w))`. `lambda`, `h` and `w` are named as in the
+        // book.
         let z = normal_quantile(probability);
         let p = 1.0 / (2.0 * a - 1.0);
         let q = 1.0 / (2.0 * b - 1.0);
@@ -120,10 +149,12 @@ fn starting_log_odds(a: f64, b: f64, probability: f64) -> f64 {
         return libm::log(a / b) - 2.0 * w;
     }
 
+    // Near 0, `I ≈ x^a / (a B(a, b))`, which is solved for `ln x`. Near 1, the same holds for
+    // `1 - I` with `y` and `b`. The log odds are then about `ln x` or `-ln y`.
     let ln_beta = libm::lgamma(a) + libm::lgamma(b) - libm::lgamma(a + b);
-    let from_below = (libm::log(probability * a) + ln_beta) / a;
-    let from_above = (libm::log((1.0 - probability) * b) + ln_beta) / b;
-    if from_below < from_above { from_below } else { -from_above }
+    let ln_x = (libm::log(probability * a) + ln_beta) / a;
+    let ln_y = (libm::log((1.0 - probability) * b) + ln_beta) / b;
+    if ln_x < ln_y { ln_x } else { -ln_y }
 }
 
 /// `I_x(a, b)` for huge `a` and `b`: the ratio of two nearly normal cube roots

@@ -1,4 +1,16 @@
 //! The incomplete gamma function and its inverse.
+//!
+//! Confidence limits of counts are computed from them. For example, `P(1, 3) = 1 - exp(-3) = 0.95`:
+//! if 3 events are expected, at least 1 occurs in 95 % of the cases. `a` is called the *shape*.
+//!
+//! Each method is used where it converges fast:
+//!
+//! | case         | method                                      |
+//! |--------------|---------------------------------------------|
+//! | `x < a + 1`  | a power series for `P`                      |
+//! | `x >= a + 1` | a continued fraction for `Q = 1 - P`        |
+//! | `a` is huge  | the normal approximation of Wilson–Hilferty |
+//! | the inverse  | Newton's method on `ln x`                   |
 
 use super::normal::{normal_cdf, normal_quantile};
 use super::root::rising_root;
@@ -26,6 +38,7 @@ pub fn regularised_gamma(a: f64, x: f64) -> f64 {
 /// `Q(a, x) = 1 - P(a, x)`, precise even where it is tiny.
 #[must_use]
 pub fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
+    // Only the continued fraction gives `Q` directly, and it does not apply in these cases.
     if x < a + 1.0 || a > HUGE_SHAPE || x == f64::INFINITY {
         return 1.0 - regularised_gamma(a, x);
     }
@@ -51,6 +64,7 @@ pub fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
     let start = libm::log(starting_quantile(a, probability));
     let logarithm = rising_root(LOG_BRACKET, start, |ln_x| {
         let x = libm::exp(ln_x);
+        // The derivative of `P` by `ln x`.
         let slope = a * poisson_mass(a, x);
         (regularised_gamma(a, x) - probability, slope)
     });
@@ -58,6 +72,8 @@ pub fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
 }
 
 /// `P(a, x)` by its power series (Abramowitz & Stegun 6.5.29), for `x < a + 1`.
+///
+/// `P = poisson_mass(a, x) · (1 + x / (a + 1) + x² / ((a + 1)(a + 2)) + …)`
 fn lower_series(a: f64, x: f64) -> f64 {
     let mut term = 1.0;
     let mut sum = 1.0;
@@ -75,18 +91,25 @@ fn lower_series(a: f64, x: f64) -> f64 {
 
 /// `Q(a, x) = 1 - P(a, x)` by its continued fraction (Abramowitz & Stegun
 /// 6.5.31, evaluated by Lentz's method), for `x >= a + 1`.
+///
+/// `Q = a · poisson_mass(a, x) / (D₀ + N₁ / (D₁ + N₂ / (D₂ + …)))`, with the numerators
+/// `Nᵢ = -i (i - a)` and the denominators `Dᵢ = x + 1 - a + 2i`.
 fn upper_fraction(a: f64, x: f64) -> f64 {
-    let mut b = x + 1.0 - a;
-    let mut c = 1.0 / TINY;
-    let mut d = 1.0 / nonzero(b);
-    let mut fraction = d;
+    let mut denominator = x + 1.0 - a;
+    let mut lentz_c = 1.0 / TINY;
+    let mut lentz_d = 1.0 / nonzero(denominator);
+    let mut fraction = lentz_d;
     for i in 1..MAX_TERMS {
         let i = f64::from(i);
         let numerator = -i * (i - a);
-        b += 2.0;
-        d = 1.0 / nonzero(numerator * d + b);
-        c = nonzero(b + numerator / c);
-        let factor = d * c;
+        denominator += 2.0;
+
+        // Lentz's method: `lentz_c` is the ratio of the numerators of two successive
+        // approximations, and `lentz_d` the inverse ratio of their denominators. So their product
+        // leads from one approximation to the next.
+        lentz_d = 1.0 / nonzero(numerator * lentz_d + denominator);
+        lentz_c = nonzero(denominator + numerator / lentz_c);
+        let factor = lentz_d * lentz_c;
         fraction *= factor;
         // The factor may never become exactly 1.
         if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {
@@ -103,12 +126,14 @@ fn starting_quantile(a: f64, probability: f64) -> f64 {
     if a >= 1.0 && guess > 0.1 * a {
         return guess;
     }
+    // For a small `x`, `P ≈ x^a / Γ(a + 1)`. This is solved for `x`.
     libm::exp((libm::log(probability) + libm::lgamma(a + 1.0)) / a)
 }
 
 /// `P(a, x)` for huge `a`: the cube root of a gamma variable is nearly normal
 /// (Wilson & Hilferty 1931; Abramowitz & Stegun 26.4.14).
 fn wilson_hilferty(a: f64, x: f64) -> f64 {
+    // The cube root of `x / a` has the mean `1 - 1 / (9a)` and the variance `1 / (9a)`.
     let centred = libm::cbrt(x / a) - (1.0 - 1.0 / (9.0 * a));
     normal_cdf(centred * 3.0 * a.sqrt())
 }

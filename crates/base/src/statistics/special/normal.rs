@@ -1,4 +1,8 @@
 //! The normal distribution.
+//!
+//! The *tail* at `z` is the probability of a value above `z`, and its *depth* is `-ln(tail)`. For
+//! example, `z = 1.96` has a tail of 0.025 and a depth of 3.69. Depths can describe tails that are
+//! too small for a float.
 
 use core::f64::consts::{LN_2, PI, SQRT_2};
 
@@ -49,7 +53,7 @@ fn upper_quantile(tail: f64) -> f64 {
 }
 
 /// Above this value the tail is computed as a series.
-const FAR: f64 = 20.0;
+const SERIES_FROM: f64 = 20.0;
 
 /// The logarithm of the probability that a standard normal variable exceeds `z`, precise to 12
 /// digits everywhere.
@@ -60,7 +64,7 @@ pub fn log_normal_tail(z: f64) -> f64 {
     if z < 0.0 {
         return libm::log1p(-normal_cdf(z));
     }
-    if z < FAR {
+    if z < SERIES_FROM {
         return libm::log(normal_cdf(-z));
     }
     // Abramowitz & Stegun 26.2.12.
@@ -89,7 +93,8 @@ pub fn normal_quantile_of_depth(depth: f64) -> f64 {
     };
     rising_root(bracket, start, |z| {
         let log_tail = log_normal_tail(z);
-        let hazard = if z < FAR {
+        // The derivative of the depth is the hazard rate: the density divided by the tail.
+        let hazard = if z < SERIES_FROM {
             libm::exp(-0.5 * z * z - log_tail) / (2.0 * PI).sqrt()
         } else {
             z + 1.0 / z

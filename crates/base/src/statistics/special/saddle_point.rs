@@ -4,6 +4,9 @@
 //! Probabilities" (2000). Writing the probability as `exp(-deviance)` times a
 //! Stirling correction keeps the exponent small near the mean, where the
 //! textbook form subtracts numbers of the size `a ln a` from each other.
+//!
+//! For example, 10 events at a mean of 10 have a deviance of 0 and a Stirling error of 1/120. So
+//! their probability is `exp(-1/120) / √(20π) = 0.125`.
 
 use core::f64::consts::PI;
 
@@ -33,6 +36,7 @@ fn stirling_error(n: f64) -> f64 {
     if n < 15.0 {
         return libm::lgamma(n + 1.0) - (n + 0.5) * libm::log(n) + n - HALF_LN_TAU;
     }
+    // 1/(12n) - 1/(360n³) + 1/(1260n⁵) - 1/(1680n⁷) + 1/(1188n⁹), from its last term backwards.
     let square = n * n;
     let tail = 1.0 / 1680.0 - 1.0 / 1188.0 / square;
     let tail = 1.0 / 1260.0 - tail / square;
@@ -47,6 +51,8 @@ fn deviance(a: f64, mean: f64) -> f64 {
     if difference.abs() >= 0.1 * (a + mean) {
         return a * libm::log(a / mean) - difference;
     }
+    // With `v = relative`, the series is `(a - mean) v + 2a (v³/3 + v⁵/5 + …)`. Since `|v| < 0.1`,
+    // each term adds two digits.
     let relative = difference / (a + mean);
     let mut power = 2.0 * a * relative;
     let mut sum = difference * relative;
