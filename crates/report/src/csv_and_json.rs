@@ -1,4 +1,8 @@
 //! Tables for other programs, as CSV and JSON.
+//!
+//! Cells are stored as text. CSV leaves out columns without any value, so these must be known
+//! before the first row is written. A table that is too large for memory therefore takes two
+//! passes: [`DataTable::note_values`] for each row, and then [`DataTable::writer`].
 
 use std::io::{self, Write};
 

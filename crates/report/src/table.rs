@@ -2,6 +2,20 @@
 //!
 //! No column is ever left out: a table that is too wide for the screen continues below, with its
 //! key columns repeated.
+//!
+//! ```text
+//! topology  timeout  detection time
+//! gossip    5s        6.25 s (6.1–6.4)
+//!           10s      11.3 s  (11–11.6)  overload
+//!
+//! topology  traffic
+//! gossip    13 kB/s
+//! ```
+//!
+//! The *key columns*, here `topology` and `timeout`, tell the rows apart. A cell has a *value*, and
+//! can have an *interval* in parentheses. The *fraction* of a value is all from its decimal point
+//! on. `overload` is a *note*. This table has two *parts*, and the second needs only the first key,
+//! because its values do not depend on the other.
 
 use anstyle::Style;
 use serde::Serialize;
@@ -108,8 +122,8 @@ impl ReportTable {
         ReportTable { collapsed: true, ..self }
     }
 
-    /// The table with a column for each of its rows, named by the first cell. Intervals and the
-    /// ends of long headings get a second row, so that the columns stay narrow.
+    /// Swaps rows and columns. The first cell of each row becomes a heading. Intervals and the ends
+    /// of long headings get a second row, so that the columns stay narrow.
     pub fn transposed(&self) -> ReportTable {
         let mut names = vec![String::new()];
         names.extend(self.rows.iter().map(|row| format!("#{}", row[0].trim())));
@@ -147,7 +161,7 @@ impl ReportTable {
             if can_continue { screen.width.saturating_sub(width_of(keys)) } else { usize::MAX };
 
         let mut tables = Vec::new();
-        for part in split(others, room) {
+        for part in split_into_parts(others, room) {
             tables.push(self.part_text(keys, part, tables.is_empty(), screen));
         }
         tables.join("\n")
@@ -159,12 +173,12 @@ impl ReportTable {
         &self,
         mut keys: &[TextColumn<'a>],
         part: &[TextColumn<'a>],
-        is_first: bool,
+        is_first_part: bool,
         screen: Screen,
     ) -> String {
         let mut rows = Vec::from_iter(&self.rows);
         // Later parts leave out the rows whose values are all in other parts.
-        if !is_first {
+        if !is_first_part {
             rows.retain(|row| {
                 let only_continues_name = row[keys.len()..].iter().all(String::is_empty);
                 only_continues_name || part.iter().any(|column| !row[column.position].is_empty())
@@ -181,7 +195,7 @@ impl ReportTable {
                 shared.push(layout);
             }
         }
-        if !is_first && shared.len() == part.len() {
+        if !is_first_part && shared.len() == part.len() {
             // Costs that only depend on the topology need no row for each timeout.
             keys = &keys[..1];
             rows.dedup_by_key(|row| &row[0]);
@@ -200,7 +214,7 @@ impl ReportTable {
                     cells[column.position].clear();
                 }
             }
-            let note = if is_first { self.note_of(row) } else { "" };
+            let note = if is_first_part { self.note_of(row) } else { "" };
             text += &self.row_text(&cells, &columns, note, screen);
         }
         text
@@ -220,6 +234,7 @@ impl ReportTable {
         is_result && self.columns[position].is_numeric && units.len() == 1
     }
 
+    /// Finds the widths that the heading and all cells of a column need.
     fn measure(&self, position: usize) -> TextColumn<'_> {
         let column = &self.columns[position];
         let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
@@ -353,11 +368,16 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
 }
 
 /// Divides columns among tables that have this much room. A part stays together if it can.
-fn split<'a, 'b>(columns: &'a [TextColumn<'b>], room: usize) -> Vec<&'a [TextColumn<'b>]> {
+fn split_into_parts<'a, 'b>(
+    columns: &'a [TextColumn<'b>],
+    room: usize,
+) -> Vec<&'a [TextColumn<'b>]> {
     let fits = |columns: &[TextColumn<'_>]| width_of(columns).saturating_sub(GAP.len()) <= room;
     let mut tables = Vec::new();
     let mut rest = columns;
     while !fits(rest) && rest.len() > 1 {
+        // Take as many columns as fit, but at least one. Then go back to the last column before
+        // which the table prefers to be divided, if there is one.
         let most = (1..rest.len()).rfind(|count| fits(&rest[..*count])).unwrap_or(1);
         let count = (1..=most).rfind(|count| rest[*count].column.starts_part).unwrap_or(most);
         tables.push(&rest[..count]);

@@ -1,4 +1,10 @@
 //! Draws charts with characters.
+//!
+//! For example, a node that crashes and is then declared dead gets this lane:
+//!
+//! ```text
+//! n1 ··········xxxxx████████
+//! ```
 
 use hbsim_base::units::{TimeRange, short_duration, short_number};
 
@@ -78,6 +84,7 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
         for lines_below in (0..height).rev() {
             let mut line = String::new();
             for StackedBar { heights, .. } in bars {
+                // How much of this line the bar fills: 1 or more if it reaches the next line.
                 let share = heights[category] / highest * height as f64 - lines_below as f64;
                 line.extend(std::iter::repeat_n(bar(share), bar_width));
             }

@@ -1,4 +1,14 @@
 //! The messages between lanes, which make them a sequence diagram.
+//!
+//! ```text
+//! m0 ───────────────────────────
+//!       ╲      ↗        ╲
+//!        ↘    ╱          ×         a request, its reply, and a lost message
+//! n1 ───────────────────────────
+//! ```
+//!
+//! An arrow leads from the time of sending on one lane to the time of reading on another. Lengths
+//! are in pixels, and a point is `[x, y]`, where `y` grows downwards.
 
 use super::canvas::{Anchor, Canvas, Point, Rect, Text};
 use super::labels::shorten;
@@ -14,7 +24,7 @@ const CLEARANCE: f64 = 8.0;
 /// A message that is not read ends this far before the lane of its receiver.
 const SHORTFALL: f64 = 28.0;
 const HEAD_LENGTH: f64 = 7.0;
-/// As wide as the head of an arrow.
+/// How far a reply moves aside from its request: about the width of the head of an arrow.
 const REPLY_OFFSET: f64 = 5.0;
 const LABEL: Text = Text { size: 10.0, ..Text::LABEL.at(Anchor::Middle) };
 /// The distance from an arrow to the middle of its label.
@@ -32,7 +42,7 @@ fn look_of(fate: Fate) -> Group<'static> {
 pub(super) fn legend_entries(lanes: &[Lane]) -> Vec<(Sample<'static>, &'static str)> {
     let mut entries = Vec::new();
     for fate in [Fate::Received, Fate::Lost, Fate::Pending] {
-        if lanes.iter().flat_map(|lane| &lane.messages).any(|arrow| arrow.fate == fate) {
+        if lanes.iter().flat_map(|lane| &lane.messages).any(|message| message.fate == fate) {
             let look = look_of(fate);
             entries.push((Sample::Line(look), look.name));
         }
@@ -40,83 +50,100 @@ pub(super) fn legend_entries(lanes: &[Lane]) -> Vec<(Sample<'static>, &'static s
     entries
 }
 
-/// `heights` has the middle of each lane.
-pub(super) fn draw(canvas: &mut Canvas<'_>, scale: Scale<'_>, lanes: &[Lane], heights: &[f64]) {
+/// Draws all messages, then the labels that have room. `lane_middles` has the `y` of each lane.
+pub(super) fn draw(
+    canvas: &mut Canvas<'_>,
+    scale: Scale<'_>,
+    lanes: &[Lane],
+    lane_middles: &[f64],
+) {
     let mut placed = Vec::new();
-    for (lane, &from) in lanes.iter().zip(heights) {
-        for arrow in &lane.messages {
-            if let Some(&to) = heights.get(arrow.to)
+    for (lane, &from) in lanes.iter().zip(lane_middles) {
+        for message in &lane.messages {
+            if let Some(&to) = lane_middles.get(message.to)
                 && to != from
             {
-                placed.push(PlacedArrow::new(arrow, scale, from, to));
+                placed.push(PlacedArrow::new(message, scale, from, to));
             }
         }
     }
 
-    // On a fast network, a reply would lie on top of its request. So it moves a little to the right.
-    let requests =
-        Vec::from_iter(placed.iter().map(|one| (one.arrow.until, one.end, one.start[0])));
-    for reply in &mut placed {
-        let covers = |&(read, end, left): &(f64, Point, f64)| {
-            read == reply.arrow.sent && end == reply.start && reply.end[0] - left < REPLY_OFFSET
-        };
-        if requests.iter().any(covers) {
-            reply.is_reply = true;
-            reply.start[0] += REPLY_OFFSET;
-            reply.end[0] += REPLY_OFFSET;
+    // On a fast network, a reply would cover its request. So it moves a little to the right.
+    let unmoved = placed.clone();
+    for arrow in &mut placed {
+        if unmoved.iter().any(|request| arrow.covers(request)) {
+            arrow.is_beside_request = true;
+            arrow.start[0] += REPLY_OFFSET;
+            arrow.end[0] += REPLY_OFFSET;
         }
-        reply.draw(canvas);
+        arrow.draw(canvas);
     }
 
     // Where labels would overlap, the later message wins, because it is closer to the incident.
-    placed.sort_by(|one, other| other.arrow.until.total_cmp(&one.arrow.until));
+    placed.sort_by(|one, other| other.message.until.total_cmp(&one.message.until));
     let mut labels: Vec<Point> = Vec::new();
     for arrow in &placed {
         let [x, y] = arrow.label_position();
-        let overlaps = |other: &Point| {
-            (other[0] - x).abs() < LABEL.size / arrow.direction[1].abs()
-                && (other[1] - y).abs() < LANE_DISTANCE
+        // The flatter an arrow is, the more horizontal room its label needs.
+        let min_distance = LABEL.size / arrow.direction[1].abs();
+        let overlaps = |&[other_x, other_y]: &Point| {
+            (other_x - x).abs() < min_distance && (other_y - y).abs() < LANE_DISTANCE
         };
         if x > scale.from && !labels.iter().any(overlaps) {
             labels.push([x, y]);
-            let label = shorten(&arrow.arrow.label, LANE_DISTANCE, LABEL);
+            let label = shorten(&arrow.message.label, LANE_DISTANCE, LABEL);
             canvas.turned_text([x, y], arrow.label_degrees(), &label, LABEL);
         }
-        canvas.tooltip(Rect::around([x, y], 2.0 * LABEL_OFFSET, LANE_DISTANCE), &arrow.arrow.note);
+        canvas
+            .tooltip(Rect::around([x, y], 2.0 * LABEL_OFFSET, LANE_DISTANCE), &arrow.message.note);
     }
 }
 
+/// A message with the pixels at which its arrow starts and ends.
+#[derive(Clone)]
 struct PlacedArrow<'a> {
-    arrow: &'a Arrow,
+    message: &'a Arrow,
     start: Point,
     end: Point,
     /// A step of one pixel towards its end.
     direction: Point,
     /// Whether it lies right beside its request.
-    is_reply: bool,
+    is_beside_request: bool,
 }
 
 impl<'a> PlacedArrow<'a> {
-    fn new(arrow: &'a Arrow, scale: Scale<'_>, from: f64, to: f64) -> Self {
+    /// `from` and `to` are the `y` of the lanes of the sender and the receiver.
+    fn new(message: &'a Arrow, scale: Scale<'_>, from: f64, to: f64) -> Self {
+        // 1 for an arrow that points down, and -1 for one that points up.
         let down = (to - from).signum();
-        let gap = if arrow.fate == Fate::Received { CLEARANCE } else { SHORTFALL };
-        let mut start = [scale.pixel(arrow.sent), from + down * CLEARANCE];
-        let end = [scale.pixel(arrow.until), to - down * gap];
-        // One that was sent before the chart begins comes in from the side.
-        if arrow.sent < scale.domain.low {
+        let gap = if message.fate == Fate::Received { CLEARANCE } else { SHORTFALL };
+        let mut start = [scale.pixel(message.sent), from + down * CLEARANCE];
+        let end = [scale.pixel(message.until), to - down * gap];
+        // A message that was sent before the chart begins comes in from the side.
+        if message.sent < scale.domain.low {
             start[1] += down * SHORTFALL;
         }
 
-        let length = libm::hypot(end[0] - start[0], end[1] - start[1]);
-        let direction = [0, 1].map(|axis| (end[axis] - start[axis]) / length);
-        PlacedArrow { arrow, start, end, direction, is_reply: false }
+        let dx = end[0] - start[0];
+        let dy = end[1] - start[1];
+        let length = libm::hypot(dx, dy);
+        let direction = [dx / length, dy / length];
+        PlacedArrow { message, start, end, direction, is_beside_request: false }
+    }
+
+    /// Whether this arrow starts when and where `request` ends, and returns so soon that the two
+    /// would look like one.
+    fn covers(&self, request: &Self) -> bool {
+        request.message.until == self.message.sent
+            && request.end == self.start
+            && self.end[0] - request.start[0] < REPLY_OFFSET
     }
 
     fn draw(&self, canvas: &mut Canvas<'_>) {
-        let Group { colour, symbol, .. } = look_of(self.arrow.fate);
-        if self.arrow.fate == Fate::Received {
+        let Group { colour, symbol, .. } = look_of(self.message.fate);
+        if self.message.fate == Fate::Received {
             canvas.line(&[self.start, self.end], Stroke::solid(colour, 1.0));
-            let corner = |side: f64| self.near(self.end, -HEAD_LENGTH, side * HEAD_LENGTH);
+            let corner = |side: f64| self.offset_from(self.end, -HEAD_LENGTH, side * HEAD_LENGTH);
             canvas.area(&[self.end, corner(0.4), corner(-0.4)], Fill::solid(colour));
         } else {
             canvas.line(&[self.start, self.end], Stroke::dashed(colour, 1.2));
@@ -124,18 +151,18 @@ impl<'a> PlacedArrow<'a> {
         }
     }
 
-    /// A point that lies so far along the arrow from another one, and so far to its right.
-    fn near(&self, [x, y]: Point, along: f64, right: f64) -> Point {
+    /// Moves a point by `along` in the direction of the arrow, and by `right` at a right angle.
+    fn offset_from(&self, [x, y]: Point, along: f64, right: f64) -> Point {
         let [across, down] = self.direction;
         [x + along * across - right * down, y + along * down + right * across]
     }
 
-    /// Beside the first lane that it leaves. A request has its label on the left, and a reply on the
-    /// right, so that they are read in their order.
+    /// The middle of the label, which is halfway between the sender's lane and the next one. A
+    /// request has its label on the left, and a reply on the right, so that they are read in order.
     fn label_position(&self) -> Point {
         let down = self.direction[1];
-        let side = if self.is_reply { -down.signum() } else { down.signum() };
-        self.near(self.start, LANE_DISTANCE / 2.0 / down.abs(), side * LABEL_OFFSET)
+        let side = if self.is_beside_request { -down.signum() } else { down.signum() };
+        self.offset_from(self.start, LANE_DISTANCE / 2.0 / down.abs(), side * LABEL_OFFSET)
     }
 
     fn label_degrees(&self) -> f64 {

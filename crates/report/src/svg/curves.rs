@@ -1,4 +1,12 @@
 //! Lines through points, with their intervals.
+//!
+//! A curve has *points*, which its line connects. It can also have a *band*, the shaded confidence
+//! interval around the line, and *marks*, which give points a label, a tooltip and error bars.
+//! Curves with the same name are a *group*, and look alike in all *panels*, the small charts that
+//! share their axes.
+//!
+//! Later elements cover earlier ones, so each panel draws bands, lines, symbols and labels in this
+//! order.
 
 use hbsim_base::units::sort_by_number;
 
@@ -154,6 +162,7 @@ impl<'a> StyledCurve<'a> {
             USUAL_LINE
         };
 
+        // A height of zero is kept, because a logarithmic vertical axis has a place for it.
         let can_show = |[across, up]: [f64; 2]| x.can_show(across) && (y.can_show(up) || up == 0.0);
         let points = curve.points.iter().copied().filter(|point| can_show(*point)).collect();
         let marks = curve.marks.iter().filter(|mark| can_show([mark.x, mark.y])).collect();
@@ -251,7 +260,7 @@ impl<'a> StyledCurve<'a> {
         }
     }
 
-    /// Pixels along its line.
+    /// Pixels at short distances along its line. Labels must not cover them.
     fn samples(&self, frame: &Frame<'_>) -> Vec<Point> {
         let corners = self.corners(frame, self.points.iter().copied());
         let mut samples = Vec::from_iter(corners.first().copied());
@@ -283,6 +292,7 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurv
         space.occupied.push(Rect::around(frame.pixel([mark.x, mark.y]), GAP, GAP));
     }
 
+    // First, the labels of single points.
     let mut has_labels = false;
     for one in curves {
         let style = Text { colour: one.group.colour, ..Text::LABEL };
@@ -300,6 +310,7 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurv
         }
     }
 
+    // Then the names of the lines, but only for several plain lines without other labels.
     if has_labels || curves.len() < 2 || curves.iter().any(|one| one.curve.stepped) {
         return;
     }

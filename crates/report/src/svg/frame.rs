@@ -1,4 +1,16 @@
 //! What surrounds the marks: panels, axes with their grid, and vertical lines with labels.
+//!
+//! ```text
+//!           gossip            the title of the panel
+//!         ┊ crash             the labels of vertical lines, in rows
+//!  10 ────┊────────────  ┐
+//!   5 ────┊────────────  │    the frame, in which the caller draws its data
+//!   0 ────┊────────────  ┘
+//!     0      5 s    10 s      the ticks
+//! ```
+//!
+//! A *panel* is one of several small charts with the same axes. Lengths are in pixels.
+//! `canvas.advance(height)` reserves the next strip of the picture, and returns its top.
 
 use hbsim_base::units::sort_by_number;
 
@@ -88,6 +100,7 @@ pub(super) fn horizontal_axis(
         GRID_LINE,
     );
 
+    // A text that would touch the one before it is left out.
     let mut used_until = f64::MIN;
     for Tick { pixel, text } in ticks {
         // A text at an end of the axis moves inwards, rather than be cut off.

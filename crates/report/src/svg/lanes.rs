@@ -1,4 +1,14 @@
 //! One lane for each node: its faults and, below them, the opinions of its observers.
+//!
+//! ```text
+//! n1 ──|──|──|──█████████████───    the row of the node: heartbeats, then a crash
+//!           by m0 ───▄▄▄▄▄▄▄▄       a row for each observer: suspected, then declared dead
+//! n2 ──|──|──|──|──|──|──|──|───
+//!    0         10 s        20 s
+//! ```
+//!
+//! Every mark is a bar over a period of time, in the style of a [`Look`]. If the lanes have
+//! messages, they move apart, and [`arrows`] makes them a sequence diagram.
 
 use std::ops::Range;
 
@@ -16,12 +26,13 @@ use crate::chart::{Lane, NodeCondition, NumberAxis, OpinionPeriod};
 /// The heights of the rows for a node and for one of its observers.
 const NODE_ROW: f64 = 19.0;
 const OBSERVER_ROW: f64 = 13.0;
-/// It keeps the observers closer to their own node than to the next one.
+/// The space below a lane, which keeps observers closer to their own node than to the next one.
 const LANE_DISTANCE: f64 = 6.0;
 /// A shorter period could not be seen.
 const MIN_BAR_WIDTH: f64 = 2.5;
 /// The names of the nodes get at most this share of the width.
 const MAX_SHARE_OF_NAMES: f64 = 0.2;
+const HEADING: Text = Text { has_halo: true, ..Text::BOLD };
 const OBSERVER_NAME: Text = Text { size: 11.0, colour: MUTED, ..Text::LABEL.at(Anchor::End) };
 
 /// A kind of bar.
@@ -39,8 +50,8 @@ const TIMEOUT: Look = Look { name: "timeout", fill: Fill::solid(MUTED), height: 
 const SUSPECTED: Look =
     Look { name: "suspected", fill: Fill::solid(Colour("suspected")), height: 3.0 };
 const DEAD: Look = Look { name: "declared dead", fill: Fill::solid(Colour("dead")), height: 9.0 };
-/// It has a colour, a pattern and a symbol of its own, because the difference from a right verdict
-/// is the whole subject.
+/// A false positive has its own colour, pattern and symbol, so that nobody takes it for a correct
+/// verdict.
 const FALSE_POSITIVE: Look = Look {
     name: "declared dead while alive",
     fill: Fill::patterned(Colour("false-positive"), FALLING),
@@ -71,6 +82,7 @@ impl Look {
         }
     }
 
+    /// Draws a bar whose middle is at the height `y`, and returns its rectangle.
     fn draw(self, canvas: &mut Canvas<'_>, scale: Scale<'_>, period: [f64; 2], y: f64) -> Rect {
         let [left, right] = period.map(|end| scale.pixel(end));
         let right = right.max(left + MIN_BAR_WIDTH);
@@ -80,6 +92,7 @@ impl Look {
     }
 }
 
+/// Draws what happens within the time `window`. `None` if there is nothing to draw.
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
     axis: &NumberAxis,
@@ -89,6 +102,7 @@ pub(super) fn draw(
     if lanes.is_empty() || window.is_empty() {
         return None;
     }
+
     let is_shown = |from: f64, until: f64| until > window.start && from < window.end;
     let mut lanes = lanes.to_vec();
     for lane in &mut lanes {
@@ -99,53 +113,45 @@ pub(super) fn draw(
     }
     draw_legend(canvas, &lanes);
 
-    let names = widest(lanes.iter().map(|lane| &lane.name), Text::PLAIN);
-    let left = names.min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
+    let names_width = widest(lanes.iter().map(|lane| &lane.name), Text::PLAIN);
+    let left = names_width.min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
     let domain = Domain { axis, low: window.start, high: window.end, zero_gap: 0.0 };
     let scale = Scale { domain, from: left, to: canvas.width - 2.0 * GAP };
 
-    // The grid lies below the lanes, so their height must be known first.
+    // The grid must be drawn first to lie behind the lanes, but it needs their total height. So
+    // this pass only reserves the room of each lane.
     let has_groups = lanes.iter().any(|lane| lane.group != lanes[0].group);
-    let is_sequence = lanes.iter().any(|lane| !lane.messages.is_empty());
-    let mut tops = Vec::new();
-    let top = canvas.top;
+    let is_sequence_diagram = lanes.iter().any(|lane| !lane.messages.is_empty());
+    let grid_top = canvas.top;
+    let mut heading_tops = Vec::new();
+    let mut lane_tops = Vec::new();
     for (number, lane) in lanes.iter().enumerate() {
-        if is_sequence && number > 0 {
+        if is_sequence_diagram && number > 0 {
             canvas.advance(arrows::LANE_DISTANCE);
         } else if lane.timeout.is_some() {
+            // Room for the label above the timeout.
             canvas.advance(NODE_ROW);
         }
         let has_heading = has_groups && (number == 0 || lanes[number - 1].group != lane.group);
-        let heading = has_heading.then(|| canvas.advance(NODE_ROW));
-        tops.push((
-            heading,
-            canvas
-                .advance(NODE_ROW + observers_of(lane).len() as f64 * OBSERVER_ROW + LANE_DISTANCE),
-        ));
+        heading_tops.push(if has_heading { Some(canvas.advance(NODE_ROW)) } else { None });
+
+        let observer_rows = observers_of(lane).len() as f64 * OBSERVER_ROW;
+        lane_tops.push(canvas.advance(NODE_ROW + observer_rows + LANE_DISTANCE));
     }
-    horizontal_axis(canvas, scale, Panel { title: "", left: 0.0, right: canvas.width }, top);
+    horizontal_axis(canvas, scale, Panel { title: "", left: 0.0, right: canvas.width }, grid_top);
 
-    let heights = Vec::from_iter(tops.iter().map(|(_, top)| top + NODE_ROW / 2.0));
-    arrows::draw(canvas, scale, &lanes, &heights);
+    let middles = Vec::from_iter(lane_tops.iter().map(|top| top + NODE_ROW / 2.0));
+    arrows::draw(canvas, scale, &lanes, &middles);
 
-    for (lane, (heading, top)) in lanes.iter().zip(tops) {
-        if let Some(top) = heading {
-            let style = Text { has_halo: true, ..Text::BOLD };
-            canvas.text(
-                [left, top + NODE_ROW / 2.0],
-                &shorten(&lane.group, scale.to - left, style),
-                style,
-            );
+    for (number, lane) in lanes.iter().enumerate() {
+        if let Some(top) = heading_tops[number] {
+            let heading = shorten(&lane.group, scale.to - left, HEADING);
+            canvas.text([left, top + NODE_ROW / 2.0], &heading, HEADING);
         }
-        draw_node(canvas, scale, lane, top + NODE_ROW / 2.0);
+        draw_node(canvas, scale, lane, middles[number]);
         for (row, observer) in observers_of(lane).into_iter().enumerate() {
-            draw_opinions(
-                canvas,
-                scale,
-                lane,
-                observer,
-                top + NODE_ROW + (row as f64 + 0.5) * OBSERVER_ROW,
-            );
+            let y = lane_tops[number] + NODE_ROW + (row as f64 + 0.5) * OBSERVER_ROW;
+            draw_opinions(canvas, scale, lane, observer, y);
         }
     }
     name_below(canvas, &axis.label);
@@ -159,19 +165,25 @@ fn observers_of(lane: &Lane) -> Vec<&str> {
     observers
 }
 
+/// Lists each kind of arrow and bar that occurs, once.
 fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
-    let heartbeats = lanes.iter().flat_map(|lane| &lane.heartbeats).map(|_| HEARTBEAT);
-    let states =
-        lanes.iter().flat_map(|lane| &lane.states).map(|state| Look::of_condition(state.condition));
-    let opinions =
-        Vec::from_iter(lanes.iter().flat_map(|lane| &lane.opinions).map(Look::of_opinion));
-    let opinions =
-        [SUSPECTED, DEAD, FALSE_POSITIVE].into_iter().filter(|look| opinions.contains(look));
+    let mut looks = vec![UP];
+    if lanes.iter().any(|lane| !lane.heartbeats.is_empty()) {
+        looks.push(HEARTBEAT);
+    }
+    for state in lanes.iter().flat_map(|lane| &lane.states) {
+        looks.push(Look::of_condition(state.condition));
+    }
+    for look in [SUSPECTED, DEAD, FALSE_POSITIVE] {
+        let mut opinions = lanes.iter().flat_map(|lane| &lane.opinions);
+        if opinions.any(|opinion| Look::of_opinion(opinion) == look) {
+            looks.push(look);
+        }
+    }
 
     let mut entries = arrows::legend_entries(lanes);
-    for look @ Look { name, fill, height } in
-        [UP].into_iter().chain(heartbeats).chain(states).chain(opinions)
-    {
+    for look in looks {
+        let Look { name, fill, height } = look;
         if entries.iter().all(|(_, known)| *known != name) {
             let width = if look == HEARTBEAT { MIN_BAR_WIDTH } else { 18.0 };
             entries.push((Sample::Bar { fill, width, height: height.min(12.0) }, name));
@@ -193,7 +205,7 @@ fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
         let period = [state.from, state.until];
         let rect = look.draw(canvas, scale, period, y);
         let text = format!("{} {}\n{}\n{}", lane.name, look.name, period_text(period), state.note);
-        canvas.tooltip(within_reach(rect), text.trim_end());
+        canvas.tooltip(tooltip_area(rect), text.trim_end());
     }
 
     if let Some([from, until]) = lane.timeout {
@@ -213,7 +225,7 @@ fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observe
             canvas.symbol([rect.left, y], DIAMOND, 4.5, look.fill.colour);
         }
         let text = format!("{observer}: {} {}\n{}", lane.name, look.name, period_text(period));
-        canvas.tooltip(within_reach(rect), &text);
+        canvas.tooltip(tooltip_area(rect), &text);
         first = first.min(rect.left);
     }
 
@@ -224,7 +236,7 @@ fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observe
 }
 
 /// A bar, made large enough to point at.
-fn within_reach(bar: Rect) -> Rect {
+fn tooltip_area(bar: Rect) -> Rect {
     Rect::around(bar.centre(), bar.width().max(GAP), (bar.bottom - bar.top).max(OBSERVER_ROW))
 }
 

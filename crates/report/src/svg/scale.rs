@@ -1,4 +1,11 @@
 //! Which values an axis shows, where each of them lies, and which get a tick.
+//!
+//! A [`Domain`] is a range of values, and a [`Scale`] maps it to pixels. For example, if the domain
+//! from 1 to 100 is logarithmic, 10 lies at a *share* of 0.5 of its length. On a scale from pixel
+//! 40 to 240, that is pixel 140.
+//!
+//! A logarithmic axis has no zero, but results often are zero. Such an axis then shows zero at its
+//! very start, and the other values after a *zero gap*.
 
 use hbsim_base::units::{format_number, format_seconds};
 
@@ -158,6 +165,7 @@ impl<'a> Domain<'a> {
         let high = place(self.high);
         let share =
             if value > self.low { ((place(value) - low) / (high - low)).min(1.0) } else { 0.0 };
+        // Positive values share the part of the axis after the zero gap.
         if value > 0.0 { self.zero_gap + (1.0 - self.zero_gap) * share } else { share }
     }
 
@@ -167,6 +175,7 @@ impl<'a> Domain<'a> {
             return self.linear_ticks(most);
         }
 
+        // Try 1, 2, 5, 10, 20, … first. A range too short for two of them gets linear ticks.
         let fine = self.logarithmic_ticks(&[1.0, 2.0, 5.0], 1);
         if fine.len() < 2 {
             return self.linear_ticks(most);

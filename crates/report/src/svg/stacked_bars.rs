@@ -24,7 +24,8 @@ pub(super) fn draw(
     let y_domain = Domain::of(y, bars.iter().map(|bar| bar.heights.iter().sum()))?.including(0.0);
     let ends = bars.iter().flat_map(|bar| [bar.from, bar.until]);
     let x_domain = Domain::of(x, ends.chain(lines.iter().map(|line| line.at)))?;
-    // The axis of a histogram goes on, so that its limits can be seen.
+    // If all vertical lines mark periods, the axis ends with the data. A line at a single value,
+    // such as a timeout beside a histogram, needs room around it.
     let x_domain = if lines.iter().all(|line| line.until.is_some()) {
         x_domain.padded(0.0)
     } else {

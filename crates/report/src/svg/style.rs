@@ -61,6 +61,10 @@ pub(super) struct Group<'a> {
 
 impl<'a> Group<'a> {
     /// A group for each of the different names, in their order.
+    ///
+    /// For example, `gossip, 1s`, `gossip, 2s` and `theory` get the colour of gossip twice, with
+    /// two symbols, and the first free colour. Without `theory`, the second gets a free colour
+    /// instead.
     pub(super) fn all(names: impl Iterator<Item = &'a str>) -> Vec<Group<'a>> {
         let names = distinct(names);
 
