@@ -10,6 +10,10 @@
 //!
 //! `docs/reference/protocol.md` specifies the lines. Only the option `--protocol` of the command
 //! line uses this crate, so that no scenario, request or stored result can start a program.
+//!
+//! A [`Program`] is the command, and exists once. Each run starts a `Process` of it, which holds
+//! the state of all nodes of that run. A `RemoteNode` stands for one of these nodes in the engine,
+//! and only forwards events. One further process answers questions while scenarios are read.
 
 mod lines;
 mod process;
@@ -32,7 +36,8 @@ use process::Process;
 /// hbsim itself reads these keys of `[topology]`.
 const RESERVED_KEYS: [&str; 3] = ["kind", "on_resume", "verdict_by"];
 
-/// Times have whole nanoseconds. So `deadline - now` can be this many seconds below 0 at the deadline.
+/// Times have whole nanoseconds. So at a deadline, `deadline - now` can be this many seconds below
+/// 0.
 const ROUNDING_ERROR: f64 = 1e-9;
 
 /// Names must work in options such as `--sweep observers=1,2`.
@@ -87,8 +92,8 @@ impl Program {
 
     /// Its protocol as a further `kind` of `[topology]`.
     pub fn as_topology(self: &Arc<Program>) -> AddedKind {
-        let (Greeting { name, version, settings, .. }, program) =
-            (self.greeting.clone(), Arc::clone(self));
+        let Greeting { name, version, settings, .. } = self.greeting.clone();
+        let program = Arc::clone(self);
         let mut kind = AddedKind::new(name.leak(), version.leak(), &settings, move |values| {
             program.is_used.store(true, Relaxed);
             Ok(Own::protocol_of::<RemoteNode>(Settings::new(&program, values)?))
@@ -97,6 +102,7 @@ impl Program {
         kind
     }
 
+    /// Starts a further process, which must introduce itself exactly as the first one did.
     fn start(&self) -> Result<Process, String> {
         let (process, greeting): (_, Greeting) =
             Process::start(&self.command, &self.is_interrupted)?;
@@ -117,7 +123,7 @@ struct Settings {
 }
 
 impl Settings {
-    /// Each value must have the type of its default.
+    /// Checks that each value has the type of its default, and converts durations to seconds.
     fn new(program: &Arc<Program>, mut values: Table) -> Result<Settings, String> {
         let is_number = |value: &Value| value.is_integer() || value.is_float();
         let duration = |value: &Value| value.as_str()?.parse::<Span>().ok();
@@ -131,6 +137,19 @@ impl Settings {
             }
         }
         Ok(Settings { program: Arc::clone(program), values, process: OnceLock::new() })
+    }
+
+    /// Asks the program who detects failures, without starting a run.
+    fn ask_for_detection(&self, nodes: u32) -> Result<Detection, String> {
+        let mut idle = self.program.outside_runs.lock().expect("nothing panics with the lock");
+        let mut process = match idle.take() {
+            Some(process) => process,
+            None => self.program.start()?,
+        };
+        // After an error the process is not put back, so the next question starts another one.
+        let detection = self.configure(&mut process, nodes)?;
+        *idle = Some(process);
+        Ok(detection)
     }
 
     /// Gives the values to a process, which then says who detects failures.
@@ -154,16 +173,7 @@ impl Node for RemoteNode {
     type Timer = Box<RawValue>;
 
     fn detection(settings: &Settings, nodes: u32) -> Detection {
-        let outside_runs = &settings.program.outside_runs;
-        let ask = || {
-            // After an error the process is gone, and the next question starts another one.
-            let mut kept = outside_runs.lock().expect("nothing panics with the lock");
-            let mut process = kept.take().map_or_else(|| settings.program.start(), Ok)?;
-            let detection = settings.configure(&mut process, nodes)?;
-            *kept = Some(process);
-            Ok(detection)
-        };
-        ask().unwrap_or_else(|reason| fail(reason))
+        settings.ask_for_detection(nodes).unwrap_or_else(|reason| fail(reason))
     }
 
     fn elects_leader(settings: &Settings) -> bool {
@@ -171,6 +181,7 @@ impl Node for RemoteNode {
     }
 
     fn start(settings: &Settings, host: &mut Host<'_, Self>) -> RemoteNode {
+        // The first node of a run starts the process, and all others share it.
         let process = settings.process.get_or_init(|| {
             let mut process = settings.program.start().unwrap_or_else(|reason| fail(reason));
             settings.configure(&mut process, host.nodes()).unwrap_or_else(|reason| fail(reason));
@@ -214,11 +225,13 @@ impl RemoteNode {
         for line in process.take_printed() {
             host.print(&line);
         }
+        // An action can fail the run, which must not happen while the lock is held.
         drop(process);
 
         for action in actions.unwrap_or_else(|reason| fail(reason)) {
             match action {
                 Action::Send { to, packet, bytes } => {
+                    // Unless the program states a size, it is that of the JSON without quotes.
                     let written = packet.get().trim_matches('"').len() as u32;
                     host.send_with_size(to, packet.get().as_bytes(), bytes.unwrap_or(written));
                 }

@@ -1,4 +1,10 @@
 //! The lines that hbsim and the program of a protocol exchange. Times are in seconds.
+//!
+//! ```text
+//! program: Greeting      once, when it starts
+//! hbsim:   Configure     program: Configured
+//! hbsim:   EventOfNode   program: a list of Action      for each event of the run
+//! ```
 
 use hbsim_engine::protocol::{ElectionRole, Opinion};
 use serde::{Deserialize, Serialize};
@@ -24,7 +30,7 @@ pub(crate) struct Configure<'a> {
     pub nodes: u32,
 }
 
-/// The answer to it.
+/// The answer to [`Configure`]: who detects failures, or why the settings are invalid.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub(crate) enum Configured {
@@ -43,7 +49,7 @@ pub(crate) struct EventOfNode<'a> {
     pub now: f64,
 }
 
-/// One for each method of `Node`.
+/// What happens to a node. Each variant stands for a method of `Node`.
 #[derive(Serialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
 pub(crate) enum Event<'a> {
@@ -54,7 +60,7 @@ pub(crate) enum Event<'a> {
     Leave,
 }
 
-/// One for each method of `Host` that does something. The answer to an event is a list of them.
+/// What a node does in answer to an event. Each variant stands for a method of `Host`.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub(crate) enum Action {

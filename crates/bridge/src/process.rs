@@ -1,5 +1,12 @@
 //! A child process that answers each line with one line. Whatever it does, it cannot make hbsim
 //! wait for ever, except on Windows by not reading its input.
+//!
+//! Questions go to its standard input, and answers come from its standard output. What it *prints*
+//! is its standard error, which hbsim passes on or keeps for a trace.
+//!
+//! Every wait is divided into *ticks* of 2 ms. Between two ticks, hbsim can notice Ctrl-C or the
+//! end of the process. It also drains the standard error, because a process that has filled that
+//! pipe blocks, and would never answer.
 
 #![allow(clippy::disallowed_types, reason = "a program that hangs takes real time")]
 
@@ -19,9 +26,10 @@ use serde::de::DeserializeOwned;
 
 use super::system::{Input, Line, Lines, kill_with_children, shell};
 
-/// A command such as `go run` compiles first.
+/// The time for the first line. It is long, because a command such as `go run` compiles first.
 const TIME_TO_START: Duration = Duration::from_secs(60);
-/// An event takes microseconds, so this is an endless loop or an answer that was not flushed.
+/// An event takes microseconds. A silence this long means an endless loop, or an answer that was
+/// not flushed.
 const TIME_TO_ANSWER: Duration = Duration::from_secs(10);
 /// After the end of its input, a process can still write what it has buffered.
 const TIME_TO_EXIT: Duration = Duration::from_secs(1);
@@ -30,12 +38,13 @@ const TICK: Duration = Duration::from_millis(2);
 /// If a tick takes longer, hbsim was suspended, or a pager has held up its output.
 const LONGEST_TICK: Duration = Duration::from_millis(200);
 /// To look for printed lines after every answer would slow each event down.
-const ANSWERS_BETWEEN_PRINTS: u64 = 256;
-/// A full pipe holds less. Only a process that prints for ever has more.
-const PRINTED_BYTES_AT_ONCE: usize = 1 << 17;
+const ANSWERS_BETWEEN_DRAINS: u64 = 256;
+/// This is more than a full pipe holds, so it only limits a process that prints without end.
+const MAX_BYTES_PER_DRAIN: usize = 1 << 17;
 /// A trace gets the last lines of each event, up to this many.
 const TRACED_LINES: usize = 1000;
-/// So many lines show the place and the message of an exception in Python.
+/// An error quotes this many printed lines: enough for the place and the message of an exception in
+/// Python.
 const LAST_LINES: usize = 5;
 /// A line that an error quotes can have the long path of a file.
 const QUOTED_CHARS: usize = 200;
@@ -46,9 +55,10 @@ pub(crate) struct Process {
     input: Option<Input>,
     answers: Lines,
     answer_count: u64,
-    /// Its standard error, and the last lines of that.
-    printed: Lines,
-    last_words: VecDeque<String>,
+    /// What the process prints.
+    stderr: Lines,
+    /// The last printed lines, for error messages.
+    stderr_tail: VecDeque<String>,
     /// What it has printed and no trace has taken yet. `None` if lines are passed on instead.
     for_trace: Option<VecDeque<String>>,
     is_interrupted: Arc<AtomicBool>,
@@ -73,8 +83,8 @@ impl Process {
             input: child.stdin.take().map(Input::of),
             answers: Lines::of(child.stdout.take().expect("it is piped")),
             answer_count: 0,
-            printed: Lines::of(child.stderr.take().expect("it is piped")),
-            last_words: VecDeque::new(),
+            stderr: Lines::of(child.stderr.take().expect("it is piped")),
+            stderr_tail: VecDeque::new(),
             for_trace: None,
             is_interrupted: Arc::clone(is_interrupted),
             status: None,
@@ -91,8 +101,8 @@ impl Process {
         let answer = self.write(&line).and_then(|()| self.read(TIME_TO_ANSWER));
 
         // The process has printed before it has answered, so those lines are in the pipe by now.
-        if self.for_trace.is_some() || self.answer_count.is_multiple_of(ANSWERS_BETWEEN_PRINTS) {
-            self.read_printed(Duration::ZERO);
+        if self.for_trace.is_some() || self.answer_count.is_multiple_of(ANSWERS_BETWEEN_DRAINS) {
+            self.drain_stderr(Duration::ZERO);
         }
         self.answer_count += 1;
         answer.map_err(|reason| self.give_up(reason))
@@ -108,13 +118,13 @@ impl Process {
     }
 
     /// Keeps what the process has printed for the trace, or copies it to the standard error.
-    fn read_printed(&mut self, patience: Duration) {
+    fn drain_stderr(&mut self, timeout: Duration) {
         let mut length = 0;
-        while length < PRINTED_BYTES_AT_ONCE
-            && let Ok(Line { bytes, .. }) = self.printed.next_within(patience)
+        while length < MAX_BYTES_PER_DRAIN
+            && let Ok(Line { bytes, .. }) = self.stderr.next_within(timeout)
         {
             length += bytes.len();
-            keep_last(&mut self.last_words, LAST_LINES, quoted(&bytes));
+            keep_last(&mut self.stderr_tail, LAST_LINES, quoted(&bytes));
             match &mut self.for_trace {
                 Some(lines) => {
                     let line = String::from_utf8_lossy(&bytes).trim_end().to_owned();
@@ -125,14 +135,14 @@ impl Process {
         }
     }
 
-    /// A line that is longer than the pipe can only be written while the process reads.
+    /// Writes a line piece by piece, because the pipe may hold only a part of it at a time.
     fn write(&mut self, mut rest: &[u8]) -> Result<(), String> {
         for _ in ticks_in(TIME_TO_ANSWER) {
             let Some(input) = &mut self.input else { return Ok(()) };
             match input.write_within(rest, TICK) {
                 Ok(length) if length < rest.len() && !self.is_interrupted.load(Relaxed) => {
                     rest = &rest[length..];
-                    self.read_printed(Duration::ZERO);
+                    self.drain_stderr(Duration::ZERO);
                 }
                 // After Ctrl-C or the end of the process, the wait for the answer reports that.
                 _ => return Ok(()),
@@ -141,11 +151,11 @@ impl Process {
         Err(format!("it has not read its input for {} s, so it hangs", TIME_TO_ANSWER.as_secs()))
     }
 
-    fn read<T: DeserializeOwned>(&mut self, patience: Duration) -> Result<T, String> {
-        let Line { bytes: line, is_followed } = self.wait_for_answer(patience)?;
+    fn read<T: DeserializeOwned>(&mut self, timeout: Duration) -> Result<T, String> {
+        let Line { bytes: line, is_followed } = self.wait_for_answer(timeout)?;
         match serde_json::from_slice(&line) {
             Ok(answer) if !is_followed => Ok(answer),
-            // Each later answer would be taken for that to the next event.
+            // The extra line would be mistaken for the answer to the next event.
             Ok(_) => Err(format!("it wrote `{}`, and then a further line", quoted(&line))),
             Err(error) => {
                 Err(format!("it wrote `{}`, which is not valid here: {error}", quoted(&line)))
@@ -153,16 +163,16 @@ impl Process {
         }
     }
 
-    fn wait_for_answer(&mut self, patience: Duration) -> Result<Line, String> {
-        for _ in ticks_in(patience) {
+    fn wait_for_answer(&mut self, timeout: Duration) -> Result<Line, String> {
+        for _ in ticks_in(timeout) {
             if self.is_interrupted.load(Relaxed) {
                 return Err("it was interrupted".to_owned());
             }
             match self.answers.next_within(TICK) {
                 Ok(answer) => return Ok(answer),
-                // It may be waiting for room to print.
+                // The process may be blocked, because the pipe of its standard error is full.
                 Err(RecvTimeoutError::Timeout) if self.is_running() => {
-                    self.read_printed(Duration::ZERO)
+                    self.drain_stderr(Duration::ZERO)
                 }
                 Err(_) => {
                     // Its last line can still be on the way.
@@ -172,19 +182,19 @@ impl Process {
                 }
             }
         }
-        let seconds = patience.as_secs();
+        let seconds = timeout.as_secs();
         Err(format!(
             "it has written no line for {seconds} s, so it hangs, does not end its line, or \
              does not flush its output"
         ))
     }
 
-    /// Ends the process, and adds its last words to the reason.
+    /// Ends the process, and adds the last lines that it has printed to the reason.
     fn give_up(&mut self, mut reason: String) -> String {
         self.end();
-        if !self.last_words.is_empty() {
+        if !self.stderr_tail.is_empty() {
             reason += "; its last words were:";
-            reason.extend(self.last_words.iter().map(|line| format!("\n    {line}")));
+            reason.extend(self.stderr_tail.iter().map(|line| format!("\n    {line}")));
         }
         reason
     }
@@ -192,16 +202,17 @@ impl Process {
     /// Ends the process and all that it has started. Returns its exit status.
     fn end(&mut self) -> String {
         if self.status.is_none() {
+            // Closing its input asks the process to exit. Whatever still runs afterwards is killed.
             drop(self.input.take());
             for _ in ticks_in(TIME_TO_EXIT) {
                 if !self.is_running() {
                     break;
                 }
-                self.read_printed(Duration::ZERO);
+                self.drain_stderr(Duration::ZERO);
                 thread::sleep(TICK);
             }
             kill_with_children(&self.child);
-            self.read_printed(TIME_TO_EXIT);
+            self.drain_stderr(TIME_TO_EXIT);
             self.status = self.child.wait().ok().map(|status| status.to_string());
         }
         self.status.clone().unwrap_or_default()
@@ -220,12 +231,15 @@ impl Drop for Process {
     }
 }
 
-/// Goes on until this time has passed. The time in which hbsim itself was held up does not count.
+/// An iterator that yields until this much real time has passed. It does not sleep: the body of the
+/// loop does the waiting. A tick counts as at most `LONGEST_TICK`, so that the process is not
+/// blamed for time in which hbsim itself was suspended.
 fn ticks_in(mut time_left: Duration) -> impl Iterator {
     let mut last_tick: Option<Instant> = None;
     let later_ticks = std::iter::from_fn(move || {
         let now = Instant::now();
-        let length = now - last_tick.replace(now).unwrap_or(now);
+        let length = now - last_tick.unwrap_or(now);
+        last_tick = Some(now);
         time_left = time_left.checked_sub(length.min(LONGEST_TICK))?;
         Some(())
     });

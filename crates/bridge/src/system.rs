@@ -1,4 +1,10 @@
 //! How each operating system starts a command, exchanges lines with it, and ends it.
+//!
+//! Both modules offer the same four things:
+//!
+//! - `shell` prepares a command, and `kill_with_children` ends it with all that it has started.
+//! - `Input` writes to a pipe, and `Lines` reads from one. The standard library has no timeouts for
+//!   pipes, so Unix uses `poll`, and Windows reads in a thread.
 
 #[cfg(unix)]
 pub(crate) use unix::{Input, Lines, kill_with_children, shell};
@@ -10,7 +16,7 @@ const LONGEST_LINE: usize = 64 << 20;
 
 pub(crate) struct Line {
     pub bytes: Vec<u8>,
-    /// Whether more output came with it.
+    /// Whether more output had already arrived behind this line.
     pub is_followed: bool,
 }
 
@@ -67,20 +73,22 @@ mod unix {
         }
     }
 
-    /// Reads without a thread, which would make each event half again as slow.
+    /// Reads lines with `poll`. A reading thread would make each event take 50 % longer.
     pub(crate) struct Lines {
         output: BufReader<File>,
         /// What has come of the next line.
-        begun: Vec<u8>,
+        partial_line: Vec<u8>,
     }
 
     impl Lines {
         pub(crate) fn of(pipe: impl Into<OwnedFd>) -> Lines {
-            Lines { output: BufReader::new(File::from(pipe.into())), begun: Vec::new() }
+            Lines { output: BufReader::new(File::from(pipe.into())), partial_line: Vec::new() }
         }
 
+        /// The next line. After `Timeout`, the next call continues the same line. `Disconnected`
+        /// means that the output has ended.
         pub(crate) fn next_within(&mut self, mut time: Duration) -> Result<Line, RecvTimeoutError> {
-            while !self.begun.ends_with(b"\n") && self.begun.len() < LONGEST_LINE {
+            while !self.partial_line.ends_with(b"\n") && self.partial_line.len() < LONGEST_LINE {
                 let pipe = &mut [PollFd::new(self.output.get_ref(), PollFlags::IN)];
                 if self.output.buffer().is_empty()
                     && poll(pipe, time.try_into().ok().as_ref()) != Ok(1)
@@ -88,18 +96,22 @@ mod unix {
                     return Err(RecvTimeoutError::Timeout);
                 }
 
-                // A line that trickles must not extend the wait.
+                // Only the first `poll` waits, so a line that comes byte by byte cannot extend the
+                // timeout.
                 time = Duration::ZERO;
 
                 let mut arrived = self.output.fill_buf().unwrap_or_default();
-                match arrived.read_until(b'\n', &mut self.begun) {
+                match arrived.read_until(b'\n', &mut self.partial_line) {
                     Ok(length @ 1..) => self.output.consume(length),
-                    _ if self.begun.is_empty() => return Err(RecvTimeoutError::Disconnected),
+                    _ if self.partial_line.is_empty() => {
+                        return Err(RecvTimeoutError::Disconnected);
+                    }
+                    // The output has ended without a last newline.
                     _ => break,
                 }
             }
             let is_followed = !self.output.buffer().is_empty();
-            Ok(Line { bytes: std::mem::take(&mut self.begun), is_followed })
+            Ok(Line { bytes: std::mem::take(&mut self.partial_line), is_followed })
         }
     }
 }
