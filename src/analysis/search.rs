@@ -1,4 +1,7 @@
 //! The one search for a timeout, for `tune` and `why`.
+//!
+//! Suppose that the goal is a detection time of 20 s. A trial with a timeout of 50 s takes 53 s, so
+//! its *excess* is 33 s. The next trial has a timeout of 50 s − 33 s = 17 s, and meets the goal.
 
 use hbsim_base::error::Error;
 
@@ -20,12 +23,14 @@ pub(crate) fn boundary(
 ) -> Result<usize, Error> {
     let mut remaining = 0..values.len();
     let mut tried = Vec::new();
+    // Each trial removes at least its own position from the remaining ones.
     while !remaining.is_empty() {
         let mut position = remaining.start + nearest(&values[remaining.clone()], guess);
         if !guess.is_finite()
             && let Some((last_value, _)) = tried.last()
         {
-            // Long timeouts take long to simulate, so a blind step at most doubles the value.
+            // Long timeouts take long to simulate, so a step without a guess at most doubles the
+            // value.
             let doubled = values.partition_point(|value| *value < 2.0 * last_value);
             position = position.min(doubled).max(remaining.start);
         }
@@ -47,6 +52,7 @@ pub(crate) fn boundary(
             None => 1.0,
         };
         let can_aim = slope > 0.0 && slope.is_finite() && tried.len() < MAX_STEPS;
+        // NaN stands for no guess, for which `nearest` takes the middle.
         guess = if can_aim { value - excess / slope } else { f64::NAN };
         tried.push((value, excess));
     }

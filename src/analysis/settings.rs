@@ -5,6 +5,13 @@
 //! - An [`Axis`] has the values to try for one key, such as all timeouts.
 //! - A [`Line`] varies one axis, while the interval and any other changes stay fixed.
 //! - A [`Setting`] is one point on a line: the changes for `--set`, and the resulting scenario.
+//!
+//! For example, take the axis `detector.timeout` with the values 2, 3 and 4, and a line along it
+//! with an interval of 0.5. Its setting at 3 has the assignments `topology.interval=0.5s` and
+//! `detector.timeout=3s`. Intervals and other durations are in seconds.
+//!
+//! A *parameter* is a setting of a real system under that system's name, such as Kafka's
+//! `session.timeout.ms`. hbsim's *own keys*, such as `detector.timeout`, are derived from it.
 
 pub(crate) mod axis;
 
@@ -57,13 +64,13 @@ pub(crate) struct Line {
 }
 
 impl Line {
-    /// A single setting.
+    /// A line without an axis. Its only setting consists of the `fixed` changes.
     pub(crate) fn only(fixed: Vec<String>) -> Line {
         Line { axis: Axis::default(), interval: None, fixed }
     }
 }
 
-/// An interval and a timeout.
+/// One candidate of a search: the scenario with another interval, timeout or other value.
 #[derive(Clone, Debug)]
 pub(crate) struct Setting {
     /// The changes to the scenario, as for `--set`.
@@ -193,6 +200,7 @@ impl Settings {
         helps: impl Fn(&Setting) -> bool,
     ) -> Result<Option<Setting>, Error> {
         let current = self.unchanged()?;
+        // A setting waits longer if its timeout is longer, or else its limit for stalls.
         let waits =
             |one: &Setting| (one.wait(), one.scenario.topology_properties().process.stall_limit);
 
@@ -202,6 +210,7 @@ impl Settings {
             longer.retain(|one| one.is_round && waits(one) > waits(&current));
             let values = Vec::from_iter(longer.iter().map(|one| one.value));
             let first = boundary(&values, 0.0, |position| Ok(side(helps(&longer[position]))))?;
+            // If no value of this line helps, `first` is beyond its end.
             found.extend(longer.into_iter().nth(first));
         }
 
@@ -220,6 +229,7 @@ impl Settings {
             values.push(None);
         }
 
+        // The limit is 32 times the current timeout, but at least about 6 times what is needed.
         let current = self.current.time_scale();
         let usual_limit = LARGEST_FACTOR * current.longest_timeout.max(USUAL_FAULT);
         let limit = usual_limit.max(LARGEST_FACTOR.sqrt() * needed);
@@ -247,13 +257,15 @@ impl Settings {
         settings
     }
 
+    /// Whether the setting can work, and changes nothing that the user wants to keep.
     fn is_usable(&self, setting: &Setting) -> bool {
         let scenario = &setting.scenario;
         let old = self.current.heartbeat_timing();
         let new = scenario.heartbeat_timing();
-        // Without probes, the old timeout is `None`, which is less than any other.
-        let can_reply =
-            new.probe_timeout >= old.probe_timeout.min(Some(new.interval.scaled(SHARE_TO_REPLY)));
+        let can_reply = old.probe_timeout.is_none_or(|old_timeout| {
+            let shortest = old_timeout.min(new.interval.scaled(SHARE_TO_REPLY));
+            new.probe_timeout.is_some_and(|timeout| timeout >= shortest)
+        });
 
         // A system can derive a kept value from one that varies.
         let changes_kept = new.interval != old.interval && self.is_kept(INTERVAL)
@@ -277,12 +289,19 @@ impl Settings {
         })
     }
 
-    /// The interval and the value of a setting, with their keys.
+    /// The keys that a setting changes, with their new values as the real system counts them. For
+    /// example, 45 s become `("session.timeout.ms", 45000)`.
     fn in_own_units<'a>(&'a self, line: &'a Line, value: Option<f64>) -> Vec<(&'a str, f64)> {
-        let both = [(&self.intervals, line.interval), (&line.axis, value)].into_iter();
-        both.filter_map(|(axis, value)| Some((&*axis.key, axis.in_own_unit(value?)))).collect()
+        let mut changes = Vec::new();
+        for (axis, value) in [(&self.intervals, line.interval), (&line.axis, value)] {
+            if let Some(value) = value {
+                changes.push((&*axis.key, axis.in_own_unit(value)));
+            }
+        }
+        changes
     }
 
+    /// The current scenario as a setting without assignments.
     pub(crate) fn unchanged(&self) -> Result<Setting, Error> {
         self.setting(&Line::only(Vec::new()), None)
     }
@@ -294,39 +313,56 @@ impl Settings {
 
     /// The setting at one value of a line. With `None`, the key of the axis stays as it is.
     fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
-        let Line { axis, interval, fixed } = line;
-        let mut assignments =
-            Vec::from_iter(interval.map(|value| self.intervals.assignment(value)));
+        // The current value needs no assignment, unless the interval changes, because a timeout
+        // can depend on the interval.
+        let is_current = line.interval.is_none() && value == line.axis.current;
+        let assignments = self.assignments(line, if is_current { None } else { value });
 
-        // The current value needs no assignment, unless the interval changes.
-        let changed = value.filter(|_| interval.is_some() || value != axis.current);
-        if let Some(value) = changed {
-            // Some timeouts consist of several keys.
-            let several = self.current.keys_of_timeout(
-                &axis.key,
-                Span::from_seconds(value),
-                interval.map(Span::from_seconds),
-                axis.is_chosen,
-                self.round,
-            );
-            assignments.extend(several.unwrap_or_else(|| vec![axis.assignment(value)]));
+        let scenario = self.read(&self.without_conditions, &assignments)?;
+        let is_round = value.is_none_or(|value| line.axis.is_round(value));
+        Ok(Setting { assignments, scenario, value: value.unwrap_or_default(), is_round })
+    }
+
+    /// The arguments of `--set` for a line, and for a new value on its axis if there is one.
+    fn assignments(&self, line: &Line, new_value: Option<f64>) -> Vec<String> {
+        let mut assignments = Vec::new();
+        if let Some(interval) = line.interval {
+            assignments.push(self.intervals.assignment(interval));
         }
 
-        // Some parameters must go with others, such as the deadline for renewing a lease.
-        let followers = self.current.following_parameters(&self.in_own_units(line, changed));
-        let followers =
-            followers.into_iter().map(|(name, value)| format!("{name}={}", precise_number(value)));
-        for set in followers.chain(fixed.iter().cloned()) {
-            let key = key_of(&set);
-            let is_assigned = assignments.iter().any(|earlier| key_of(earlier) == key);
-            if !is_assigned && !self.is_kept(key) {
-                assignments.push(set);
+        // Some timeouts consist of several keys. With an interval of 1 s, for example, a detector
+        // that counts misses gets a timeout of 3.5 s as 3 misses and a margin of 500 ms.
+        if let Some(value) = new_value {
+            let several_keys = self.current.keys_of_timeout(
+                &line.axis.key,
+                Span::from_seconds(value),
+                line.interval.map(Span::from_seconds),
+                line.axis.is_chosen,
+                self.round,
+            );
+            match several_keys {
+                Some(keys) => assignments.extend(keys),
+                None => assignments.push(line.axis.assignment(value)),
             }
         }
 
-        let scenario = self.read(&self.without_conditions, &assignments)?;
-        let is_round = value.is_none_or(|value| axis.is_round(value));
-        Ok(Setting { assignments, scenario, value: value.unwrap_or_default(), is_round })
+        // Some parameters must change with others, such as the deadline for renewing a lease.
+        let changed = self.in_own_units(line, new_value);
+        let mut further = Vec::new();
+        for (name, value) in self.current.following_parameters(&changed) {
+            further.push(format!("{name}={}", precise_number(value)));
+        }
+        further.extend_from_slice(&line.fixed);
+
+        // These further changes give way to an earlier assignment of their key, and to the user.
+        for assignment in further {
+            let key = key_of(&assignment);
+            let is_assigned = assignments.iter().any(|earlier| key_of(earlier) == key);
+            if !is_assigned && !self.is_kept(key) {
+                assignments.push(assignment);
+            }
+        }
+        assignments
     }
 
     /// The complete scenario with changes.
@@ -343,11 +379,12 @@ impl Settings {
     }
 }
 
-/// The keys of the interval and of the timeout in hbsim's own words.
+/// The axes of the interval and of the timeout, with hbsim's own keys instead of parameters.
 pub(crate) fn own_axes(scenario: &Scenario) -> [Axis; 2] {
     let timeouts = match scenario.timeout_key() {
         // Only the user knows which setting of the protocol is its timeout.
         _ if scenario.topology.own_timeout().is_some() => Axis::default(),
+        // Only a plain number, such as a threshold, has a step.
         (key, Some(step)) => Axis::new(key, None, step),
         (key, None) => Axis::of_durations(key, None),
     };

@@ -3,6 +3,9 @@
 //! The same timeout would not be fair: gossip needs time to spread, and SWIM needs a failed probe
 //! first. But a detection time is nearly the timeout plus a constant. So short runs with many
 //! crashes measure that constant once for each topology, and no search is needed.
+//!
+//! For example, the user's scenario detects a crash after 10 s, which is the [`Goal`]. If gossip
+//! needs 13 s with a timeout of 10 s, it is compared with a timeout of 7 s.
 
 mod variant;
 
@@ -25,8 +28,8 @@ pub(crate) const USUAL_TOPOLOGIES: [&str; 4] = ["centralized", "pull", "gossip",
 /// in steps at multiples of the interval, so the noise of short runs must not move it across one.
 const CLOSE_ENOUGH: f64 = 0.03;
 
-/// Without a node, short runs last this many times as long, so that a slow detection does not count
-/// as none.
+/// Short runs in which one node stays dead last this many times as long, so that a slow detection
+/// does not count as none.
 const LONGER_WITH_DEAD_NODE: f64 = 2.0;
 
 /// Simulates the runs of a scenario.

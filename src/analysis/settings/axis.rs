@@ -1,4 +1,11 @@
 //! The values that a search tries for one key.
+//!
+//! Each power of ten has the same values, so short and long timeouts are equally precise. There are
+//! three degrees of fineness:
+//!
+//! - all [`Axis::values`]: 1, 1.01, 1.02, …, 2.99, 3, 3.1, …, 9.9, 10, 10.1, …
+//! - those [`Axis::with_two_digits`]: 1, 1.1, 1.2, …, 9.9, 10, 11, …
+//! - the *round* ones, which people would choose: 1, 1.1, …, 2, 2.2, 2.4, 2.5, …, 4, 4.5, 5, …
 
 use hbsim_base::units::{Span, precise_number};
 use hbsim_sim::scenario::Parameter;

@@ -1,4 +1,7 @@
 //! The scenario with one of the compared topologies, as `--set topology=…` gives it.
+//!
+//! The user's *own* variant keeps its topology and its detector. Each other variant gets a plain
+//! timeout, which the comparison chooses so that the detection times match.
 
 use hbsim_base::config::{Assignment, Document, InputFiles, closest_match};
 use hbsim_base::error::{Error, printable};
@@ -51,6 +54,8 @@ impl Variant {
             changes.push(Assignment::new(DETECTOR_KIND, "timeout"));
         }
         let mut document = base.clone();
+
+        // A fault cannot select the leader in a topology that has none.
         if !["leader", "lease"].contains(&kind) {
             for path in faults_of_leader(base) {
                 document.notes.push(format!("without a leader, {path} is a random node"));
@@ -114,6 +119,7 @@ impl Variant {
         &self.settings.current
     }
 
+    /// Whether this is the user's scenario, which alone has no timeouts to choose from.
     pub(crate) fn is_own(&self) -> bool {
         self.timeouts.is_empty()
     }
