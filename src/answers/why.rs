@@ -1,6 +1,16 @@
 //! Explains a single wrong opinion or a single crash: what happened, and what would have prevented
 //! the wrong opinion or shortened the detection. Where hbsim cannot know the cause, [`Evidence`]
 //! only lists the events.
+//!
+//! - An *incident* is the wrong opinion or the crash. Its *subject* is the node that was considered
+//!   dead or has crashed, and its *observer* is the node that judged the subject.
+//! - A wrong opinion is *relayed* if the observer only took it over from another node.
+//!
+//! The outcome of a run lists its incidents, but has no events. So there are three steps:
+//!
+//! 1. The caller repeats the run, and records what [`Incident::event_filter`] selects.
+//! 2. [`Incident::explain`] narrows these events down to an [`IncidentContext`].
+//! 3. The module `wrong_opinion` or `crash` turns that context into an [`IncidentReport`].
 
 mod crash;
 mod diagram;
@@ -20,7 +30,7 @@ use hbsim_sim::events::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence,
     TimedEvent,
 };
-use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Pair, Partitions};
+use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Partitions};
 use hbsim_sim::results::{
     Cause, CrashRecord, History, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
 };
@@ -59,8 +69,8 @@ pub(crate) enum IncidentKind<'a> {
     Crash(&'a CrashRecord),
 }
 
-/// Whether a setting, in the syntax of `--set`, is valid and gives the run an outcome that passes a
-/// test.
+/// `helps(setting, is_better)` repeats the run with a setting in the syntax of `--set`. It returns
+/// whether the setting is valid, and `is_better(outcome_before, outcome_after)` holds.
 type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome, &Outcome) -> bool) -> bool;
 
 /// The explanation.
@@ -75,7 +85,7 @@ pub(crate) struct IncidentReport {
     pub explanation: Vec<String>,
     /// Settings that would have helped, in the syntax of `--set`.
     pub settings: Vec<String>,
-    /// The same for the configuration of a real system.
+    /// The lines that make such a change in the configuration of a real system.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lines_to_paste: Vec<String>,
     /// Names the run and the incident.
@@ -87,7 +97,7 @@ pub(crate) struct IncidentReport {
     trace_command: String,
     #[serde(skip)]
     diagram: Option<Chart>,
-    /// What relative times refer to, and its time.
+    /// The name and the time of the moment from which the table counts, such as the `crash`.
     #[serde(skip)]
     reference: Option<(&'static str, Time)>,
 }
@@ -117,19 +127,29 @@ const DIAGRAM_MARGIN: f64 = 0.15;
 const MAX_EVENT_LINES: usize = 60;
 
 impl<'a> Incident<'a> {
+    fn subject(&self) -> NodeId {
+        match self.kind {
+            IncidentKind::WrongOpinion(opinion) => opinion.pair.subject,
+            IncidentKind::Crash(crash) => crash.node,
+        }
+    }
+
+    /// The length of this many heartbeat intervals.
+    fn intervals(&self, count: u64) -> Span {
+        self.scenario.heartbeat_timing().interval.times(count)
+    }
+
     /// Selects the events of the text, and those that only the diagram shows: the other messages of
     /// the subject, reports between monitors, and a little time after the verdict.
     pub(crate) fn event_filter(&self) -> EventFilter {
         let of_text = self.filter_of_text();
         let cluster = self.scenario.cluster();
-        let subject = match self.kind {
-            IncidentKind::WrongOpinion(opinion) => opinion.pair.subject,
-            IncidentKind::Crash(crash) => crash.node,
-        };
+        let subject = self.subject();
         let selects = move |event: &Event| {
             if let Event::Message { message, .. } = event {
                 let ends = [message.from, message.to];
-                if ends.contains(&subject) || !ends.iter().any(|node| cluster.is_member(*node)) {
+                let is_between_monitors = !ends.iter().any(|node| cluster.is_member(*node));
+                if ends.contains(&subject) || is_between_monitors {
                     return true;
                 }
             }
@@ -148,17 +168,19 @@ impl<'a> Incident<'a> {
     /// and the messages between it and its observer.
     fn filter_of_text(&self) -> EventFilter {
         let relays_heartbeats = self.scenario.topology_properties().heartbeats.are_relayed;
-        let (observer, subject, any_loss_matters) = match self.kind {
-            IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => (
-                Some(pair.observer),
-                pair.subject,
-                relays_heartbeats && *cause != Cause::ReportedByOther,
-            ),
-            IncidentKind::Crash(crash) => (None, crash.node, false),
+        let subject = self.subject();
+        let (observer, any_loss_matters) = match self.kind {
+            IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => {
+                (Some(pair.observer), relays_heartbeats && *cause != Cause::ReportedByOther)
+            }
+            // Only the events will show who detected the crash, so any node may be the observer.
+            IncidentKind::Crash(_) => (None, false),
         };
+
         let selects = move |event: &Event| match event {
             Event::Message { message, step, .. } => {
                 let involves = |node| message.from == node || message.to == node;
+                let is_direct = involves(subject) && observer.is_none_or(involves);
                 // The subject may send its heartbeats to another monitor after such a message.
                 let is_role = message.kind == ROLE_MESSAGE
                     && message.to == subject
@@ -167,7 +189,7 @@ impl<'a> Incident<'a> {
                 let is_loss = any_loss_matters
                     && step.is_failure()
                     && (involves(subject) || observer.is_some_and(involves));
-                involves(subject) && observer.is_none_or(involves) || is_role || is_loss
+                is_direct || is_role || is_loss
             }
             Event::DeadlineSet { .. } => false,
             _ => event.subject().is_none_or(|node| node == subject),
@@ -176,52 +198,58 @@ impl<'a> Incident<'a> {
         EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(selects) }
     }
 
+    /// The time whose events the text lists.
     fn time_window(&self) -> TimeRange<Time> {
-        let interval = self.scenario.heartbeat_timing().interval;
-        let earlier = |time, heartbeats| earlier(time, interval.times(heartbeats));
         match self.kind {
-            IncidentKind::WrongOpinion(wrong_opinion) => {
-                let origin = self.original_opinion().map_or(wrong_opinion, |(_, origin)| origin);
-                let from = match origin.last_heartbeat.or(wrong_opinion.last_heartbeat) {
-                    Some(heartbeat) => {
-                        earlier(heartbeat.min(wrong_opinion.start), HEARTBEATS_BEFORE)
-                    }
-                    None if wrong_opinion.cause == Cause::ReportedByOther => {
-                        earlier(origin.start, HEARTBEATS_BEFORE_RELAYED)
-                    }
-                    None => Time::ZERO,
-                };
-                // In gossip, a fault can end before its silence reaches the observer.
-                let is_after_fault = [Cause::Pause, Cause::Partition].contains(&origin.cause);
-                let from = if is_after_fault && self.scenario.topology_properties().has_tables() {
-                    let rounds = self.scenario.cluster().rounds_to_spread();
-                    from.min(earlier(origin.start, rounds.into()))
-                } else {
-                    from
-                };
-                let is_corrected = wrong_opinion.ending == WrongOpinionEnd::Corrected;
-                let after =
-                    if is_corrected { interval.times(HEARTBEATS_BEFORE) } else { Span::ZERO };
-                TimeRange { from, until: wrong_opinion.end.saturating_add(after) }
+            IncidentKind::WrongOpinion(opinion) => self.window_of_wrong_opinion(opinion),
+            IncidentKind::Crash(crash) => self.window_of_crash(crash),
+        }
+    }
+
+    /// From shortly before the silence until the end of the wrong opinion. For a relayed opinion,
+    /// the silence is the one that the original observer noticed.
+    fn window_of_wrong_opinion(&self, opinion: &WrongOpinion) -> TimeRange<Time> {
+        let margin = self.intervals(HEARTBEATS_BEFORE);
+        let origin = self.original_opinion().map_or(opinion, |(_, origin)| origin);
+        let mut from = match origin.last_heartbeat.or(opinion.last_heartbeat) {
+            Some(heartbeat) => earlier(heartbeat.min(opinion.start), margin),
+            None if opinion.cause == Cause::ReportedByOther => {
+                earlier(origin.start, self.intervals(HEARTBEATS_BEFORE_RELAYED))
             }
-            IncidentKind::Crash(crash) => {
-                let detected = [
-                    crash.first_detected,
-                    crash.declared,
-                    crash.majority_detected,
-                    crash.all_detected,
-                ];
-                let last_detected = detected.into_iter().flatten().max();
-                let later = crash.at.saturating_add(interval.times(HEARTBEATS_AFTER_CRASH));
-                let until =
-                    last_detected.unwrap_or(crash.restarted.map_or(later, |back| back.min(later)));
-                TimeRange { from: earlier(crash.at, HEARTBEATS_BEFORE_CRASH), until }
-            }
+            None => Time::ZERO,
+        };
+
+        // In gossip, a fault can end before its silence reaches the observer.
+        let is_after_fault = [Cause::Pause, Cause::Partition].contains(&origin.cause);
+        if is_after_fault && self.scenario.topology_properties().has_tables() {
+            let rounds = self.scenario.cluster().rounds_to_spread();
+            from = from.min(earlier(origin.start, self.intervals(rounds.into())));
+        }
+
+        let until = match opinion.ending {
+            WrongOpinionEnd::Corrected => opinion.end.saturating_add(margin),
+            _ => opinion.end,
+        };
+        TimeRange { from, until }
+    }
+
+    /// From some heartbeats before the crash until its last detection. If nobody detected it, the
+    /// window ends after some more intervals, or earlier if the node restarts.
+    fn window_of_crash(&self, crash: &CrashRecord) -> TimeRange<Time> {
+        let detections =
+            [crash.first_detected, crash.declared, crash.majority_detected, crash.all_detected];
+        let last_detection = detections.into_iter().flatten().max();
+
+        let latest_end = crash.at.saturating_add(self.intervals(HEARTBEATS_AFTER_CRASH));
+        let end_if_undetected = crash.restarted.unwrap_or(latest_end).min(latest_end);
+        TimeRange {
+            from: earlier(crash.at, self.intervals(HEARTBEATS_BEFORE_CRASH)),
+            until: last_detection.unwrap_or(end_if_undetected),
         }
     }
 
     /// The wrong opinion from which a relayed one comes, and its number: the last earlier one that
-    /// was not relayed itself.
+    /// was not relayed itself. `None` if the incident is no relayed opinion.
     fn original_opinion(&self) -> Option<(usize, &'a WrongOpinion)> {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return None };
         if wrong_opinion.cause != Cause::ReportedByOther {
@@ -239,16 +267,20 @@ impl<'a> Incident<'a> {
     /// Whether the wrong opinion did not happen in another run with this outcome.
     pub(crate) fn is_prevented_in(&self, outcome: &Outcome) -> bool {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return true };
-        let known = outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
+
+        // A run only lists its first wrong opinions. A list that ends too early proves nothing.
+        let is_list_long_enough = outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
             || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);
-        let is_wrong = |other: &WrongOpinion| {
+
+        // With a longer timeout, the same silence can cause the wrong opinion at a later time.
+        let is_same_incident = |other: &WrongOpinion| {
+            let is_same_silence = other.last_heartbeat.is_some()
+                && other.last_heartbeat == wrong_opinion.last_heartbeat;
             other.pair == wrong_opinion.pair
-                && (other.start <= wrong_opinion.end
-                    || other.last_heartbeat.is_some()
-                        && other.last_heartbeat == wrong_opinion.last_heartbeat)
                 && other.end >= wrong_opinion.start
+                && (other.start <= wrong_opinion.end || is_same_silence)
         };
-        known && !outcome.wrong_opinions.iter().any(is_wrong)
+        is_list_long_enough && !outcome.wrong_opinions.iter().any(is_same_incident)
     }
 
     /// Explains the incident with the recorded events. A setting is suggested only if `helps`
@@ -262,26 +294,12 @@ impl<'a> Incident<'a> {
         let event_log = &mut all_events.clone();
         event_log.events.retain(|logged| logged.at <= until && selects(&logged.event));
 
-        let context;
+        let context = IncidentContext::new(self, event_log);
         let report = match self.kind {
-            IncidentKind::WrongOpinion(wrong_opinion) => {
-                let Pair { observer, subject } = wrong_opinion.pair;
-                context = IncidentContext::new(
-                    self,
-                    Some(observer),
-                    subject,
-                    event_log,
-                    wrong_opinion.start,
-                );
-                wrong_opinion::explain_wrong_opinion(self, wrong_opinion, &context, helps)
+            IncidentKind::WrongOpinion(opinion) => {
+                wrong_opinion::explain_wrong_opinion(self, opinion, &context, helps)
             }
-            IncidentKind::Crash(crash) => {
-                let observer = crash::first_observer(crash, event_log)
-                    .or_else(|| crash::crashed_observer(self.scenario, event_log));
-                let detected = crash.first_detected.unwrap_or(Time::NEVER);
-                context = IncidentContext::new(self, observer, crash.node, event_log, detected);
-                crash::explain_crash(self, crash, &context)
-            }
+            IncidentKind::Crash(crash) => crash::explain_crash(self, crash, &context),
         };
         IncidentReport {
             diagram: Some(self.diagram(&context, all_events, &report.answer)),
@@ -294,12 +312,12 @@ impl<'a> Incident<'a> {
         let TimeRange { mut from, mut until } = self.time_window();
         match self.kind {
             // A wrong opinion can last for hours, in which the silence would not be visible.
+            // So at most as much time is drawn after its start as before.
             IncidentKind::WrongOpinion(opinion) => {
                 until = opinion.end.min(opinion.start + (opinion.start - from));
             }
             IncidentKind::Crash(crash) => {
-                let interval = self.scenario.heartbeat_timing().interval;
-                from = earlier(crash.at, interval.times(HEARTBEATS_BEFORE + 1));
+                from = earlier(crash.at, self.intervals(HEARTBEATS_BEFORE + 1));
             }
         }
         let until = until + (until - from).scaled(DIAGRAM_MARGIN);
@@ -316,7 +334,8 @@ impl<'a> Incident<'a> {
         let is_drawn = |logged: &&TimedEvent| (window.from..=window.until).contains(&logged.at);
         let events = event_log.events.iter().filter(is_drawn);
 
-        // The way of the verdict, from the node that decides down to the subject.
+        // From top to bottom, the lanes are: the node that decides for the cluster, the observer,
+        // the node whose opinion was relayed, and the subject. No node gets two lanes.
         let decider = events.clone().find_map(|logged| match logged.event {
             Event::DeclaredDead(pair) => Some(pair.observer),
             _ => None,
@@ -329,6 +348,7 @@ impl<'a> Incident<'a> {
             }
         }
 
+        // Where heartbeats are relayed, any message of the subject can bring one to the observer.
         let are_relayed = self.scenario.topology_properties().heartbeats.are_relayed;
         let mut packets = packets_in(events);
         packets.retain(|packet| {
@@ -370,9 +390,10 @@ impl<'a> Incident<'a> {
     }
 }
 
-/// The data for an explanation.
+/// What happened to the subject and the observer of an incident.
 struct IncidentContext<'a> {
     scenario: &'a Scenario,
+    /// `None` for a crash whose events show no observer.
     observer: Option<NodeId>,
     subject: NodeId,
     /// The events that concern the observer, the subject, or the link between them.
@@ -387,15 +408,20 @@ struct IncidentContext<'a> {
 }
 
 impl<'a> IncidentContext<'a> {
-    /// `declared` is when the observer declared the subject dead.
-    fn new(
-        incident: &Incident<'a>,
-        observer: Option<NodeId>,
-        subject: NodeId,
-        event_log: &'a RecordedEvents,
-        declared: Time,
-    ) -> IncidentContext<'a> {
+    fn new(incident: &Incident<'a>, event_log: &'a RecordedEvents) -> IncidentContext<'a> {
         let scenario = incident.scenario;
+        let subject = incident.subject();
+
+        // Who declared the subject dead, and when.
+        let (observer, declared) = match incident.kind {
+            IncidentKind::WrongOpinion(opinion) => (Some(opinion.pair.observer), opinion.start),
+            IncidentKind::Crash(crash) => {
+                let observer = crash::first_observer(crash, event_log)
+                    .or_else(|| crash::crashed_observer(scenario, event_log));
+                (observer, crash.first_detected.unwrap_or(Time::NEVER))
+            }
+        };
+
         let concerns = |event: &Event| match event {
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
                 concerns_pair(fault, observer, subject, scenario)
@@ -417,17 +443,18 @@ impl<'a> IncidentContext<'a> {
         periods.retain(|period| concerns(&period.event));
 
         // The last suspicion before the verdict is the one that led to it.
-        let suspicion = events.iter().rev().find_map(|logged| match logged.event {
-            Event::OpinionChanged(change)
-                if Some(change.pair.observer) == observer
-                    && change.opinion == Opinion::Suspected
-                    && logged.at <= declared =>
+        let mut suspected = None;
+        let mut silence = None;
+        for logged in &events {
+            if let Event::OpinionChanged(change) = logged.event
+                && Some(change.pair.observer) == observer
+                && change.opinion == Opinion::Suspected
+                && logged.at <= declared
             {
-                Some((logged.at, change.silence))
+                suspected = Some(logged.at);
+                silence = change.silence;
             }
-            _ => None,
-        });
-        let silence = suspicion.and_then(|(_, silence)| silence);
+        }
 
         // Only faults matter from the time before the observer last started to watch the subject.
         let starts_watching = |logged: &&TimedEvent| {
@@ -436,13 +463,11 @@ impl<'a> IncidentContext<'a> {
                     if Some(pair.observer) == observer)
         };
         let first = events.iter().rposition(starts_watching).unwrap_or(0);
-        let mut position = 0;
-        events.retain(|logged| {
-            position += 1;
-            position > first
-                || matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_))
-        });
-        let suspected = suspicion.map(|(suspected, _)| suspected);
+        let while_watching = events.split_off(first);
+        events
+            .retain(|logged| matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_)));
+        events.extend(while_watching);
+
         IncidentContext { scenario, observer, subject, events, periods, suspected, silence }
     }
 
@@ -476,7 +501,8 @@ impl<'a> IncidentContext<'a> {
         })
     }
 
-    /// The last fault that began before `time`, with this effect on `node`, or on the network.
+    /// The last fault that began before `time`, with this effect on `node`. Without a node, any
+    /// fault with the effect counts, such as a partition.
     fn last_fault(
         &self,
         node: Option<NodeId>,
@@ -505,6 +531,7 @@ fn concerns_pair(
     };
     match &fault.effect {
         FaultEffect::Partition(partition) => {
+            // Ask the model of the network whether this partition alone separates the two.
             let mut partitions = Partitions::default();
             partitions.start(fault.id, partition, scenario.cluster(), fault.node);
             let blocks =
@@ -512,11 +539,12 @@ fn concerns_pair(
             observer.is_some_and(|node| blocks(node, subject) || blocks(subject, node))
         }
         FaultEffect::Degradation(degradation) => match &degradation.links {
+            // Without a list of nodes, the fault got its node when it started.
             DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => pair.contains(&fault.node),
             DegradedLinks::ToAndFrom(nodes) => pair.into_iter().any(|node| contains(nodes, node)),
             DegradedLinks::Between(from, to) => {
-                contains(from, pair[0]) && contains(to, pair[1])
-                    || contains(from, pair[1]) && contains(to, pair[0])
+                contains(from, Some(subject)) && contains(to, observer)
+                    || contains(from, observer) && contains(to, Some(subject))
             }
         },
         FaultEffect::Surge { .. } => scenario.load().is_some(),
@@ -535,6 +563,7 @@ impl IncidentReport {
             return;
         };
 
+        // Name the parameters of the real system if any have changed, and otherwise hbsim's keys.
         let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
         let mut values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
         if values.is_empty() {
@@ -553,10 +582,10 @@ impl IncidentReport {
             );
         }
 
-        let quoted = |value: &String| {
+        let quoted_for_shell = |value: &String| {
             if value.contains([' ', '"']) { format!("'{value}'") } else { value.clone() }
         };
-        self.settings.push(values.iter().map(quoted).collect::<Vec<_>>().join(" --set "));
+        self.settings.push(values.iter().map(quoted_for_shell).collect::<Vec<_>>().join(" --set "));
         self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
         self.lines_to_paste = changed.lines_of(parameters());
     }
@@ -583,6 +612,7 @@ impl IncidentReport {
             blocks.push(Block::Lines(self.error.clone()));
         }
         if !self.settings.is_empty() {
+            // Each further option that `add_remedy` has quoted continues on a new line.
             let options = Vec::from_iter(
                 self.settings.iter().map(|one| one.replace(" --set '", " \\\n     --set '")),
             );
@@ -592,7 +622,9 @@ impl IncidentReport {
             blocks.push(Block::Lines(self.lines_to_paste.join("\n")));
         }
         blocks.push(Block::Paragraph(self.title.clone()));
-        blocks.extend((!self.events.is_empty()).then(|| Block::Table(self.events_table())));
+        if !self.events.is_empty() {
+            blocks.push(Block::Table(self.events_table()));
+        }
         if !self.trace_command.is_empty() {
             blocks.push(Block::Lines(format!("All events of that time:\n{}", self.trace_command)));
         }
@@ -609,6 +641,7 @@ impl IncidentReport {
             Some(_) => vec![time, relative, text.to_owned()],
             None => vec![time, text.to_owned()],
         };
+        // A `#` marks a column of numbers.
         let headings =
             ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
         let rows = self.events.iter().map(|event| row(self.time_cells(event.at), &event.text));
@@ -630,7 +663,7 @@ impl IncidentReport {
     }
 }
 
-/// So long before a time, but not before the run began.
+/// `time - span`, but not before the start of the run.
 fn earlier(time: Time, span: Span) -> Time {
     Time::from_nanos(time.nanos().saturating_sub(span.nanos()))
 }

@@ -1,4 +1,18 @@
 //! Explains a crash: how long each step took until the crash was detected.
+//!
+//! The time after the crash is cut into consecutive *steps*, each of which ends at a recorded
+//! moment. For a crash at 60 s, these could be:
+//!
+//! | ends at | duration | step |
+//! |---|---|---|
+//! | 64.5 s | 4.5 s | until the timeout expired |
+//! | 65 s | 0.5 s | until the next check |
+//! | 67 s | 2 s | while it was only suspected |
+//!
+//! The code adds every possible step in order, and [`DetectionSteps`] ignores those that took no
+//! time. Each step comes with advice, but only the advice of the longest step is shown.
+//!
+//! The *subject* is the crashed node, and the *observer* is the first node that detected the crash.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -36,6 +50,7 @@ pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) ->
             *received.entry(message.to).or_default() += 1;
         }
     }
+    // In a tie, the node with the lowest number wins.
     received.into_iter().max_by_key(|(node, times)| (*times, Reverse(*node))).map(|(node, _)| node)
 }
 
@@ -46,7 +61,7 @@ pub(super) fn crashed_observer(scenario: &Scenario, event_log: &RecordedEvents) 
         Event::FaultStarted(fault) if is_crash(&fault.effect) => fault.node,
         _ => None,
     });
-    crashed.filter(|node| node.0 >= scenario.cluster().members).last()
+    crashed.filter(|node| !scenario.cluster().is_member(*node)).last()
 }
 
 fn is_crash(effect: &FaultEffect) -> bool {
@@ -105,8 +120,9 @@ struct DetectionSteps {
     steps: Vec<DetectionStep>,
     /// The end of the last step.
     until: Time,
-    /// The pauses of the observer, and its name.
+    /// The pauses of the observer.
     pauses: Vec<TimeRange<Time>>,
+    /// The name of the observer.
     observer: String,
 }
 
@@ -120,6 +136,7 @@ struct DetectionStep {
 
 impl DetectionSteps {
     /// Adds a step from the end of the last one to `until`. Steps with the same name are added up.
+    /// Does nothing if the earlier steps already reach `until`.
     fn add(&mut self, until: Time, name: &str, advice: &str) {
         if until <= self.until {
             return;
@@ -140,7 +157,8 @@ impl DetectionSteps {
     }
 
     /// Adds a step that needs an action of the observer. Pauses of the observer become a step of
-    /// their own.
+    /// their own. For example, a step from 60 s to 70 s with a pause from 62 s to 68 s counts as
+    /// 4 s, and the pause as 6 s.
     fn add_with_pauses(&mut self, until: Time, name: &str, advice: &str) {
         for pause in self.pauses.clone() {
             if pause.until > self.until && pause.from < until {
@@ -160,6 +178,7 @@ impl DetectionSteps {
 }
 
 impl CrashExplanation<'_, '_> {
+    /// The paragraphs that list the steps and give advice, or say why there was no detection.
     fn conclusion(&self) -> Vec<String> {
         let CrashRecord { at, declared, .. } = *self.crash;
         let subject = self.context.subject();
@@ -167,16 +186,16 @@ impl CrashExplanation<'_, '_> {
             return vec![self.undetected_text()];
         };
 
-        let first = self.crash.first_detected.unwrap_or(declared);
+        let first_detected = self.crash.first_detected.unwrap_or(declared);
         let mut conclusion = Vec::new();
-        if first <= at {
+        if first_detected <= at {
             conclusion.push(format!(
                 "When {subject} crashed, some observers already considered it dead, wrongly, but \
                  the cluster did not."
             ));
         }
 
-        let steps = self.steps(first).steps;
+        let steps = self.steps(first_detected, declared);
         let mut texts = Vec::new();
         for step in &steps {
             let verb = if texts.is_empty() { "passed " } else { "" };
@@ -190,7 +209,8 @@ impl CrashExplanation<'_, '_> {
         conclusion
     }
 
-    /// The reason is the one that the scorer has recorded, so it is the same as in `run`.
+    /// Says why the crash has no detection time. The reason is the one that the scorer has
+    /// recorded, so it is the same as in `hbsim run`.
     fn undetected_text(&self) -> String {
         let crash = self.crash;
         let subject = self.context.subject();
@@ -210,8 +230,8 @@ impl CrashExplanation<'_, '_> {
         };
 
         let scenario = self.context.scenario;
-        if let Some(first) = crash.first_detected {
-            let delay = format_duration(first - crash.at);
+        if let Some(first_detected) = crash.first_detected {
+            let delay = format_duration(first_detected - crash.at);
             format!("{reason} An observer had considered {subject} dead after {delay}.")
         } else if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {
             format!(
@@ -225,10 +245,15 @@ impl CrashExplanation<'_, '_> {
         }
     }
 
-    /// When the observer crashed, and what would help.
+    /// Says when the observer crashed, and what would help. `None` if it did not crash, or was back
+    /// before the subject crashed.
     fn crashed_observer_text(&self) -> Option<String> {
         let observer = self.context.observer?;
         let down = self.context.last_fault(Some(observer), Time::NEVER, is_crash)?;
+        if down.until <= self.crash.at {
+            return None;
+        }
+
         let remedy = match self.context.scenario.cluster().role(observer) {
             NodeRole::Coordinator => {
                 "A standby would help. If a whole region crashes, only topology.silent_region = \
@@ -237,14 +262,13 @@ impl CrashExplanation<'_, '_> {
             _ => "Another observer, such as a standby monitor, would help.",
         };
         let name = self.context.name(observer);
-        (down.until > self.crash.at).then(|| {
-            format!(" Its observer {name} crashed at {}. {remedy}", format_time(down.from))
-        })
+        Some(format!(" Its observer {name} crashed at {}. {remedy}", format_time(down.from)))
     }
 
-    /// All steps. `first` is when the first observer declared the node dead.
-    fn steps(&self, first: Time) -> DetectionSteps {
-        let CrashRecord { at, declared, majority_detected, all_detected, .. } = *self.crash;
+    /// All steps, given when the first observer detected the crash, and when the cluster declared
+    /// the node dead.
+    fn steps(&self, first_detected: Time, declared: Time) -> Vec<DetectionStep> {
+        let CrashRecord { at, majority_detected, all_detected, .. } = *self.crash;
         let context = self.context;
         let observer =
             context.observer.map_or("the observer".to_owned(), |node| context.name(node));
@@ -261,10 +285,9 @@ impl CrashExplanation<'_, '_> {
         }
         let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
 
-        // Before the observer can notice the silence.
-        if let Some(withdrawn) = self
-            .last_event(declared.unwrap_or(first), |event| matches!(event, Event::DeclaredAlive(_)))
-        {
+        // A detection may have to wait until the node counts as alive, and is watched.
+        let withdraws_verdict = |event: &Event| matches!(event, Event::DeclaredAlive(_));
+        if let Some(withdrawn) = self.last_event(declared, withdraws_verdict) {
             steps.add(
                 withdrawn,
                 "until an earlier verdict was withdrawn",
@@ -275,41 +298,42 @@ impl CrashExplanation<'_, '_> {
             matches!(event, Event::WatchingStarted(pair)
             if context.is_observer(pair.observer))
         };
-        if let Some(started) = self.last_event(first, starts_watching) {
+        if let Some(started) = self.last_event(first_detected, starts_watching) {
             let name = format!("until {} started to watch it", steps.observer);
             steps.add(started, &name, "Most of it passed before its observer started to watch it.");
         }
 
-        // Until the first observer has noticed it.
-        match (context.suspected, context.silence) {
-            (Some(suspected), Some(silence)) if suspected >= at => {
-                self.add_detector_steps(&mut steps, suspected, silence, first)
-            }
-            _ => self.add_protocol_steps(&mut steps, first),
+        // Then the first observer detects the crash. If a detector has recorded the silence that it
+        // measured, the steps follow its timeout. Otherwise, only the opinions are known.
+        if let Some(suspected) = context.suspected
+            && let Some(silence) = context.silence
+            && suspected >= at
+        {
+            self.add_detector_steps(&mut steps, suspected, silence, first_detected);
+        } else {
+            self.add_protocol_steps(&mut steps, first_detected);
         }
 
-        // Until the others know.
+        // Finally, the cluster comes to its verdict, and the other observers follow.
         let dissemination = "Most of it was the dissemination. Faster messages, or messages to \
             more nodes, would help.";
-        if let Some(declared) = declared {
-            let advice = if context.scenario.topology_properties().authority == Authority::Majority
-            {
-                dissemination
-            } else if first > at {
+        let advice = match context.scenario.topology_properties().authority {
+            Authority::Majority => dissemination,
+            _ if first_detected > at => {
                 "Most of it was the agreement between observers. A smaller quorum, or fewer steps \
                  between the observers and the node that decides, would help."
-            } else {
-                "Most of it passed before the node that decides for the cluster declared it dead."
-            };
-            steps.add(declared, "until it was declared dead for the cluster", advice);
-        }
+            }
+            // An observer already considered the node dead when it crashed.
+            _ => "Most of it passed before the node that decides for the cluster declared it dead.",
+        };
+        steps.add(declared, "until it was declared dead for the cluster", advice);
         if let Some(majority) = majority_detected {
             steps.add(majority, "until a majority of observers had detected it", dissemination);
         }
         if let Some(all) = all_detected {
             steps.add(all, "until all observers had detected it", dissemination);
         }
-        steps
+        steps.steps
     }
 
     /// When the last event of this kind happened between the crash and `until`.
@@ -322,7 +346,8 @@ impl CrashExplanation<'_, '_> {
             .map(|logged| logged.at)
     }
 
-    /// Adds the steps until a detector declared the node dead.
+    /// Adds the steps until a detector declared the node dead. Its timeout ran from `since` to
+    /// `deadline`. A check noticed that at `suspected`, and the suspicion lasted until `declared`.
     fn add_detector_steps(
         &self,
         steps: &mut DetectionSteps,
@@ -336,17 +361,20 @@ impl CrashExplanation<'_, '_> {
         let name = "until the timeout expired";
         let advice = self.timeout_advice();
 
-        // A timeout also runs during a pause, unless the observer sends probes or has a pause
-        // guard.
-        let stops_during_pause = since >= deadline
-            || scenario.verdict.policy.is_some_and(|policy| policy.local_pause_guard.is_some());
-        if !stops_during_pause {
-            // The observer handled earlier messages only after the pause, and its timeout started
-            // then.
+        // A pause of the observer only counts as a step if it has delayed the timeout. A silence
+        // without a length means that the detector counts missed replies instead of time.
+        let counts_missed_replies = since >= deadline;
+        let has_pause_guard =
+            scenario.verdict.policy.is_some_and(|policy| policy.local_pause_guard.is_some());
+        if counts_missed_replies || has_pause_guard {
+            // Such a timeout stands still during a pause.
+            steps.add_with_pauses(expired, name, &advice);
+        } else {
+            // A pause can delay the start of the timeout, because the last heartbeat waits to be
+            // read. Once the timeout has started, it also runs during a pause.
             steps.add_with_pauses(since.min(expired), name, &advice);
             steps.add(expired, name, &advice);
         }
-        steps.add_with_pauses(expired, name, &advice);
 
         let advice = match scenario.detector.check {
             CheckSchedule::Timer => "Most of it passed before the next check.",
@@ -357,6 +385,7 @@ impl CrashExplanation<'_, '_> {
         };
         steps.add_with_pauses(suspected, "until the next check", advice);
 
+        // The suspicion lasts until it is confirmed. Then a rate limit can delay the verdict.
         let delayed = self.last_event(declared, |event| {
             matches!(event, Event::VerdictDelayed(pair)
                 if self.context.is_observer(pair.observer))
@@ -396,6 +425,8 @@ impl CrashExplanation<'_, '_> {
                  refute it.",
             );
         }
+
+        // This step only takes time if there was no suspicion.
         steps.add_with_pauses(
             declared,
             "until the first observer declared it dead",

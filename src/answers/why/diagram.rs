@@ -1,5 +1,10 @@
 //! Draws an incident as a sequence diagram: a lane for each node involved, and the messages between
 //! them.
+//!
+//! A *lane* is a horizontal strip that shows one node over time, and a message is an arrow from one
+//! lane to another. The *subject*, which the incident is about, has the bottom lane. Nodes that are
+//! not involved, but send or receive one of the messages, go directly above it. For example, the
+//! lanes can be `n1`, `n4`, `n7`, or with many such nodes `n1`, `12 others`, `n7`.
 
 use std::collections::BTreeSet;
 
@@ -15,9 +20,9 @@ use super::packets::Packet;
 use crate::answers::Timeline;
 use crate::answers::charts::time_axis;
 
-/// If there would be more, the nodes that are not involved share one lane.
+/// If there would be more lanes, the nodes that are not involved share one lane.
 const MAX_LANES: usize = 5;
-/// More arrows would only fill the picture with ink. It then begins later.
+/// More arrows could not be told apart, so the diagram leaves out the earliest ones.
 const MAX_ARROWS: usize = 300;
 
 pub(super) struct Diagram<'a> {
@@ -35,6 +40,7 @@ pub(super) struct Diagram<'a> {
 
 impl Diagram<'_> {
     pub(super) fn chart(&self, title: &str) -> Chart {
+        // If there are too many packets, the diagram begins after those that are left out.
         let mut window =
             TimeRange { from: self.window.from.seconds(), until: self.window.until.seconds() };
         let (omitted, packets) =
@@ -43,21 +49,22 @@ impl Diagram<'_> {
             window.from = last.at.seconds();
         }
 
-        // Further nodes stand above the subject, where they are between it and its observer.
+        // The nodes that are not involved go between the subject and its observer.
         let ends = packets.iter().flat_map(|packet| [packet.message.from, packet.message.to]);
         let others = BTreeSet::from_iter(ends.filter(|node| !self.nodes.contains(node)));
         let place_of_others = self.nodes.len() - 1;
-        let shares_lane = self.nodes.len() + others.len() > MAX_LANES;
         let mut nodes = self.nodes.to_vec();
-        if !shares_lane {
-            nodes.splice(place_of_others..place_of_others, others.iter().copied());
-        }
-        let mut lanes = self.lanes(nodes, window);
-        if shares_lane {
+        let mut lanes;
+        if nodes.len() + others.len() <= MAX_LANES {
+            nodes.splice(place_of_others..place_of_others, others);
+            lanes = self.lanes(nodes, window);
+        } else {
+            lanes = self.lanes(nodes, window);
             let name = format!("{} others", others.len());
             lanes.insert(place_of_others, Lane { name, ..Lane::default() });
         }
 
+        // An arrow belongs to the lane of its sender. A node without a lane uses the shared one.
         for packet in packets {
             let [from, to] = [packet.message.from, packet.message.to].map(|node| {
                 let name = self.scenario.node_name(node);
@@ -85,6 +92,7 @@ impl Diagram<'_> {
             Timeline::new(self.scenario, self.run, nodes.clone(), self.event_log, history);
         let mut lanes = timeline.lanes_among_nodes(window);
 
+        // A lane shows the opinions about its node, but only those about the subject matter.
         let subject = nodes[nodes.len() - 1];
         for (lane, node) in lanes.iter_mut().zip(nodes) {
             if node != subject {
@@ -95,7 +103,8 @@ impl Diagram<'_> {
         lanes
     }
 
-    /// The timeout of an observer that expired closest to the incident.
+    /// The start and the end, in seconds, of the observer's timeout that expired closest to the
+    /// incident. Timeouts that have no length or end before the diagram begins do not count.
     fn timeout(&self, observer: NodeId, subject: NodeId) -> Option<[f64; 2]> {
         let mut silences = Vec::new();
         for logged in &self.event_log.events {
@@ -113,6 +122,7 @@ impl Diagram<'_> {
         Some([closest.since, closest.deadline].map(Time::seconds))
     }
 
+    /// The arrow of a packet. `to` is the position of the lane of its receiver.
     fn arrow(&self, packet: &Packet, to: usize) -> Arrow {
         let (fate, until) = match packet.step {
             MessageStep::Received => (Fate::Received, packet.at),

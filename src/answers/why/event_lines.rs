@@ -1,4 +1,11 @@
 //! Describes the recorded events, one line each.
+//!
+//! Events that belong together share a line. For example, the sending and the arrival of a message
+//! become "n3 sends a heartbeat to m0; it arrives 2 ms later". The first event looks ahead for the
+//! others, and marks them as *described*, so that they get no line of their own.
+//!
+//! Each line also gets a *group* and a *key*. Lines that agree in both count as repetitions, which
+//! the module `repetitions` collapses. The group [`IMPORTANT`] is exempt from that.
 
 use std::collections::BTreeSet;
 
@@ -22,11 +29,12 @@ pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {
 /// Converts events to lines.
 struct EventDescriber<'s, 'a> {
     context: &'s IncidentContext<'a>,
-    /// The events that an earlier line already describes.
+    /// The positions of the events that an earlier line already describes.
     described: BTreeSet<usize>,
 }
 
 impl EventDescriber<'_, '_> {
+    /// The line of the event at this position; `None` if it needs none.
     fn line(&mut self, position: usize) -> Option<EventLine> {
         if self.described.contains(&position) {
             return None;
@@ -53,8 +61,10 @@ impl EventDescriber<'_, '_> {
                 "delayed action",
                 format!("{} cannot send yet, because requests come first", name(*node)),
             ),
-            Event::FaultStarted(fault) => (IMPORTANT, self.fault(fault, true)),
-            Event::FaultEnded(fault) => (IMPORTANT, self.fault(fault, false)),
+            Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
+                let starts = matches!(event, Event::FaultStarted(_));
+                (IMPORTANT, self.fault(fault, starts))
+            }
             Event::WatchingStarted(pair) => {
                 of_observer(pair.observer, format!("starts to watch {subject}"))
             }
@@ -101,6 +111,7 @@ impl EventDescriber<'_, '_> {
         Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
     }
 
+    /// Describes a step of a message, such as its sending or its loss.
     fn message(
         &mut self,
         position: usize,
@@ -125,7 +136,7 @@ impl EventDescriber<'_, '_> {
             // The result of sending is part of the same line, unless something important happens in
             // between.
             let sending = format!("{from} sends {} to {to}{over}", with_article(message.kind));
-            match self.result_of_sending(position, message) {
+            match self.take_result_of_sending(position, message) {
                 None => (step, sending),
                 Some((arrived, MessageStep::Received)) => {
                     let latency = format_duration(arrived - at);
@@ -155,8 +166,8 @@ impl EventDescriber<'_, '_> {
     }
 
     /// The next event of a message that is sent now, if the observer does not change its opinion
-    /// and no fault starts or ends before it.
-    fn result_of_sending(
+    /// and no fault starts or ends before it. Marks that event as described.
+    fn take_result_of_sending(
         &mut self,
         position: usize,
         sent: &MessageInfo,
@@ -187,6 +198,8 @@ impl EventDescriber<'_, '_> {
         let who = context.name(observer);
         let subject = context.subject();
 
+        // An observer can suspect the subject, consider it dead and declare that for the cluster at
+        // the same moment. The line only names the last of these steps.
         let mut opinion = change.opinion;
         let mut is_for_cluster = false;
         for (next, logged) in context.events.iter().enumerate().skip(position + 1) {

@@ -2,6 +2,11 @@
 //!
 //! The bugs of a protocol lie in what its packets say, often those of a third node. Only its author
 //! knows what they mean, so any cause that hbsim named would be a guess.
+//!
+//! The nodes *involved* are the one or two that a [`Case`] names, such as both leaders. Their
+//! *partners* are the nodes with which they exchange packets. Each event that concerns them becomes
+//! a [`Line`]. If there are too many lines, the last ones of each kind are kept: of 200 heartbeats
+//! and one early vote, the report shows the vote and the last 49 heartbeats.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +24,7 @@ use hbsim_sim::scenario::Scenario;
 use super::crash::crash_text;
 use super::diagram::Diagram;
 use super::event_lines::{fault_text, role_text};
-use super::packets::{SHOWN_CHARS, packets_in};
+use super::packets::{Packet, SHOWN_CHARS, packets_in};
 use super::{IncidentEvent, IncidentReport, concerns_pair, earlier, format_duration, format_time};
 use crate::answers::setup::list_text;
 
@@ -57,9 +62,11 @@ pub(crate) struct Evidence<'a> {
     scenario: &'a Scenario,
     run: u32,
     case: Case<'a>,
-    /// The node that the case is about comes last.
+    /// The nodes involved. The one that the case is about comes last.
     nodes: Vec<NodeId>,
+    /// When the case happened.
     at: Time,
+    /// The time whose events are listed.
     window: TimeRange<Time>,
 }
 
@@ -71,6 +78,8 @@ struct Line {
     text: String,
     /// Its nodes, with `None` for those that are not involved.
     nodes: Vec<Option<NodeId>>,
+    /// Whether it is something that the protocol has printed.
+    is_printed: bool,
 }
 
 impl<'a> Evidence<'a> {
@@ -125,7 +134,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// `trace_command` writes all events of the run.
+    /// Lists and draws the events. `trace_command` writes all events of the run.
     pub(crate) fn report(
         &self,
         event_log: &RecordedEvents,
@@ -135,35 +144,13 @@ impl<'a> Evidence<'a> {
         let events = Vec::from_iter(event_log.all().filter(|one| one.at <= self.window.until));
         let mut packets = packets_in(events.iter().copied());
 
-        // The faults and roles of the nodes that they talk to matter, too.
-        let mut partners = BTreeSet::from_iter(self.nodes.iter().copied());
-        partners.extend(packets.iter().flat_map(|packet| [packet.message.from, packet.message.to]));
-        let mut texts =
-            BTreeMap::from_iter(packets.iter().map(|one| (one.position, one.text(self.scenario))));
-        let mut lines = Vec::new();
-        for (position, logged) in events.iter().enumerate() {
-            if let Some(text) = texts.remove(&position).or_else(|| self.text(logged, &partners)) {
-                let nodes = logged
-                    .event
-                    .nodes()
-                    .map(|(_, node)| self.nodes.contains(&node).then_some(node));
-                lines.push(Line { position, at: logged.at, text, nodes: nodes.collect() });
-            }
-        }
-
+        let lines = self.lines(&events, &packets);
         let total = lines.len();
-        // Each printed line can be a kind of its own. Those of the nodes involved are kept longest.
-        let (mut printed, mut lines): (Vec<Line>, Vec<Line>) = lines
-            .into_iter()
-            .partition(|line| matches!(events[line.position].event, Event::Printed { .. }));
-        printed.sort_by_key(|line| line.nodes[0].is_some());
-        let room = MAX_LINES.saturating_sub(lines.len()).max(PRINTED_LINES);
-        lines.extend(printed.into_iter().rev().take(room));
-        lines.sort_by_key(|line| line.position);
+        let lines = last_of_each_kind(limit_printed_lines(lines));
 
-        let lines = last_of_each_kind(lines);
+        // The diagram draws the packets that are listed. It ends a little later than the list, so
+        // it may know what became of a packet that was still on its way.
         packets.retain(|packet| lines.iter().any(|line| line.position == packet.position));
-        // The diagram goes on a little, so it may know what became of those on their way.
         let mut drawn = packets_in(event_log.events.iter());
         drawn.retain(|one| packets.iter().any(|listed| listed.message == one.message));
 
@@ -215,6 +202,29 @@ impl<'a> Evidence<'a> {
         }
     }
 
+    /// A line for each packet, and for each other event that concerns the case.
+    fn lines(&self, events: &[&TimedEvent], packets: &[Packet]) -> Vec<Line> {
+        let mut partners = BTreeSet::from_iter(self.nodes.iter().copied());
+        let mut packet_texts = BTreeMap::new();
+        for packet in packets {
+            partners.extend([packet.message.from, packet.message.to]);
+            packet_texts.insert(packet.position, packet.text(self.scenario));
+        }
+
+        let mut lines = Vec::new();
+        for (position, logged) in events.iter().enumerate() {
+            let text = packet_texts.remove(&position).or_else(|| self.text(logged, &partners));
+            let Some(text) = text else { continue };
+
+            let nodes =
+                logged.event.nodes().map(|(_, node)| self.nodes.contains(&node).then_some(node));
+            let is_printed = matches!(logged.event, Event::Printed { .. });
+            lines.push(Line { position, at: logged.at, text, nodes: nodes.collect(), is_printed });
+        }
+        lines
+    }
+
+    /// The first sentence, which says what has gone wrong.
     fn answer(&self, events: &[&TimedEvent]) -> String {
         let name = |node| self.scenario.node_name(node);
         let when = format!("At {} in run {}", format_time(self.at), self.run);
@@ -235,26 +245,23 @@ impl<'a> Evidence<'a> {
                 format_duration(opinion.end - opinion.start)
             ),
             Case::Crash(crash) => {
-                let has_crashed = events.iter().any(|TimedEvent { at, event }| {
+                // A hang also has a crash record, so only the events tell the two apart.
+                let hangs = !events.iter().any(|TimedEvent { at, event }| {
                     *at == crash.at
                         && event.is_crash()
                         && event.nodes().any(|(_, node)| node == crash.node)
                 });
-                crash_text(
-                    crash,
-                    &name(crash.node),
-                    !has_crashed,
-                    Time::ZERO + self.scenario.duration,
-                )
+                crash_text(crash, &name(crash.node), hangs, Time::ZERO + self.scenario.duration)
             }
         }
     }
 
+    /// The message of the exception; empty in other cases.
     fn error(&self) -> &str {
         if let Case::Exception(failure) = self.case { failure.reason.trim() } else { "" }
     }
 
-    /// Describes an event other than a packet, if it concerns these nodes.
+    /// Describes an event other than a packet, if it concerns the nodes involved or their partners.
     fn text(&self, logged: &TimedEvent, partners: &BTreeSet<NodeId>) -> Option<String> {
         let name = |node| self.scenario.node_name(node);
         let event = &logged.event;
@@ -274,7 +281,7 @@ impl<'a> Evidence<'a> {
             Event::ElectionRoleChanged { node, role } if partners.contains(&node) => {
                 Some(format!("{} {}", name(node), role_text(role)))
             }
-            // The error quotes the last words of a program already.
+            // The error already quotes what the program printed when it failed.
             Event::Printed { ref text, .. }
                 if logged.at == self.at
                     && self.error().lines().any(|quoted| quoted.trim() == text.trim()) =>
@@ -335,6 +342,20 @@ impl<'a> Evidence<'a> {
     }
 }
 
+/// Drops the printed lines for which there is no room. Each can be a kind of its own, so
+/// [`last_of_each_kind`] alone would let them push out the packets.
+fn limit_printed_lines(lines: Vec<Line>) -> Vec<Line> {
+    let (mut printed, mut kept): (Vec<_>, Vec<_>) =
+        lines.into_iter().partition(|line| line.is_printed);
+    let room = MAX_LINES.saturating_sub(kept.len()).max(PRINTED_LINES);
+
+    // Prefer what the nodes involved have printed, and then the latest lines.
+    printed.sort_by_key(|line| line.nodes[0].is_some());
+    kept.extend(printed.into_iter().rev().take(room));
+    kept.sort_by_key(|line| line.position);
+    kept
+}
+
 /// At most [`MAX_LINES`] of the lines. To keep only the very last ones would let routine heartbeats
 /// push out the one packet that matters. So the last of each kind comes first, then the last but one,
 /// and so on. Lines are of one kind if they differ only in numbers, and in nodes that are not involved.
@@ -344,13 +365,13 @@ fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
     for line in lines.into_iter().rev() {
         let kind = (line.nodes.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
         let later_ones: &mut usize = counts.entry(kind).or_default();
+
         // Binary packets are all different. They must not push out faults and roles, which have at most
         // one node, or what the nodes involved tell each other.
         let is_with_third_node = line.nodes.len() > 1 && line.nodes.contains(&None);
-        ranked.push((
-            (*later_ones, is_with_third_node, line.nodes.len(), Reverse(line.position)),
-            line,
-        ));
+        // The lowest ranks are kept.
+        let rank = (*later_ones, is_with_third_node, line.nodes.len(), Reverse(line.position));
+        ranked.push((rank, line));
         *later_ones += 1;
     }
     ranked.sort_by_key(|(rank, _)| *rank);

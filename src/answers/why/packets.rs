@@ -10,7 +10,7 @@ use hbsim_sim::scenario::Scenario;
 use super::event_lines::{kind_text, step_text};
 use super::format_duration;
 
-/// Of a packet or a printed line, this much fills two lines of a terminal. A trace has more.
+/// A packet or a printed line is cut to this length, which fills two lines of a terminal.
 pub(super) const SHOWN_CHARS: usize = 120;
 /// This much fits beside an arrow.
 const LABEL_CHARS: usize = 13;
@@ -40,6 +40,7 @@ pub(super) fn packets_in<'a>(events: impl Iterator<Item = &'a TimedEvent>) -> Ve
             Some(text) => text.to_owned(),
             None => kind_text(message.kind),
         };
+        // A later step of the same message replaces the earlier one.
         packets.insert(message, Packet { message, contents, step, at: logged.at, position });
     }
 
@@ -65,7 +66,8 @@ impl Packet {
         format!("{from} → {to} {} {fate}", truncated(&self.contents, SHOWN_CHARS))
     }
 
-    /// The contents without the keys and the punctuation of JSON: `grant 7`.
+    /// The contents without the keys and the punctuation of JSON. For example,
+    /// `{"type":"grant","term":7}` becomes `grant 7`.
     pub(super) fn label(&self) -> String {
         let fields = self.contents.split(',').filter_map(|field| field.rsplit("\":").next());
         let values = Vec::from_iter(fields).join(" ").replace(['"', '{', '}'], "");

@@ -1,4 +1,7 @@
 //! Remedies for partitions and overload, which a longer timeout would only hide.
+//!
+//! Each function proposes a setting, and lets `helps` repeat the run with it. The result is `None`
+//! if the setting does not apply to the scenario, or does not help.
 
 use hbsim_sim::model::{DetectionModel, rounded_up};
 use hbsim_sim::results::Outcome;
@@ -65,6 +68,8 @@ pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Optio
     let received =
         scenario.topology_model().traffic.and_then(|traffic| traffic.received_per_observer);
     let interval = scenario.heartbeat_timing().interval;
+    // The time per message at which the observer is busy for 80 % of an interval. With 1,000
+    // messages in an interval of 1 s, that is 0.8 ms.
     let sufficient = received
         .map_or(current, |messages| interval.fraction(TARGET_UTILISATION / messages).min(current));
 

@@ -1,4 +1,7 @@
 //! Collapses repeated events into one line.
+//!
+//! A *pattern* is a short sequence of lines that repeats, such as a probe and its reply. Ten of
+//! these pairs become the first pair, and the line "and the same 9 more times, until 10.002 s".
 
 use std::collections::BTreeMap;
 
@@ -32,6 +35,7 @@ pub(super) fn collapse(lines: &[EventLine], max_lines: usize) -> Vec<IncidentEve
         collapsed = collapse_unimportant(lines);
     }
     if collapsed.len() > max_lines {
+        // The summary needs one of the lines itself.
         let omitted = collapsed.len() - max_lines + 1;
         let summary = IncidentEvent { at: None, text: format!("{omitted} lines are left out") };
         collapsed.splice(max_lines / 2..max_lines / 2 + omitted, [summary]);
@@ -54,6 +58,7 @@ fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
         let pattern = (1..=MAX_PATTERN_LENGTH)
             .map(|length| (length, repetitions(rest, length)))
             .find(|(_, repetitions)| *repetitions >= MIN_REPETITIONS);
+        // If no pattern begins here, take a single line.
         let (length, repetitions) = pattern.unwrap_or((1, 1));
         let (repeated, after) = rest.split_at(length * repetitions);
 

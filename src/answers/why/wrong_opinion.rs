@@ -1,4 +1,13 @@
 //! Explains a wrong opinion: why it happened, and what would have prevented it.
+//!
+//! The *observer* has considered the living *subject* dead. The engine has recorded the [`Cause`],
+//! and for each cause, a method of [`WrongOpinionExplanation`] finds the details in the events. For
+//! packet loss, the report has these parts:
+//!
+//! - the *answer*: "m0 wrongly considered n3 dead for 500 ms, because messages were lost."
+//! - the *reason*: "3 heartbeats from n3 to m0 were lost."
+//! - the *advice*: a setting that helps when the run is repeated, or else how long the silence
+//!   lasted, which a timeout would have to outlast.
 
 use std::collections::BTreeSet;
 
@@ -85,7 +94,8 @@ pub(super) fn explain_wrong_opinion(
     }
 }
 
-/// Whether the subject has closed its connection at this time, although it was alive.
+/// Whether the subject has closed its connection at this time, although it was alive. Only a
+/// topology with a `longest_delay` lets it do so.
 fn has_given_up(context: &IncidentContext<'_>, now: Time) -> bool {
     context.scenario.topology_model().longest_delay.is_some()
         && context
@@ -94,7 +104,8 @@ fn has_given_up(context: &IncidentContext<'_>, now: Time) -> bool {
             .any(|logged| logged.at == now && matches!(logged.event, Event::ConnectionClosed(_)))
 }
 
-/// Whether a global monitor has come to its opinion at this time without a report.
+/// Whether the observer is a global monitor that has changed its opinion at this time without a
+/// report, because the subject's whole region was silent.
 fn is_for_silent_region(context: &IncidentContext<'_>, now: Time) -> bool {
     let is_own = |change: &OpinionChange| {
         let observer = change.pair.observer;
@@ -214,6 +225,7 @@ impl WrongOpinionExplanation<'_, '_> {
     /// When the silence that led to the wrong opinion began for the detector.
     fn silent_since(&self) -> Option<Time> {
         match self.context.silence {
+            // A detector that counts missed replies records a silence without a length.
             Some(silence) if silence.since < silence.deadline => Some(silence.since),
             _ => self.wrong_opinion.last_heartbeat,
         }
@@ -294,7 +306,8 @@ impl WrongOpinionExplanation<'_, '_> {
             );
         }
 
-        // The first suspicion since all observers trusted the subject.
+        // No observer has declared the subject dead by itself, so the opinion began as a suspicion.
+        // Find the first one since the last moment at which all observers trusted the subject.
         let mut suspecting = BTreeSet::new();
         let mut first = None;
         for (at, change) in opinions {
@@ -323,6 +336,7 @@ impl WrongOpinionExplanation<'_, '_> {
         }
     }
 
+    /// Says how many messages were lost, and between which nodes.
     fn loss(&self) -> String {
         let Self { observer, subject, .. } = self;
         let lost = self.messages(|message, step| {
@@ -363,6 +377,7 @@ impl WrongOpinionExplanation<'_, '_> {
         messages.collect()
     }
 
+    /// Says why no heartbeat arrived in time, although none was lost.
     fn latency(&self) -> String {
         let context = self.context;
         let suspected = self.suspected_at();
@@ -441,6 +456,8 @@ impl WrongOpinionExplanation<'_, '_> {
         ))
     }
 
+    /// Says since when the observer had waited for the first heartbeat: since a restart of the
+    /// subject, or since it began to watch, whichever was later.
     fn start_up(&self) -> String {
         let context = self.context;
         let now = self.wrong_opinion.start;
@@ -492,6 +509,8 @@ impl WrongOpinionExplanation<'_, '_> {
         self.context.last_fault(Some(node), self.wrong_opinion.start, is_pause)
     }
 
+    /// Says how the subject was silenced: by a stall that made it leave, by a stall that stopped
+    /// its messages, or by a pause of its process.
     fn pause(&self) -> String {
         let context = self.context;
         let now = self.wrong_opinion.start;
@@ -517,6 +536,7 @@ impl WrongOpinionExplanation<'_, '_> {
         format!("{} could not send, because it was paused{}.", self.subject, duration_text(pause))
     }
 
+    /// Describes the pause of the observer. Adds a pause guard to `settings` if that helps.
     fn observer_paused(&self, settings: &mut Vec<String>) -> String {
         let pause = self.last_pause(self.wrong_opinion.pair.observer);
         let waiting = match self.wrong_opinion.missing.receiver_paused {
@@ -549,6 +569,8 @@ impl WrongOpinionExplanation<'_, '_> {
         )
     }
 
+    /// Says why messages waited in a queue. It names the first reason that applies: a slow node, a
+    /// backlog of requests, or the capacity of the observer.
     fn overload(&self) -> String {
         let context = self.context;
         let WrongOpinion { pair, start, missing, .. } = *self.wrong_opinion;
