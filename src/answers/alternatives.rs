@@ -3,6 +3,13 @@
 //! Nothing is ranked: the rows keep the order in which they were asked for. This file writes the
 //! sentences and tables. `columns` says which metrics are shown, `keys` what tells the rows apart,
 //! and `charts` draws them.
+//!
+//! - An [`Alternative`] is a row. In a sweep over timeouts, its *key* is `timeout`, and its *label*
+//!   for that key is a value such as `3s`.
+//! - A *finding* is something that went wrong in its runs. Its *mark* is the word for it in the
+//!   table, such as `overload`.
+//! - The *chosen* metrics are those that the user has asked for with `--show`.
+//! - In a [`ReportTable`], a heading that begins with `#` marks a column of numbers.
 
 mod charts;
 pub(super) mod columns;
@@ -58,6 +65,7 @@ pub(crate) struct Alternative {
     faults: Vec<String>,
     nodes: u32,
     duration: Span,
+    /// Zero if it was not simulated.
     runs: u32,
     /// The measured time of one run, added up over the nodes.
     pub(super) node_seconds: f64,
@@ -66,7 +74,9 @@ pub(crate) struct Alternative {
     finding: Option<Finding>,
     /// Why the interval of its false positives is wide.
     burst: Option<String>,
+    /// Sentences about what the real system does differently.
     omissions: Vec<String>,
+    /// What was left out of its scenario.
     note: Option<String>,
     goals: Vec<ExpectationResult>,
     estimates: Vec<(Metric, Estimate)>,
@@ -142,6 +152,7 @@ impl Alternative {
         self.estimate(metric).map(|estimate| estimate.value)
     }
 
+    /// Whether the metric has a value above zero.
     fn has(&self, metric: Metric) -> bool {
         self.value(metric).is_some_and(|value| value > 0.0)
     }
@@ -187,7 +198,7 @@ impl Alternative {
         }
     }
 
-    /// For a comparison in which the timeout is no key.
+    /// `timeout 3 s`, for a comparison in which the timeout is no key.
     fn timeout_text(&self) -> String {
         match self.timeout {
             Some(timeout) => format!("timeout {}", short_duration(timeout.seconds())),
@@ -230,6 +241,7 @@ impl Alternatives<'_> {
         let subtitle = self.setup_sentence();
         let mut setup = vec![subtitle.clone()];
         setup.extend(self.common_cost_sentence());
+        // If there is nothing else to say, the description of the setup becomes the answer.
         if answer.is_empty() {
             answer.push(setup.remove(0));
         }
@@ -298,6 +310,7 @@ impl Alternatives<'_> {
         let runs = range(|one| one.runs.into(), format_number);
         let duration = range(|one| one.duration.seconds(), short_duration);
 
+        // Describe the conditions as exactly as all rows agree on them.
         let conditions = self.shared(|one| one.conditions.clone());
         let conditions =
             conditions.or_else(|| self.shared(|one| one.conditions_without_lengths.clone()));
@@ -497,7 +510,8 @@ impl Alternatives<'_> {
             table.add_column(&format!("{alignment}{}", key.name), labels);
         }
 
-        // A formula or a number of misses lets the timeout follow the interval.
+        // If only the interval is swept, the timeout can still change with it, through a formula or
+        // a number of misses. Then it gets a column, too.
         if matches!(&self.keys[..], [only] if only.name == "interval")
             && self.shared(|one| one.timeout).is_none()
         {
@@ -513,7 +527,7 @@ impl Alternatives<'_> {
     /// Adds these columns, and the main causes beside a count that has causes.
     fn add_columns(&self, table: &mut ReportTable, columns: &[Column]) {
         for column in columns {
-            // Among seconds, 750 ms would look like the longest time.
+            // If any cell is in seconds, all are. Otherwise 750 ms would look longer than 2 s.
             let values = self.rows().filter_map(|one| one.value(column.metric));
             let in_seconds = values
                 .filter(|value| *value > 0.0)
@@ -530,6 +544,7 @@ impl Alternatives<'_> {
             let cells = self.all.iter().map(|one| one.formatted(*column, format));
             table.add_column(&format!("#{}", column.heading()), cells);
 
+            // A column whose cells are all empty has not been added.
             if let Some(added) = table.columns.get_mut(position) {
                 added.omits_repeats = COSTS.contains(column);
                 // If the table is too wide, the costs move below it together.

@@ -1,4 +1,9 @@
 //! What a comparison of scenarios says: how each differs from the first.
+//!
+//! For each [`Aspect`], such as the false positives, a scenario's value is divided by that of the
+//! first scenario. A difference is *shown* if the interval of this ratio excludes 1. For example, a
+//! ratio of 0.89 (0.84–0.94) becomes "11 % (6–16) fewer". Runs with the same number are compared in
+//! pairs, so that the chance which they share cancels out.
 
 use hbsim_base::statistics::{Bounds, Measured, RUNS_TO_COMPARE, paired_ratio};
 use hbsim_base::units::{counted, format_number, percent, round_with};
@@ -111,6 +116,7 @@ pub(crate) fn comparison_report(
     }
 }
 
+/// The share of the crashes that were detected.
 fn detected_share(result: &CellResult) -> f64 {
     let estimates = Estimates::of(&result.records);
     estimates.total(Metric::Detected) / estimates.total(Metric::Crashes)

@@ -1,5 +1,13 @@
 //! Checks the expectations of a scenario. A goal is met if its whole 95 % interval meets it, and
 //! missed if no part of the interval does. In between, more runs must decide.
+//!
+//! A *goal*, or expectation, is a limit for a metric. Take the goal of a detection time below 10 s:
+//!
+//! - 9 s (8.5–9.5) is *met*.
+//! - 9.8 s (9.3–10.3) is *not shown*.
+//! - 11 s (10.5–11.5) is *missed*.
+//!
+//! [`check_expectation`] grades one goal, and [`add_goals`] puts all grades into a report.
 
 use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
@@ -115,6 +123,7 @@ pub(crate) fn add_goals(
 }
 
 /// When a run first had a failure that counts against this metric, and the command that shows it.
+/// `None` if the run has no such failure, or `why` cannot explain this metric.
 fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<String> {
     use CrashOutcome::{Pending, Unnoticed, Unobserved};
     let first_crash = |outcomes: &[CrashOutcome]| {
@@ -187,6 +196,8 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
         goal += " in all runs";
     }
 
+    // An omission is something that the real system does, but hbsim does not. If it only affects
+    // the recovery, it only matters for goals about clients. Any other matters for all goals.
     let is_not_simulated = summary
         .omissions
         .iter()
@@ -235,8 +246,8 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     }
 }
 
-/// The detection time leaves out crashes that were over before they were noticed. One that lasted
-/// longer than the limit of a goal should have been detected.
+/// Says why a goal for the detection time is missed if a crash lasted longer than the limit without
+/// being noticed. The detection time itself leaves out such crashes. `None` in all other cases.
 fn unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
     let is_about_detection = is_detection_time(expectation.metric)
         || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
@@ -261,6 +272,7 @@ impl ExpectationCheck<'_> {
             let note = "the runs end sooner after a crash than the limit: use a longer duration";
             return (Grade::NotShown, note.to_owned());
         }
+        // Some failures miss the goal whatever its interval is.
         if let Some(reason) = self
             .stuck_nodes()
             .or_else(|| self.undetected_crashes())
@@ -314,8 +326,8 @@ impl ExpectationCheck<'_> {
         self.summary.estimates.total(metric)
     }
 
-    /// A node that stays marked down has few false positives, but this must not meet a goal about
-    /// them.
+    /// Says why a goal about false positives is missed if living nodes stay marked down. Such a
+    /// node has few false positives, but only because it never comes back.
     fn stuck_nodes(&self) -> Option<String> {
         let limits_false_positives = match self.metric.formula() {
             MetricFormula::Rate(_) => self.expectation.below.is_some(),

@@ -1,5 +1,12 @@
 //! Compares theory with the simulation: each claim with its formula, its numbers, and whether the
 //! runs agree.
+//!
+//! A *claim* is a value or a limit that a formula predicts, such as a mean detection time of 2.5 s.
+//! With 95 % intervals, one correct claim in twenty would seem wrong. So claims are tested against
+//! a *wide* interval of 99.99 %. If the runs give 2.45 s with a wide interval of 2.38 s to 2.52 s,
+//! they agree with that claim.
+//!
+//! The *exposure* of a rate is what its events are divided by, such as the simulated node-days.
 
 use hbsim_base::statistics;
 use hbsim_base::statistics::special::student_quantile;
@@ -256,6 +263,7 @@ fn is_inconclusive(
         let observed: u64 = counts.iter().map(|(count, _)| count).sum();
         let exposure: f64 = counts.iter().map(|(_, exposure)| exposure).sum();
 
+        // The claim is a count, a time between two events, or a rate.
         let expected = match metric {
             Metric::WrongOpinions => theory,
             Metric::WrongOpinionRecurrenceMean => exposure / theory,

@@ -29,6 +29,8 @@ pub(crate) enum Finding {
     Overload {
         mean_wait_s: f64,
     },
+    /// Most requests failed for a while in `collapsed` of the `runs`, and until the end in
+    /// `unrecovered` of them. The start and the length are means.
     Collapse {
         start_s: f64,
         length_s: f64,
@@ -79,6 +81,7 @@ impl Finding {
         runs: &[RunRecord],
         results: &Estimates,
     ) -> Vec<Finding> {
+        // Only a scenario that was not simulated has no count of messages.
         if results.get(Metric::MessagesSent).is_none() {
             return vec![Finding::TooLarge];
         }
@@ -119,6 +122,7 @@ impl Finding {
         }
 
         let failures = DetectedBy::Authority.failures(runs);
+        // The crashes with one outcome; `None` if there are none.
         let ended_as = |outcome| {
             let matching = failures.iter().filter(move |(ending, _)| *ending == outcome);
             Some(Failures {

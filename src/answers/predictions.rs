@@ -84,7 +84,7 @@ enum BoundDirection {
 /// Shown for unknown values.
 const UNKNOWN: &str = "–";
 
-/// Formats a value, with a sign if it is a bound and its column is not.
+/// Formats a value. A bound gets the sign ≥ or ≤, unless its whole column holds such bounds.
 fn format_prediction(
     value: &PredictedValue,
     side: BoundDirection,

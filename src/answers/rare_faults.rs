@@ -1,5 +1,8 @@
 //! Says if the runs are too short for a fault that recurs. Their count of false positives then
 //! lacks what that fault would cause.
+//!
+//! For example, a fault that occurs once a day needs three days to be expected three times. With 10
+//! runs, each must last 7.2 h after its warm-up, so the sentence suggests `duration=8h`.
 
 use hbsim_base::units::{Span, round_with};
 use hbsim_sim::model::FaultConfig;

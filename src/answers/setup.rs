@@ -175,6 +175,7 @@ fn when_suspected(scenario: &Scenario) -> String {
     let network = scenario.network.to_network();
     let channels = u32::from(network.channel_count());
     if channels > 1 {
+        // If 2 of 3 channels are required, silence on 3 + 1 − 2 = 2 of them is enough.
         when += &format!(" on {} of {channels} channels", channels + 1 - network.required_channels);
     }
     if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) =

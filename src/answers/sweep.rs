@@ -1,4 +1,11 @@
 //! What a sweep says, and the columns of its keys.
+//!
+//! A sweep has an *axis* for each key that it varies, and a *cell* for each combination of values.
+//! A *label* is such a value as text, and is empty where the key does not apply. The *core columns*
+//! are those that every `summary.csv` has.
+//!
+//! For example, a sweep over `verdict.confirm_after` adds two columns to the CSV: `confirm_after`
+//! with the label `500ms`, and `confirm_after_s` with the number 0.5.
 
 use hbsim_base::units::exact_seconds;
 use hbsim_report::{Report, column_name};
@@ -30,6 +37,7 @@ pub(crate) fn sweep_report(
     first: &Scenario,
     is_changed: bool,
 ) -> Report {
+    // Join the labels of each axis into one.
     for cell in &mut cells {
         let mut labels = std::mem::take(&mut cell.labels).into_iter();
         cell.labels = axes.iter().map(|axis| axis_label(axis, &mut labels)).collect();
@@ -52,6 +60,7 @@ pub(crate) fn sweep_report(
     for Key { name, values, .. } in constant {
         notes.push(format!("All settings have {name} {}.", values[0]));
     }
+    // Whoever sweeps the size of the cluster may expect to see overload.
     if paths.iter().any(|path| path == NODES_KEY)
         && first.load().is_none()
         && cells.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
@@ -119,7 +128,9 @@ impl CellColumns {
         let mut swept = Vec::new();
         for (key, path) in keys.iter().enumerate() {
             let mut name = column_name(unique_name(path, keys));
-            // A real system can mean something else by `timeout`.
+            // A key must not take the name of a result column unless it means the same. For
+            // example, a real system can mean something else by `timeout`, which then becomes
+            // `swept_timeout`.
             let is_core = CORE_KEYS.iter().any(|(key, _)| key == path);
             let is_taken = taken.contains(&name) || taken.contains(&format!("{name}_s"));
             if is_taken && !is_core {
@@ -158,6 +169,7 @@ impl CellColumns {
 
     /// The whole row of a combination that has no scenario. Its setting is only what was swept.
     pub(crate) fn impossible_row(&self, labels: &[String], reason: &str) -> Vec<String> {
+        // A column of the setting stays empty unless its key was swept.
         let setting = SETTING_COLUMNS.map(|column| {
             let (key, _) = CORE_KEYS.iter().find(|(_, name)| *name == column)?;
             let label = &labels[self.keys.iter().position(|swept| swept == key)?];

@@ -1,4 +1,12 @@
 //! Charts of one run: the faults of its nodes, who declared them dead, and who led.
+//!
+//! Each node has a *lane*, a horizontal strip along the time axis. The lane shows two kinds of
+//! periods: the *states* of the node, such as crashed, paused or leader, and the *opinions* that
+//! observers have of it. An opinion is drawn as `dead` if it is the verdict of the cluster, and
+//! otherwise as a suspicion. A *close-up* shows only the time around one fault.
+//!
+//! [`Timeline::choose_nodes`] says which events to record, [`Timeline::new`] turns these into
+//! periods, and [`Timeline::blocks`] draws them. Times of type `f64` are in seconds.
 
 mod node_histories;
 mod replay;
@@ -86,7 +94,8 @@ impl<'a> Timeline<'a> {
         }
     }
 
-    /// The first crash: the last heartbeats of the node, its silence, and the verdict.
+    /// The first crash: the last heartbeats of the node, its silence, and the verdict. `None` if
+    /// one of these was not recorded.
     fn crash_close_up(&self) -> Option<Chart> {
         let (node, heartbeats) = self.crash.as_ref()?;
         let first = *heartbeats.first()?;
@@ -123,13 +132,14 @@ impl<'a> Timeline<'a> {
         for (lane, node) in lanes.iter_mut().zip(&self.nodes) {
             lane.opinions = self.opinions(*node, window);
             lane.opinions.retain(|one| one.observer == MAJORITY || names.contains(&one.observer));
-            // The text beside it also says "declares dead" of the opinion of a single observer.
+            // The text of `why` says "declares dead" even of a single observer. To match it, such
+            // an opinion is drawn as dead here, and not as a suspicion.
             for opinion in &mut lane.opinions {
                 opinion.dead |= self.histories.opinions.iter().any(|one| {
                     one.value.opinion == Opinion::Dead && one.from.seconds() == opinion.from
                 });
             }
-            // A verdict covers the suspicion of the same observer.
+            // Verdicts come last, so that they are drawn over the suspicions.
             lane.opinions.sort_by_key(|one| one.dead);
         }
         lanes
@@ -144,6 +154,7 @@ impl<'a> Timeline<'a> {
             self.first_partition()
         };
 
+        // The whole run only gets a chart if it has more periods than the close-up shows.
         let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
         let period_count =
@@ -244,6 +255,7 @@ impl<'a> Timeline<'a> {
         let fault = self.faults_after_warmup().min_by_key(|fault| {
             !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
         })?;
+        // A term is a period in which one node leads. The `value` of a term is that node.
         let terms = &self.histories.leadership;
         let old_term = terms.iter().rfind(|term| term.from <= fault.from)?;
         let new_term =
@@ -342,12 +354,12 @@ impl<'a> Timeline<'a> {
         // Keep the opinions of the first few observers.
         let mut opinions = self.opinions(node, window);
         let mut observers = BTreeSet::new();
-        opinions.retain(|opinion| {
+        for opinion in &opinions {
             if observers.len() < MAX_OBSERVERS {
                 observers.insert(opinion.observer.clone());
             }
-            observers.contains(&opinion.observer)
-        });
+        }
+        opinions.retain(|opinion| observers.contains(&opinion.observer));
         sort_by_number(&mut opinions, |opinion| opinion.from);
 
         Lane {
@@ -390,6 +402,7 @@ impl<'a> Timeline<'a> {
         absences.retain(is_absence);
 
         let mut periods = Vec::new();
+        // Adds a period if it overlaps the window. `dead` tells a verdict from a suspicion.
         let mut add = |observer, TimeRange { from, until }, dead| {
             if from < window.until && until > window.from {
                 let wrong = !is_gone_at(&absences, from);
@@ -405,6 +418,8 @@ impl<'a> Timeline<'a> {
             }
         }
 
+        // If each observer decides for the cluster, its opinions already are the verdicts.
+        // Otherwise, the verdicts are separate events.
         let each_decides = self.scenario.topology_properties().authority.counts_opinions()
             && self.majority.is_none();
         for verdict in &self.histories.verdicts {

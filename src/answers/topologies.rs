@@ -1,4 +1,9 @@
 //! What a comparison of topologies says: one scorecard, with a column for each.
+//!
+//! The user's *own* scenario keeps its settings. Each other topology has got a timeout that aims at
+//! the same mean detection time, so that false positives and costs can be compared. The code has a
+//! *row* for each topology, as the CSV does, and only transposes the *scorecard*, which is the
+//! table for people.
 
 use hbsim_base::config::Assignment;
 use hbsim_base::units::{percent, precise_number, short_duration};
@@ -170,6 +175,7 @@ impl TopologiesReport<'_> {
 
         for (row, summary) in self.rows.iter().zip(summaries) {
             let dead = row.worst_node.as_ref();
+            // In the order of `FURTHER_COLUMNS`.
             let further = [
                 mismatch(summary, self.common_time(summaries)).map(str::to_owned),
                 Some(extra_nodes(row)),

@@ -1,6 +1,17 @@
 //! The charts of alternatives follow one rule: a number is the x axis, a kind is the colour, and
 //! further keys make panels. The trade-off differs: there each design is a curve along its
 //! timeouts.
+//!
+//! An *alternative* is a row of the table, and a *key* is something in which the rows differ. Take
+//! a sweep over 5 timeouts, 2 topologies and 3 rates of loss. The timeout is the number with most
+//! values, so it becomes the x axis. The topology is a word, so it becomes the colour. The loss
+//! remains, and makes 3 *panels*: small charts with 2 *lines* of 5 alternatives each. A [`Layout`]
+//! holds these decisions.
+//!
+//! The *trade-off* is the chart of false positives against detection time. A *design* is what the
+//! alternatives of one line have in common, such as `gossip`.
+
+use std::cmp::Reverse;
 
 use hbsim_base::statistics::Estimate;
 use hbsim_base::units::sort_by_number;
@@ -25,7 +36,7 @@ const MAX_POINTS: usize = 1000;
 /// A larger grid has no room for its numbers.
 const MAX_GRID_VALUES: usize = 24;
 
-/// A node with this share of all messages needs no chart of its own.
+/// If the busiest node has this share of all messages, its chart would repeat that of the messages.
 const NEARLY_ALL: f64 = 0.85;
 
 /// What is drawn unless the user chooses, with the names of these charts.
@@ -141,10 +152,12 @@ struct Layout<'a> {
     /// The numbers that change along the lines. No alternative has more than one of them, as with
     /// the timeout of one detector and the threshold of another.
     varied_keys: Vec<&'a Key>,
-    /// The key in `varied_keys` that all alternatives have. Without one, each is a bar.
+    /// The key in `varied_keys` that all alternatives have. Without such a key, each alternative
+    /// is drawn as a bar.
     x: Option<&'a Key>,
     /// The keys that tell the lines of a panel apart.
     colour: Vec<&'a Key>,
+    /// The keys that tell the panels apart.
     panels: Vec<&'a Key>,
     /// The alternatives of each line in each panel, along the x axis.
     lines: Vec<Vec<&'a Alternative>>,
@@ -154,32 +167,21 @@ impl<'a> Layout<'a> {
     /// `is_preferred` says which keys should vary along the lines, if there is a choice.
     fn new(table: &'a Alternatives<'a>, is_preferred: fn(&Key) -> bool) -> Layout<'a> {
         let varied_keys = varied_keys(table, is_preferred);
-        let x =
-            varied_keys.first().copied().filter(|x| table.simulated().all(|one| x.applies_to(one)));
+        let best_key = varied_keys.first().copied();
+        let x = best_key.filter(|key| table.simulated().all(|one| key.applies_to(one)));
 
-        // One of the other keys becomes the colour: a word rather than a number, at best the
-        // topology, and otherwise the key with most values. The rest make panels.
-        let is_varied = |key: &Key| varied_keys.iter().any(|varied| varied.name == key.name);
-        let mut panels = Vec::from_iter(table.keys.iter().filter(|key| !is_varied(key)));
-        panels.sort_by_key(|key| {
-            (key.is_numeric, key.name != "topology", std::cmp::Reverse(key.values.len()))
-        });
-        let colour = Vec::from_iter(panels.drain(..panels.len().min(1)));
+        // Sort the other keys by how well they suit the colour: words before numbers, then the
+        // topology before other words, then keys with more values first.
+        let mut others = Vec::from_iter(&table.keys);
+        others.retain(|key| varied_keys.iter().all(|varied| varied.name != key.name));
+        others
+            .sort_by_key(|key| (key.is_numeric, key.name != "topology", Reverse(key.values.len())));
 
-        let mut lines = Vec::new();
-        let max_lines = if varied_keys.is_empty() { MAX_POINTS } else { MAX_GROUPS };
-        for panel in evenly_spaced(grouped(table.simulated(), &panels), MAX_GROUPS) {
-            lines.extend(evenly_spaced(grouped(panel, &colour), max_lines));
-        }
+        // The best one becomes the colour, and the rest make panels.
+        let colour = if others.is_empty() { Vec::new() } else { vec![others.remove(0)] };
+        let panels = others;
 
-        // Sort each line, and thin it out if there are too many points in all.
-        let stride = lines.iter().map(Vec::len).sum::<usize>().div_ceil(MAX_POINTS);
-        for line in &mut lines {
-            if let Some(varied) = varied_keys.iter().find(|varied| varied.applies_to(line[0])) {
-                sort_by_number(line, |one| varied.number(one));
-                *line = line.iter().copied().step_by(stride).collect();
-            }
-        }
+        let lines = split_into_lines(table, &panels, &colour, &varied_keys);
         Layout { table, varied_keys, x, colour, panels, lines }
     }
 
@@ -205,6 +207,7 @@ impl<'a> Layout<'a> {
         name_of(self.panels.iter().copied(), one)
     }
 
+    /// A chart for each chosen metric, or else for each of the usual ones.
     fn charts(&self) -> Vec<Chart> {
         let table = self.table;
         if !table.chosen.is_empty() {
@@ -217,10 +220,11 @@ impl<'a> Layout<'a> {
 
         let mut columns = Vec::from_iter(table.first_in_all_rows(&FAILED_REQUESTS));
         columns.extend([FALSE_POSITIVES, DETECTION, MESSAGES]);
-        let is_spread = |one: &Alternative| {
-            one.value(BUSIEST.metric) < one.value(MESSAGES.metric).map(|all| NEARLY_ALL * all)
+        let spreads_messages = |one: &Alternative| {
+            let Some(all) = one.value(MESSAGES.metric) else { return false };
+            one.value(BUSIEST.metric).is_none_or(|busiest| busiest < NEARLY_ALL * all)
         };
-        if table.all.iter().any(is_spread) {
+        if table.all.iter().any(spreads_messages) {
             columns.push(BUSIEST);
         }
         columns.into_iter().map(|column| self.chart(column)).collect()
@@ -389,11 +393,14 @@ impl<'a> Layout<'a> {
 /// The number that suits the x axis best, and those that take its place where it does not apply.
 fn varied_keys<'a>(table: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) -> Vec<&'a Key> {
     let mut numbers = Vec::from_iter(table.keys.iter().filter(|key| key.is_numeric));
-    // The best key comes last. The interval is read best as a line for each value.
+    // The best key comes last. A preferred key wins; then any key but the interval, which is read
+    // best as a line for each value; then the key with most values; and in a tie the timeout.
     numbers.sort_by_key(|key| {
         (is_preferred(key), key.name != "interval", key.values.len(), key.name == "timeout")
     });
 
+    // Take each key that shares no row with a better one. In a sweep over detectors, that can be
+    // the `timeout` of one detector and the `threshold` of another.
     let mut varied_keys: Vec<&Key> = Vec::new();
     for key in numbers.into_iter().rev() {
         let mut rows = table.all.iter().filter(|one| key.applies_to(one));
@@ -402,6 +409,33 @@ fn varied_keys<'a>(table: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) 
         }
     }
     varied_keys
+}
+
+/// A line for each panel and colour, with its alternatives in the order of the varied key. Leaves
+/// out the panels, lines and points for which a chart has no room.
+fn split_into_lines<'a>(
+    table: &'a Alternatives<'_>,
+    panels: &[&Key],
+    colour: &[&Key],
+    varied_keys: &[&Key],
+) -> Vec<Vec<&'a Alternative>> {
+    // If no key varies along the lines, each is a single point, so many more of them fit.
+    let max_lines = if varied_keys.is_empty() { MAX_POINTS } else { MAX_GROUPS };
+    let mut lines = Vec::new();
+    for panel in evenly_spaced(grouped(table.simulated(), panels), MAX_GROUPS) {
+        lines.extend(evenly_spaced(grouped(panel, colour), max_lines));
+    }
+
+    // With 2,500 points in all, for example, each line keeps every third.
+    let points: usize = lines.iter().map(Vec::len).sum();
+    let stride = points.div_ceil(MAX_POINTS);
+    for line in &mut lines {
+        if let Some(varied) = varied_keys.iter().find(|varied| varied.applies_to(line[0])) {
+            sort_by_number(line, |one| varied.number(one));
+            *line = line.iter().copied().step_by(stride).collect();
+        }
+    }
+    lines
 }
 
 /// The rows with the same values of these keys, in the order of their first rows.

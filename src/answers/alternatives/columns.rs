@@ -1,4 +1,8 @@
 //! The metrics that tables and charts show of each alternative, and the rules that choose them.
+//!
+//! A table usually has the detection time and the false positives. A further column only appears if
+//! it says something that these two do not. For example, `undetected` appears if any row has an
+//! undetected crash. [`main_columns`] applies all these rules.
 
 use hbsim_base::units::{byte_rate, short_duration};
 use hbsim_sim::results::Metric;
@@ -202,8 +206,7 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
     let differ_only_in_downtime = any_two(|a, b| {
         a.has(FALSE_POSITIVES.metric)
             && a.value(FALSE_POSITIVES.metric) == b.value(FALSE_POSITIVES.metric)
-            && a.value(Metric::FalseDowntime)
-                > b.value(Metric::FalseDowntime).map(|time| FAR_MORE * time)
+            && exceeds(a.value(Metric::FalseDowntime), FAR_MORE, b.value(Metric::FalseDowntime))
     });
     if differ_only_in_downtime {
         columns.push(FALSE_DOWNTIME);
@@ -216,8 +219,8 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
 
     // Leaders that keep deposing each other stay marked down, and so are counted only once.
     let differ_in_elections = any_two(|a, b| {
-        b.value(ELECTIONS.metric)
-            .is_some_and(|few| a.value(ELECTIONS.metric) > Some(FAR_MORE * few))
+        let fewer = b.value(ELECTIONS.metric);
+        fewer.is_some() && exceeds(a.value(ELECTIONS.metric), FAR_MORE, fewer)
     });
     if differ_in_elections {
         columns.push(ELECTIONS);
@@ -225,7 +228,8 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
 
     // Flaps that are not due to crashes only repeat the false positives.
     let flaps_by_crashes = table.rows().any(|one| {
-        one.value(Metric::Flaps) > one.value(Metric::WrongOpinions) && !one.has(Metric::Elections)
+        exceeds(one.value(Metric::Flaps), 1.0, one.value(Metric::WrongOpinions))
+            && !one.has(Metric::Elections)
     });
     if flaps_by_crashes {
         columns.push(FLAPS);
@@ -277,7 +281,11 @@ fn has_goal(table: &Alternatives<'_>, column: Column) -> bool {
 
 /// Whether a part is a notable share of the whole in any row.
 fn is_notable(table: &Alternatives<'_>, part: Column, whole: Column) -> bool {
-    table
-        .rows()
-        .any(|one| one.value(part.metric) > one.value(whole.metric).map(|all| NOTABLE_SHARE * all))
+    table.rows().any(|one| exceeds(one.value(part.metric), NOTABLE_SHARE, one.value(whole.metric)))
+}
+
+/// Whether there is a value, and it is more than `factor` times the reference. Any value exceeds a
+/// missing reference.
+fn exceeds(value: Option<f64>, factor: f64, reference: Option<f64>) -> bool {
+    value.is_some_and(|value| reference.is_none_or(|reference| value > factor * reference))
 }

@@ -1,4 +1,8 @@
 //! The keys that tell alternatives apart.
+//!
+//! An alternative is a row of a table, and its *label* for a key is its value as text. For example,
+//! the key `timeout` can have the labels `500ms` and `2s`. A key is *numeric* if all its labels are
+//! numbers or durations.
 
 use std::collections::BTreeSet;
 
@@ -68,6 +72,7 @@ impl Key {
         let is_time = self.values.iter().any(|value| value.parse::<f64>().is_err());
         let axis = if is_time { time_axis(&self.name) } else { number_axis(&self.name) };
 
+        // Values such as 1, 10, 100, 1000 and 10,000 would crowd at one end of a linear axis.
         let [first, middle, last] = [0, self.values.len() / 2, self.values.len() - 1]
             .map(|position| number(&self.values[position]));
         let is_crowded =
@@ -76,7 +81,7 @@ impl Key {
     }
 }
 
-/// A label as a number; durations in seconds.
+/// A label as a number, with durations in seconds. It is NaN for a word.
 fn number(label: &str) -> f64 {
     label.parse::<Span>().map(Span::seconds).or_else(|_| label.parse()).unwrap_or(f64::NAN)
 }

@@ -1,4 +1,6 @@
 //! The charts of a scenario. There is no chart of something that does not vary.
+//!
+//! So each function returns `None` if its chart would show nothing, or if the runs lack its data.
 
 use hbsim_base::statistics::PooledSamples;
 use hbsim_base::units::{TimeRange, counted, percent, short_duration, short_number};
@@ -128,6 +130,7 @@ pub(super) fn wrong_opinions_over_time(report: &RunReport<'_>) -> Option<Chart> 
         return None;
     }
 
+    // A cause is a position, both in `CAUSES` and in the counts of a bin.
     let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
     let causes: Vec<usize> = (0..CAUSES.len()).filter(occurs).collect();
     let mut categories = Vec::from_iter(causes.iter().map(|cause| CAUSES[*cause].name.to_owned()));
@@ -184,6 +187,7 @@ fn planned_faults(report: &RunReport<'_>) -> Vec<VerticalLine> {
             lines.push(VerticalLine {
                 at: period.start.seconds(),
                 until: Some(if is_moment { period.start } else { period.end }.seconds()),
+                // This leaves an empty label for the later periods.
                 label: std::mem::take(&mut label),
             });
         }

@@ -1,4 +1,7 @@
 //! Converts samples to a histogram or a cumulative distribution.
+//!
+//! The cumulative distribution gives the share of the values up to each value. For 1, 2, 2 and 4,
+//! it steps to 25 % at 1, to 75 % at 2, and to 100 % at 4.
 
 use hbsim_base::statistics::PooledSamples;
 use hbsim_report::chart::StackedBar;
@@ -84,8 +87,9 @@ pub(super) fn confidence_band(pooled: &PooledSamples) -> Vec<[f64; 3]> {
     steps.sort_unstable_by(f64::total_cmp);
     steps.dedup();
 
-    // From one step to the next, the share lies between the levels of two quantiles: the last
-    // that is surely below, and the first that is surely above.
+    // From one step to the next, the share lies between the levels of two quantiles. For example,
+    // if the whole interval of the 40 % quantile is below 3 s and that of the 60 % quantile is
+    // above, then 40 % to 60 % of the values are at most 3 s.
     let mut band = Vec::new();
     for step in steps {
         let below = intervals.iter().rfind(|(_, interval)| interval.high <= step);

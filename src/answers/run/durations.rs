@@ -86,6 +86,7 @@ pub(super) fn longer_timeout_hint(report: &RunReport<'_>) -> Option<String> {
             near_misses += count as f64;
         }
     }
+    // The hint needs more than half of the false positives to be near misses.
     if 2.0 * near_misses <= report.total(Metric::FalsePositives) {
         return None;
     }

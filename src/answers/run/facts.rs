@@ -1,4 +1,7 @@
 //! The main figures of a scenario: how fast, how often wrong, at what cost.
+//!
+//! A *fact* is one row of the table below the answer, such as `cost: 100 messages/s, 6.4 kB/s`.
+//! Each has a function, which returns `None` if the row does not apply to the scenario.
 
 use hbsim_base::units::{
     byte_rate, counted, format_number, how_often_at_most, percent, short_duration, short_number,
@@ -90,6 +93,7 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
     let per_run = match report.summary.shown(Metric::FalsePositivesPerRun) {
         Some(per_run) if report.total(Metric::FalsePositives) > 0.0 => per_run,
         _ => {
+            // There were none, so give the upper limit of their rate if it is known.
             let Some(rate) = rate else { return format!("0 in {}", counted(report.runs(), "run")) };
             let limit = how_often_at_most(upper_bound(rate));
             return format!("0 in {}: {limit} per node", report.node_days());
@@ -97,6 +101,7 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
     };
 
     let mut text = match per_run.interval {
+        // `shown` leaves out the interval if all runs have the same count.
         None => format!("{} in every run", format_number(per_run.value)),
         Some(_) if report.records.len() == 1 => {
             format!("{} in 1 run", format_estimate(per_run, format_number))

@@ -1,4 +1,7 @@
 //! The first sentences of `hbsim run`: findings, detection time and false positives, in this order.
+//!
+//! Each function whose name ends in `_sentence` is about one topic. It returns `None` if the runs
+//! give no reason to mention that topic, for example because its metric has no value.
 
 use hbsim_base::units::{counted, format_number, how_often, percent, short_duration, short_number};
 use hbsim_sim::model::{Authority, FaultConfig, SilentRegion};
@@ -42,6 +45,8 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
     sentences.join(" ")
 }
 
+/// Says how long two nodes lead at once or, without elections, how long the two sides of a
+/// partition mark each other down.
 fn split_brain_sentence(report: &RunReport<'_>) -> Option<String> {
     if let Some(total) = report.value(Metric::TwoLeaders) {
         return (total > 0.0)
@@ -90,6 +95,7 @@ fn killed_sentence(report: &RunReport<'_>) -> Option<String> {
     }
 }
 
+/// Says so if the majority decides, but the cluster is split into minorities.
 fn no_majority_sentence(report: &RunReport<'_>) -> Option<String> {
     let scenario = report.scenario;
     if scenario.topology_properties().authority != Authority::Majority
@@ -113,7 +119,8 @@ fn no_majority_sentence(report: &RunReport<'_>) -> Option<String> {
     })
 }
 
-/// A silence in each run decides the results, so it belongs to the answer.
+/// Says how a global monitor reacts when a region stops reporting, if that happens at least once
+/// per run on average.
 fn silence_sentence(report: &RunReport<'_>) -> Option<String> {
     let reaction = match report.reaction_to_silence()? {
         // A group that misses a few reports is of no consequence.
@@ -179,7 +186,8 @@ fn already_dead_sentence(report: &RunReport<'_>) -> Option<String> {
     })
 }
 
-/// The start of a run happens once, so its false positives must not become a rate.
+/// Says how often false positives occur. Those at the start of a run are named separately, because
+/// the start happens only once, and so they have no rate.
 fn false_positive_sentence(report: &RunReport<'_>) -> String {
     let nodes = match report.per_run(Metric::FalsePositivesAtStart) {
         0.0 => return recurring_false_positives_sentence(report),

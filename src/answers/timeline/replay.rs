@@ -1,4 +1,11 @@
 //! All that is needed to draw each moment of a part of a run. Times are in seconds.
+//!
+//! [`Replay::new`] takes a finished run, and chooses the time and the nodes to show. The caller
+//! repeats the run with [`Replay::event_filter`], and [`Replay::report`] turns the events into a
+//! [`Recording`], which is written as JSON.
+//!
+//! The recording has the faults and verdicts of all *listed* nodes. For a few *detailed* nodes, it
+//! also has the heartbeats and the opinions of single observers.
 
 mod selection;
 
@@ -215,7 +222,8 @@ impl<'a> Replay<'a> {
         };
         let mut waits = self.waits(history, window);
 
-        // As in the metrics, a verdict on a followed node counts for all that it stands for.
+        // A large cluster may only follow a sample of its nodes, each of which stands for a group.
+        // As in the metrics, all nodes of the group get the verdicts of the followed node.
         let mut stand_ins = BTreeMap::new();
         for (followed, _) in history.nodes() {
             let others = history.followed.group_of(followed).skip(1);
@@ -253,6 +261,7 @@ impl<'a> Replay<'a> {
             self.selection.detailed.iter().filter(|node| self.scenario.cluster().is_member(**node));
         for reading in 0..=BACKLOG_READINGS {
             let share = reading as f64 / BACKLOG_READINGS as f64;
+            // `is_normal` leaves out times that are zero or infinite.
             let time = window.from + (window.until - window.from).scaled(share);
             for node in members.clone() {
                 waits.entry(*node).or_default().push(backlogs.work(history, *node, time).waiting);
@@ -295,7 +304,7 @@ fn verdicts(
 }
 
 impl Recording {
-    /// Adds an event that takes no time.
+    /// Adds a message, a heartbeat or a rumour. Other events are part of the periods of the nodes.
     fn add(&mut self, logged: &TimedEvent, scenario: &Scenario) {
         let at = logged.at;
         let name = |node| scenario.node_name(node);

@@ -11,7 +11,7 @@ use hbsim_sim::scenario::Scenario;
 
 /// The maximum number of nodes.
 pub(super) const MAX_LANES: usize = 10;
-/// The number of nodes that only watch, unless there are fewer nodes in all.
+/// This many monitors and coordinators are chosen before any member.
 const MAX_OBSERVERS: usize = 3;
 /// The maximum number of recorded events.
 const MAX_EVENTS: usize = 200_000;
@@ -34,6 +34,7 @@ pub(super) fn choose(scenario: &Scenario, outcome: &Outcome, at_most: usize) -> 
         most_often_wrongly_suspected(outcome),
     ];
 
+    // Take the first node of each list, then the second of each, and so on.
     let mut candidates = Vec::from_iter(observers);
     for position in 0..MAX_LANES {
         for list in &lists {
@@ -62,7 +63,7 @@ pub(super) fn event_filter(
         Event::DeadlineSet { pair, silence } => crash.is_some_and(|crash| {
             pair.subject == crash.node
                 && silence.since + before > crash.at
-                && Some(silence.since) < crash.declared
+                && crash.declared.is_some_and(|declared| silence.since < declared)
         }),
         Event::FaultStarted(_)
         | Event::FaultEnded(_)
@@ -72,6 +73,7 @@ pub(super) fn event_filter(
         | Event::DeclaredDead(_)
         | Event::DeclaredAlive(_)
         | Event::ElectionRoleChanged { .. } => {
+            // The last node of an event is the one that it is about.
             event.nodes().last().is_none_or(|(_, node)| nodes.contains(&node))
         }
         _ => false,

@@ -1,5 +1,9 @@
 //! What a replay records. All events of a large cluster would be too many, so it has a few nodes in
 //! detail, and a sample of the messages.
+//!
+//! For example, if 1,500 members each send one heartbeat per interval, all of them are *listed*
+//! with their faults and verdicts. At most ten nodes are *detailed*, and the sample has at most a
+//! tenth of the messages: 150 per interval.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -58,6 +62,7 @@ impl Selection {
         let detailed = if all <= MAX_DETAILED {
             (0..all).map(NodeId).collect()
         } else {
+            // With monitors, a node has few observers, so only the limit of `choose` applies.
             let count = if cluster.non_members() > 0 { all } else { MAX_OPINIONS / all };
             shown_nodes::choose(scenario, &record.outcome, count.max(MIN_DETAILED) as usize)
         };
@@ -68,6 +73,7 @@ impl Selection {
         let listed =
             cluster.all_members().step_by(step as usize).chain(others).chain(detailed.clone());
 
+        // Thin out the messages of the listed nodes to the rate that can be shown.
         let sent_per_s = record.sent() as f64 / record.counted_s / f64::from(step);
         let wanted_per_s = (MESSAGES_PER_INTERVAL / interval.seconds())
             .min(MAX_MESSAGES / (window.until - window.from).seconds());
@@ -118,8 +124,8 @@ impl Selection {
             || self.is_in_sample(message) && ends.iter().all(|node| self.listed.contains(node))
     }
 
-    /// The sample only depends on the two nodes and the interval, so a request comes with its
-    /// reply.
+    /// Chooses `message_share` of the messages by a hash. The hash only depends on the two nodes
+    /// and the number of the interval, so a request comes with its reply.
     fn is_in_sample(&self, &MessageInfo { from, to, sent, .. }: &MessageInfo) -> bool {
         let pair = u64::from(from.min(to).0) << u32::BITS | u64::from(from.max(to).0);
         let hash = mix(mix(pair).wrapping_add(sent.nanos() / self.interval.nanos()));
