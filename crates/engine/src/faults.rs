@@ -1,5 +1,9 @@
 //! Faults: crashes, pauses, partitions and other things that go wrong.
 //!
+//! A *failure* stops a node, so observers should notice it: a crash, a hang, a leave, or the time
+//! before a join. A *disturbance*, such as a pause or a partition, leaves the nodes alive. Before a
+//! run, [`plan_all`] turns all faults into a *plan*: the times at which each begins and ends.
+//!
 //! To add a fault:
 //!
 //! 1. Create a file beside this one. `faults/crash.rs` is a short example.
@@ -52,6 +56,14 @@ hbsim_base::family! {
 
 /// Each occurrence of a fault has a start and an end in the plan.
 const EVENTS_PER_OCCURRENCE: f64 = 2.0;
+
+/// The links from each of the senders to each of the receivers.
+pub struct AffectedLinks {
+    /// The numbers of the sending nodes.
+    pub senders: Vec<Range<u32>>,
+    /// The numbers of the receiving nodes.
+    pub receivers: Vec<Range<u32>>,
+}
 
 impl FaultConfig {
     /// Whether it is a crash, so that all nodes that are up behave as without faults.
@@ -140,16 +152,18 @@ impl FaultConfig {
 
     /// The senders and the receivers of the messages that it can affect; `None` if it does more
     /// than that.
-    pub fn affected_links(&self, cluster: Cluster) -> Option<Vec<[Vec<Range<u32>>; 2]>> {
+    pub fn affected_links(&self, cluster: Cluster) -> Option<Vec<AffectedLinks>> {
         let everybody = std::iter::once(0..cluster.nodes()).collect();
         match self {
             FaultConfig::Partition(partition) => Some(partition.blocked_links(cluster)),
-            FaultConfig::Degrade(Degrade { links: Some(links), .. }) => {
-                Some(vec![[links.from.ranges(), links.to.ranges()]])
-            }
-            FaultConfig::Slow(slow) => {
-                Some(vec![[everybody, slow.schedule.nodes.candidates(cluster)]])
-            }
+            FaultConfig::Degrade(Degrade { links: Some(links), .. }) => Some(vec![AffectedLinks {
+                senders: links.from.ranges(),
+                receivers: links.to.ranges(),
+            }]),
+            FaultConfig::Slow(slow) => Some(vec![AffectedLinks {
+                senders: everybody,
+                receivers: slow.schedule.nodes.candidates(cluster),
+            }]),
             _ => None,
         }
     }
@@ -325,7 +339,8 @@ impl HasFaultContext for FaultReadContext<'_> {
 }
 
 impl FaultReadContext<'_> {
-    /// Reports an error unless these nodes can leave and join.
+    /// Narrows the regions among `nodes` to their members. Then reports an error unless the nodes
+    /// can leave and join.
     fn check_membership(&self, nodes: &mut Target, table: &TableReader<'_>) {
         nodes.leave_out_observers_of_regions(self.cluster);
         if !self.allows_leaves {

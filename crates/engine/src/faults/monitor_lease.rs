@@ -3,6 +3,9 @@
 //! Its verdicts then have no effect, and whoever takes the role starts all timeouts again. For the
 //! nodes that is the same as a crash and a restart of the monitor. So the plan of the faults is
 //! changed, and the engine needs no new rule.
+//!
+//! For example, if a monitor is replaced after 15 s, its pause of 60 s becomes a crash of 15 s. A
+//! pause of 10 s stays as it is.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,6 +42,9 @@ pub fn apply_monitor_lease(
         // successors, too.
         let has_successor = silenced_at[start].len() < cluster.nodes() as usize;
         let outlasts = |limit: Span| ends.get(fault_id).is_none_or(|end| *end > *start + limit);
+
+        // A monitor loses its role in two ways: a successor replaces it, or it is cut off for so
+        // long that it exits. Without a successor, the crash lasts as long as the fault.
         let exits =
             matches!(effect, FaultEffect::Partition(_)) && lease.exits_after.is_some_and(outlasts);
         if has_successor
@@ -70,9 +76,11 @@ pub fn apply_monitor_lease(
 /// The node that nobody hears from during this fault.
 fn silenced_node(target: FaultTarget, effect: &FaultEffect) -> Option<NodeId> {
     match (target, effect) {
+        // A fault of one channel leaves the others working.
         _ if effect.channel().is_some() => None,
         (FaultTarget::Node(node), FaultEffect::Partition(_)) => Some(node),
         (FaultTarget::Network, FaultEffect::Partition(partition)) => match &partition.sides[..] {
+            // The only side has one range, which has one node.
             [isolated] if isolated.len() == 1 && isolated[0].len() == 1 => {
                 Some(NodeId(isolated[0].start))
             }

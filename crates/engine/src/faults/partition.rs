@@ -1,7 +1,13 @@
 //! A network partition: some nodes cannot reach others, because of a failed switch or a wrong
 //! firewall rule.
 //!
-//! An isolated set of nodes is one side of the partition: its members still reach each other.
+//! The nodes on one *side* still reach each other. A scenario can name the sides in three ways:
+//!
+//! - `groups = ["n0..n4", "n5..n9"]` makes each group a side. Nodes in no group reach everybody.
+//! - `isolate = "n0..n4"` makes these nodes one side, and all others the second side.
+//! - `channel = "backup"` alone is short for isolating every node on that channel.
+//!
+//! So once a table is read, it has one of the two forms of [`Split`].
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,7 +20,9 @@ use serde::Serialize;
 
 use super::selector::example_of_groups;
 use super::timing::fault_events;
-use super::{Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target};
+use super::{
+    AffectedLinks, Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target,
+};
 use crate::protocol::cluster::Region;
 use crate::protocol::{
     BlockedDirection, Cluster, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
@@ -40,7 +48,7 @@ hbsim_base::table! {
         pub(super) timing: FaultTiming,
     }
     one_of [groups] or [isolate] or [channel] or [groups channel] or [isolate channel];
-    check Partition::check;
+    check Partition::complete_and_check;
 }
 
 /// Groups of nodes that have no node in common. Each is a fixed set, or the leader.
@@ -48,10 +56,18 @@ hbsim_base::table! {
 #[serde(transparent)]
 struct Groups(Vec<Target>);
 
+/// How a partition divides the cluster.
+enum Split<'a> {
+    /// These nodes are cut off from all others.
+    Isolate(&'a Target),
+    /// These groups are cut off from each other.
+    Between(&'a [Target]),
+}
+
 impl Keyword for BlockedDirection {}
 
 impl Partition {
-    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+    fn complete_and_check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let groups = self.groups().len();
         if groups == 0 {
             // If only a channel is named, every node is isolated on it.
@@ -66,10 +82,8 @@ impl Partition {
 
         self.timing.check_nodes(self.isolate.as_ref(), table, context);
         let Some(isolated) = &self.isolate else { return };
-        if isolated.set().is_some()
-            && !self.timing.is_staggered()
-            && isolated.size(&context.cluster) == context.cluster.nodes()
-        {
+        let are_one_side = isolated.set().is_some() && !self.timing.is_staggered();
+        if are_one_side && isolated.size(&context.cluster) == context.cluster.nodes() {
             let help = "isolate fewer nodes, or each on its own: isolate = \"each\"";
             table.report(
                 "isolate",
@@ -79,29 +93,39 @@ impl Partition {
         }
     }
 
+    fn split(&self) -> Split<'_> {
+        match &self.isolate {
+            Some(isolated) => Split::Isolate(isolated),
+            None => Split::Between(self.groups()),
+        }
+    }
+
     fn groups(&self) -> &[Target] {
         self.groups.as_ref().map_or(&[], |Groups(groups)| groups)
     }
 
+    /// The sides that the scenario names: each group, or the isolated nodes.
     fn targets(&self) -> impl Iterator<Item = &Target> {
         self.groups().iter().chain(&self.isolate)
     }
 
-    /// The senders and the receivers between which it can block messages.
-    pub(super) fn blocked_links(&self, cluster: Cluster) -> Vec<[Vec<Range<u32>>; 2]> {
+    /// The links on which the partition can block messages.
+    pub(super) fn blocked_links(&self, cluster: Cluster) -> Vec<AffectedLinks> {
         let mut sides = Vec::from_iter(self.targets().map(|side| side.candidates(cluster)));
-        if self.isolate.is_some() {
+        if let Split::Isolate(_) = self.split() {
+            // The isolated nodes may be chosen at random, so any node can be on the other side.
             sides.push(std::iter::once(0..cluster.nodes()).collect());
         }
 
+        // Visit each pair of sides once. The direction is seen from the earlier side.
         let mut links = Vec::new();
         for (number, side) in sides.iter().enumerate() {
             let later = sides[number + 1..].concat();
             if self.direction != BlockedDirection::In {
-                links.push([side.clone(), later.clone()]);
+                links.push(AffectedLinks { senders: side.clone(), receivers: later.clone() });
             }
             if self.direction != BlockedDirection::Out {
-                links.push([later, side.clone()]);
+                links.push(AffectedLinks { senders: later, receivers: side.clone() });
             }
         }
         links
@@ -109,10 +133,10 @@ impl Partition {
 
     /// Whether no side has more than half of the members.
     pub fn leaves_no_majority(&self, members: u32) -> bool {
-        if self.direction != BlockedDirection::Both
-            || self.timing.is_staggered()
-            || self.channel.is_some()
-        {
+        let separates_completely = self.direction == BlockedDirection::Both
+            && !self.timing.is_staggered()
+            && self.channel.is_none();
+        if !separates_completely {
             return false;
         }
 
@@ -123,9 +147,13 @@ impl Partition {
         let largest = sides.iter().copied().max().unwrap_or(0);
         let others = members - sides.iter().sum::<u32>();
 
-        // Nodes in no group reach every group. Those that are not isolated are a side of their own.
-        let largest = if self.isolate.is_some() { largest.max(others) } else { largest + others };
-        2 * largest <= members
+        let most_connected = match self.split() {
+            // The nodes that are not isolated are a side of their own.
+            Split::Isolate(_) => largest.max(others),
+            // Nodes in no group reach every group.
+            Split::Between(_) => largest + others,
+        };
+        2 * most_connected <= members
     }
 
     /// The monitors and other non-members that are in no group, and therefore reach all groups.
@@ -222,22 +250,24 @@ fn help(context: &FaultReadContext<'_>) -> String {
 
 impl Fault for Partition {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let mut sides = Vec::new();
-        let occurrences = if let Some(isolated) = &self.isolate {
-            // Without a fixed set, there is no side, and each occurrence isolates its own node.
-            let (set, occurrences) = self.timing.occurrences_around(isolated, context);
-            if !set.is_empty() {
-                sides.push(set);
+        let (sides, occurrences) = match self.split() {
+            Split::Isolate(isolated) => {
+                // A fixed set such as "n0..n4" is one side, and the second side is implied. With a
+                // selector such as "each", every occurrence names its node, and needs no sides.
+                let (fixed_set, occurrences) = self.timing.occurrences_around(isolated, context);
+                let sides = if fixed_set.is_empty() { Vec::new() } else { vec![fixed_set] };
+                (sides, occurrences)
             }
-            occurrences
-        } else {
-            // The side of the leader stays empty until the fault starts.
-            for group in self.groups() {
-                sides.push(group.set().unwrap_or_default().to_vec());
-            }
-            match self.groups().iter().find(|group| group.is_leader()) {
-                Some(leader) => self.timing.occurrences(leader, context),
-                None => self.timing.network_occurrences(context),
+            Split::Between(groups) => {
+                // The leader is only known when the fault starts. The engine then puts it here.
+                const PLACE_FOR_LEADER: &[Range<u32>] = &[];
+                let sides =
+                    groups.iter().map(|group| group.set().unwrap_or(PLACE_FOR_LEADER).to_vec());
+                let occurrences = match groups.iter().find(|group| group.is_leader()) {
+                    Some(leader) => self.timing.occurrences(leader, context),
+                    None => self.timing.network_occurrences(context),
+                };
+                (sides.collect(), occurrences)
             }
         };
 

@@ -1,4 +1,8 @@
 //! Which nodes a fault affects: the selectors that `nodes` and similar keys accept.
+//!
+//! A *selector* is a text such as `"n0..n9"`, `"random:5"` or `"leader"`. A [`Target`] can hold any
+//! selector. A [`NodeSet`] only holds a *fixed set*: named nodes that are affected together. Nodes
+//! are numbered with the *members* first, and then monitors and other observers.
 
 mod parser;
 

@@ -1,4 +1,9 @@
 //! When a fault starts and how long it lasts: the keys that all faults share.
+//!
+//! An *occurrence* is one period in which a fault affects one target. For example, `at = "1m"`,
+//! `every = "10m"` and `for = "5s"` give occurrences of 5 s at minutes 1, 11, 21 and so on. With
+//! `stagger = "30s"`, the second node has each of them 30 s later than the first. With `mtbf`, the
+//! time from the end of one occurrence to the start of the next is random.
 
 use std::ops::Range;
 
@@ -113,7 +118,7 @@ impl FaultTiming {
     }
 
     /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups
-    /// or links.
+    /// or links. This also sets `spread`, which depends on the number of nodes.
     pub(super) fn check_nodes(
         &mut self,
         nodes: Option<&Target>,
@@ -199,7 +204,8 @@ impl FaultTiming {
 
     /// All occurrences of a fault that affects no single node.
     pub(crate) fn network_occurrences(&self, context: &FaultContext) -> Vec<FaultOccurrence> {
-        self.occurrences_at(true, |_| vec![FaultTarget::Network], context)
+        let together = true;
+        self.occurrences_at(together, |_| vec![FaultTarget::Network], context)
     }
 
     /// All occurrences, where `affected` gives the targets of each. They start `together`, or each
@@ -319,7 +325,7 @@ impl FaultTiming {
         self.mtbf.or(self.every)
     }
 
-    /// The time after which it recurs regularly.
+    /// The latest time that `at` and `stagger` allow for the first start at the last node.
     pub fn latest_start(&self) -> Span {
         self.at.map_or(Span::ZERO, StartTime::latest) + self.spread
     }
@@ -385,6 +391,7 @@ impl FaultTiming {
     /// About how often each node is affected, for cost estimates.
     pub(crate) fn expected_occurrences(&self, duration: Span) -> f64 {
         match (self.mtbf, self.every, &self.r#for) {
+            // A random fault that never ends cannot occur again.
             (Some(_), _, None) => 1.0,
             (Some(mtbf), _, Some(_)) => duration.seconds() / mtbf.seconds() + 1.0,
             (None, Some(every), _) => duration.seconds() / every.seconds() + 1.0,

@@ -38,7 +38,7 @@ pub(super) fn unused_link_warnings(scenario: &Scenario) -> Vec<String> {
             continue;
         }
         if let Some(links) = fault.affected_links(scenario.cluster())
-            && !links.into_iter().any(is_used)
+            && !links.into_iter().any(|links| is_used([links.senders, links.receivers]))
         {
             warnings.push(unused(scenario.fault_name(position)));
         }

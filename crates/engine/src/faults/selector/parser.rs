@@ -312,6 +312,7 @@ impl SelectorParser<'_, '_> {
             (cluster.globals > 0, "globals".to_owned()),
             (allows_random && has_leader, "leader".to_owned()),
             (allows_random, format!("random:{}", cluster.members.min(5))),
+            // From 25 members on, 2 % round to at least one node.
             (allows_random && cluster.members >= 25, "random:2%".to_owned()),
             (region.is_some(), format!("region:{}", region.unwrap_or_default())),
             (true, self.example_member()),
