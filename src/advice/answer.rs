@@ -1,4 +1,13 @@
-//! The answer of `hbsim tune`.
+//! Puts the result of `hbsim tune` into words, such as "Use a timeout of 9 s. That meets both
+//! goals, with a margin of 20 %." [`Advice::report`] assembles the parts:
+//!
+//! - The *answer* says whether the goals can be met. *Warnings* follow it directly.
+//! - The *options* are compromises, which are offered if no setting meets all goals.
+//! - The *assumptions* behind the tables are listed among the details.
+//!
+//! The *current* setting is the user's. The *chosen* one is the recommendation, or else the setting
+//! nearest to the goals. *Parameters* are the settings of a real system, such as
+//! `session.timeout.ms`.
 
 mod charts;
 mod data;
@@ -96,7 +105,7 @@ impl Advice {
             details: vec![
                 Section::new("Other timeouts", charts::trade_off_chart(self).map(Block::Chart)),
                 Section::new("Longer faults", charts::harm_chart(self).map(Block::Chart)),
-                caveats(scenario, self.limits()),
+                caveats(scenario, self.assumptions()),
                 Section::new(
                     "To count false positives over a longer time",
                     [Block::Lines(self.sweep.clone())],
@@ -150,7 +159,10 @@ impl Advice {
             return true;
         }
 
-        let omissions = self.scenario.omissions(false);
+        // An omission is something that the real system does, but its preset does not. A restart
+        // loop would only add omissions about restarts, which do not count here.
+        let has_restart_loop = false;
+        let omissions = self.scenario.omissions(has_restart_loop);
         goals.count() > 0 && omissions.iter().any(|one| one.affects == Affected::Verdicts)
     }
 
@@ -269,6 +281,8 @@ impl Advice {
             _ => "all goals",
         };
 
+        // Detecting in 24 s instead of 30 s is a margin of 20 %, and so is surviving 12 s instead
+        // of 10 s.
         let detection_margin =
             chosen.shortfall(GoalKind::Detection, goals).map(|factor| 1.0 - factor);
         let survival_margin =
@@ -394,7 +408,8 @@ impl Advice {
         warnings
     }
 
-    /// One long stall and a node that is always late need different settings, and are easily confused.
+    /// A warning about nodes that always answer late. Users easily confuse that with one long
+    /// stall, which needs different settings.
     fn about_slow_nodes(&self) -> Option<String> {
         let goal = self.tuning.goals.survival?;
         if goal.fault == Some(NodeFault::Slow) {
@@ -467,34 +482,37 @@ impl Advice {
         options
     }
 
-    /// What the tables rest on.
-    fn limits(&self) -> Vec<String> {
-        let mut limits = Vec::new();
+    /// What the tables assume, and what they leave out.
+    fn assumptions(&self) -> Vec<String> {
+        let mut assumptions = Vec::new();
         if self.scenario.is_unmeasured_preset() {
-            limits.push(
+            assumptions.push(
                 "These are the limits of the model. The real system was not measured, and may \
                  survive less."
                     .to_owned(),
             );
         }
-        limits.push(format!(
+        assumptions.push(format!(
             "A fault counts as survived if {} trials without packet loss did no harm.",
             Effort::FULL.trials
         ));
 
         let cluster = self.scenario.cluster();
-        if cluster.monitors == 1 && self.tuning.chosen.takeover.is_none() || cluster.globals == 1 {
-            limits.push(
+        let monitor_has_no_successor =
+            cluster.monitors == 1 && self.tuning.chosen.takeover.is_none();
+        let hierarchy_has_one_root = cluster.globals == 1;
+        if monitor_has_no_successor || hierarchy_has_one_root {
+            assumptions.push(
                 "If the only monitor dies, nothing is detected. The table leaves that out."
                     .to_owned(),
             );
         }
         // If the goal is about a stall, the assumption is among the warnings instead.
         if self.assumes_worse_stall && !self.tuning.goals.names(NodeFault::Stall) {
-            limits.extend(self.assumption_about_stalls());
+            assumptions.extend(self.assumption_about_stalls());
         }
-        limits.push(self.about_count());
-        limits
+        assumptions.push(self.about_count());
+        assumptions
     }
 
     /// What the count of false positives rests on.
@@ -529,6 +547,7 @@ impl Advice {
         let changed = setting.scenario.parameters_unlike(&before.scenario);
         let mut texts = Vec::from_iter(changed.filter_map(|(parameter, _)| parameter.assignment()));
         if texts.is_empty() {
+            // No parameter of a real system changes, so name the times that do.
             texts = times_in_words(setting);
             texts.retain(|text| !times_in_words(before).contains(text));
         }
@@ -553,6 +572,7 @@ impl Advice {
             scenario.lines_of(changed.map(|(parameter, _)| parameter))
         };
 
+        // A change for which the real system has no parameter becomes an option for hbsim.
         for set in &setting.assignments {
             if !scenario.parameters.iter().any(|one| set.starts_with(&one.name)) {
                 lines.push(if set.contains('"') {
@@ -588,25 +608,29 @@ fn fault_text(goal: SurvivalGoal) -> String {
     format!("{} of {}", goal.fault.map_or("faults", noun), format_seconds(goal.length.seconds()))
 }
 
-/// The times of a scenario without parameters. Another deadline is part of the timeout.
+/// Describes a setting in hbsim's own terms: `an interval of 1 s`, `a timeout of 9 s`, and each
+/// other deadline that it changes, such as `topology.probe_timeout=2s`.
 fn times_in_words(setting: &Setting) -> Vec<String> {
-    let scenario = &setting.scenario;
-    let mut others = Vec::new();
+    let Setting { scenario, assignments, .. } = setting;
+    let mut changed_deadlines = Vec::new();
     for (key, value) in scenario.other_deadlines() {
-        if setting.assignments.iter().any(|set| set.starts_with(key)) {
-            others.push(format!("{key}={}", in_one_unit(value)));
+        if assignments.iter().any(|set| set.starts_with(key)) {
+            changed_deadlines.push(format!("{key}={}", in_one_unit(value)));
         }
     }
 
-    let mut texts =
-        vec![format!("an interval of {}", format_seconds(setting.interval().seconds()))];
-    if others.is_empty() || others.len() < setting.assignments.len() {
-        texts.push(format!(
-            "a timeout of {}",
-            format_seconds(timeout_of_system(scenario).seconds())
-        ));
+    let interval = format_seconds(setting.interval().seconds());
+    let mut texts = vec![format!("an interval of {interval}")];
+
+    // The time until a verdict can include those deadlines. If nothing else changes, a new timeout
+    // would look like a second change that the user has to make.
+    let changes_only_deadlines =
+        !changed_deadlines.is_empty() && changed_deadlines.len() >= assignments.len();
+    if !changes_only_deadlines {
+        let timeout = format_seconds(timeout_of_system(scenario).seconds());
+        texts.push(format!("a timeout of {timeout}"));
     }
-    [texts, others].concat()
+    [texts, changed_deadlines].concat()
 }
 
 /// Whether it is a real system in which users can change nothing.
@@ -635,8 +659,8 @@ fn cascade_warning(risk: CascadeRisk) -> String {
     )
 }
 
-/// What users of a real system call its timeout: the parameter, if that is most of the silence until
-/// a verdict.
+/// The time that users would call the timeout. That is the timeout parameter of a real system if it
+/// makes up more than half of the silence until a verdict, and otherwise that whole silence.
 fn timeout_of_system(scenario: &Scenario) -> Span {
     if let DetectorKind::Unanswered(detector) = &scenario.detector.kind {
         return detector.timeout;

@@ -1,4 +1,7 @@
-//! What affects the verdict on a node, besides its own faults. Trials are planned with that.
+//! What affects the verdict on a node, besides its own faults.
+//!
+//! Trials are cheaper if several members fail in one run, but these faults must not influence each
+//! other. Of 100 members, 50 can fail at once under a monitor, and 10 if they watch each other.
 
 use hbsim_sim::model::{DetectionModel, FaultConfig};
 use hbsim_sim::scenario::Scenario;
@@ -12,6 +15,7 @@ const CONFIRMATIONS_EASILY_REACHED: f64 = 0.5;
 /// How many members can have a fault at once, and hardly change the verdicts on each other.
 pub(super) fn independent_members(scenario: &Scenario) -> u32 {
     let cluster = scenario.cluster();
+    // A silent member cannot vote. That matters if a verdict needs most of the observers.
     let needs_each_peer = match scenario.topology_model().detection {
         DetectionModel::Observers { observers, quorum, .. } => {
             cluster.monitors == 0 && observers < quorum + MEMBERS_PER_SILENT_ONE / 2
@@ -31,8 +35,9 @@ pub(super) fn independent_members(scenario: &Scenario) -> u32 {
     (cluster.members / members_per_fault).max(1)
 }
 
-/// The faults that recur, except failures of members. Nodes that have left can raise the alarm
-/// of a limit, so then repeated leaves count.
+/// The scenario's faults that stay in the trials of a detection time: those that recur, except
+/// failures of members. Repeated leaves stay if verdicts are limited, because nodes that have left
+/// can trigger such a limit.
 pub(super) fn faults_that_delay_verdicts(scenario: &Scenario) -> Vec<FaultConfig> {
     let can_delay = |fault: &&FaultConfig| match fault {
         FaultConfig::Leave(_) => {

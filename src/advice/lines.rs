@@ -33,6 +33,7 @@ impl Settings {
             );
         }
 
+        // An axis without values does not vary.
         if [&*self.intervals.key, INTERVAL].contains(&key) {
             self.intervals.values.clear();
         } else if self.timeouts.key == key || self.current.is_timeout_key(key) {
@@ -108,7 +109,8 @@ impl Settings {
             let lines = self.other_lines(&[]);
             let mut candidates = lines.iter().flat_map(|line| self.along(line, needed.seconds()));
             let raised = candidates.find(|setting| {
-                setting.is_round && fault.own_limit_in(&setting.scenario) >= Some(needed)
+                setting.is_round
+                    && fault.own_limit_in(&setting.scenario).is_some_and(|limit| limit >= needed)
             });
             if let Some(setting) = raised {
                 changes.extend(setting.assignments);
@@ -261,6 +263,8 @@ impl Axis {
         let longer =
             values().filter(|&value| value > first && (self.is_chosen || value <= longest));
 
+        // Thin them out to usual values that are at least a factor of 2 apart. From 1 s, that gives
+        // 500 ms, 250 ms, 100 ms and so on, and then 2 s, 4 s, 10 s.
         let mut ladder = vec![first];
         for value in shorter.chain(longer) {
             let is_apart = ladder.iter().all(|&other| value.max(other) >= 2.0 * value.min(other));

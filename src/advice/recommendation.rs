@@ -1,9 +1,21 @@
-//! The rule of `hbsim tune`. Settings that meet the goals stay. Otherwise one value is varied after
-//! the other: the timeout, the timeout with other intervals, and each other parameter.
+//! The rule by which `hbsim tune` chooses a setting. If the current setting meets the goals, it
+//! stays. Otherwise a [`Search`] looks for the smallest change that meets them.
 //!
-//! Along each of these lines, the answer is the longest value that is fast enough or, if speed is
-//! no goal, the shortest one that is safe enough. A few trials first find one without a margin,
-//! and then improve it. Many trials with fresh seeds confirm it.
+//! - A *line* is a list of settings that differ in one value, in ascending order. The search tries
+//!   the line of timeouts, then timeouts with other intervals, and then each other parameter.
+//! - A setting is *safe* if it meets all goals except the one for the detection time.
+//! - The *margin* is the share by which a setting beats the goals. A search prefers the full
+//!   margin, but settles for half of it or none.
+//! - On each line, a few trials *propose* a setting. Many trials with fresh seeds *confirm* it.
+//!
+//! Take `--detect 30s --survive 10s` with a margin of 20 %. The search proposes the longest round
+//! timeout that detects a failure within 24 s, provided that it survives faults of 12 s. With
+//! `--survive 10s` alone, it proposes the shortest round timeout that survives 12 s.
+//!
+//! Results of trials are stored by their position in the search, so that it can be resumed. If you
+//! change the order of the trials, stored results no longer fit.
+
+use std::mem::take;
 
 use hbsim_base::error::Error;
 use hbsim_base::units::{Span, sort_by_number};
@@ -41,7 +53,8 @@ pub(crate) struct Tuning {
 }
 
 /// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted`
-/// has the settings that are only named as an option.
+/// also has the settings that have warnings or ignore `--keep`. Those are never recommended, and
+/// only offered as a compromise.
 pub(crate) fn tune(
     reviewer: &mut Reviewer<'_, impl Steps>,
     unrestricted: &Settings,
@@ -49,45 +62,22 @@ pub(crate) fn tune(
     let settings = reviewer.settings;
     let goals = reviewer.goals;
     let current = reviewer.review(&settings.unchanged()?, &[NodeFault::Slow])?;
-    let mut search = Recommender {
-        reviewer,
-        current: &current,
-        detection_limit: goals.detection.map(|goal| goal.limit.seconds()),
-        allows_riskier_takeover: false,
-    };
 
     let is_kept = current.misses(goals).is_empty() && settings.allows_current();
     // If not one crash is detected, the cluster lacks something that no timeout gives it.
     let needs_search =
         !is_kept && !matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
-    let found = if needs_search { search.recommend(settings)? } else { None };
+    let found = if needs_search { Search::new(reviewer, &current).recommend()? } else { None };
 
-    // If no setting meets all goals, look for compromises to offer.
-    let mut faster = None;
-    let mut slower = None;
-    let mut excluded = None;
-    if needs_search && found.is_none() {
-        excluded = search.recommend(unrestricted)?;
-        if current.takeover.is_some() {
-            search.allows_riskier_takeover = true;
-            let riskier = search.recommend(unrestricted)?;
-            search.allows_riskier_takeover = false;
-            excluded = excluded.into_iter().chain(riskier).min_by_key(|one| one.warnings().len());
-        }
+    let Compromises { faster, slower, excluded } = if needs_search && found.is_none() {
+        find_compromises(reviewer, &current, unrestricted)?
+    } else {
+        Compromises::default()
+    };
 
-        faster = search.fastest(settings)?;
-        if search.detection_limit.is_some() && goals.count() > 1 {
-            search.detection_limit = None;
-            slower = search.recommend(settings)?;
-        }
-    }
-    let [faster, slower, excluded] = [faster, slower, excluded]
-        .map(|one| one.map(|setting| reviewer.review(&setting, &[])).transpose());
-    let faster = faster?;
-    let slower = slower?;
-    let excluded = excluded?;
-
-    // Where the monitor can be lost, the table shows what the goal would cost.
+    // Without a recommendation, the tables show the first compromise that is nearer to the goals
+    // than the current setting. If the monitor can be replaced, an inadvisable setting comes first,
+    // so that the table shows how harmful it makes such a takeover.
     let inadvisable =
         excluded.as_ref().filter(|one| one.takeover.is_some() && one.is_inadvisable());
     let candidates = [inadvisable, faster.as_ref(), slower.as_ref()];
@@ -98,22 +88,73 @@ pub(crate) fn tune(
         .unwrap_or(&current);
     let chosen = reviewer.review(found.as_ref().unwrap_or(&nearest.setting), &NodeFault::ALL)?;
 
+    // A compromise can turn out to meet the goals, too. So judge by the final review, and not by
+    // whether the search has found something.
     let is_current = chosen.setting.assignments.is_empty();
-    let meets_goals = chosen.breakdown.is_none()
-        && inadvisable.is_none()
-        && !chosen.has_riskier_takeover
-        && chosen.misses(goals).is_empty()
-        && (is_kept || !is_current);
+    let is_advisable = inadvisable.is_none() && !chosen.has_riskier_takeover;
+    let is_allowed = is_kept || !is_current;
+    let meets_goals =
+        is_advisable && is_allowed && chosen.breakdown.is_none() && chosen.misses(goals).is_empty();
+
     let current = if is_current { chosen.clone() } else { current };
     Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, faster, slower, excluded })
 }
 
-/// Searches the lines of settings for one that meets the goals.
-struct Recommender<'s, 'a, S> {
+/// What can be offered if no allowed setting meets all goals. [`Tuning`] describes the fields.
+#[derive(Default)]
+struct Compromises {
+    faster: Option<Review>,
+    slower: Option<Review>,
+    excluded: Option<Review>,
+}
+
+/// Searches again, and gives up another requirement each time.
+fn find_compromises(
+    reviewer: &mut Reviewer<'_, impl Steps>,
+    current: &Review,
+    unrestricted: &Settings,
+) -> Result<Compromises, Error> {
+    // Keep the goals, but allow more settings.
+    let mut wider = Search { settings: unrestricted, ..Search::new(reviewer, current) };
+    let mut excluded = wider.recommend()?;
+    if current.takeover.is_some() {
+        let riskier = Search { allows_riskier_takeover: true, ..wider }.recommend()?;
+        excluded = [excluded, riskier].into_iter().flatten().min_by_key(|one| one.warnings().len());
+    }
+
+    // Keep only the goal for the detection time, and then only the other goals.
+    let mut faster = None;
+    let mut slower = None;
+    if let Some(goal) = reviewer.goals.detection {
+        faster = Search::new(reviewer, current).fastest(goal.limit.seconds())?;
+        if reviewer.goals.count() > 1 {
+            slower =
+                Search { aim: Aim::ShortestSafe, ..Search::new(reviewer, current) }.recommend()?;
+        }
+    }
+
+    let [faster, slower, excluded] = [faster, slower, excluded]
+        .map(|one| one.map(|setting| reviewer.review(&setting, &[])).transpose());
+    Ok(Compromises { faster: faster?, slower: slower?, excluded: excluded? })
+}
+
+/// Which value a search picks from a line. Longer values are usually safer, but slower.
+#[derive(Clone, Copy)]
+enum Aim {
+    /// The longest value that detects a failure within so many seconds. It must be safe, too.
+    LongestWithin(f64),
+    /// The shortest value that is safe, however slow it is.
+    ShortestSafe,
+}
+
+/// One search for a setting. Its fields never change. The reviewer remembers all results, so a
+/// second search repeats no trial.
+struct Search<'s, 'a, S> {
     reviewer: &'s mut Reviewer<'a, S>,
     current: &'s Review,
-    /// The seconds within which a failure must be detected.
-    detection_limit: Option<f64>,
+    /// The settings that may be tried.
+    settings: &'s Settings,
+    aim: Aim,
     /// Whether a setting may make the loss of the monitor more harmful.
     allows_riskier_takeover: bool,
 }
@@ -128,34 +169,57 @@ struct Proposal {
     detection: f64,
 }
 
-impl<S: Steps> Recommender<'_, '_, S> {
-    /// The first setting that has the full margin, or else the first with most of it.
-    fn recommend(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
+impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
+    /// The search that the user has asked for, with all goals and restrictions.
+    fn new(reviewer: &'s mut Reviewer<'a, S>, current: &'s Review) -> Self {
+        let aim = match reviewer.goals.detection {
+            Some(goal) => Aim::LongestWithin(goal.limit.seconds()),
+            None => Aim::ShortestSafe,
+        };
+        Search {
+            settings: reviewer.settings,
+            reviewer,
+            current,
+            aim,
+            allows_riskier_takeover: false,
+        }
+    }
+
+    /// The first setting with the full margin, or else the first with half of it, or else the
+    /// first that only just meets the goals.
+    fn recommend(&mut self) -> Result<Option<Setting>, Error> {
         let full_margin = self.reviewer.goals.margin;
-        let mut proposals = Vec::<Proposal>::new();
-        for group in self.groups_of_lines(settings) {
-            // More margin is no reason to change something else than the timeout and the interval.
-            if group[0].axis.key != settings.timeouts.key {
-                let with_margin = Vec::from_iter(proposals.extract_if(.., |one| one.margin > 0.0));
-                if let Some(found) = self.first_confirmed(with_margin)? {
-                    return Ok(Some(found));
-                }
+        // Confirming is expensive, so these second choices wait until they are needed.
+        let mut with_half_margin = Vec::new();
+        let mut without_margin = Vec::new();
+
+        for group in self.groups_of_lines() {
+            // Settle for half the margin before turning to a line of another parameter.
+            let varies_timeout = group[0].axis.key == self.settings.timeouts.key;
+            if !varies_timeout
+                && let Some(found) = self.first_confirmed(take(&mut with_half_margin))?
+            {
+                return Ok(Some(found));
             }
 
+            let mut with_full_margin = Vec::new();
             for line in &group {
-                let all = self.settings_along(settings, line);
-                for margin in [0.0, full_margin / 2.0, full_margin] {
+                let all = self.settings_along(line);
+                for (margin, proposals) in [
+                    (0.0, &mut without_margin),
+                    (full_margin / 2.0, &mut with_half_margin),
+                    (full_margin, &mut with_full_margin),
+                ] {
+                    // If a line fails with one margin, a larger one is not worth trying.
                     let Some(proposal) = self.propose(&all, margin)? else { break };
                     proposals.push(proposal);
                 }
             }
-
-            let best = Vec::from_iter(proposals.extract_if(.., |one| one.margin == full_margin));
-            if let Some(found) = self.smallest_confirmed(best)? {
+            if let Some(found) = self.smallest_confirmed(with_full_margin)? {
                 return Ok(Some(found));
             }
         }
-        self.first_confirmed(proposals)
+        self.first_confirmed(with_half_margin.into_iter().chain(without_margin).collect())
     }
 
     /// Of the proposals that are about as fast as the fastest, the one that changes least. They
@@ -182,52 +246,68 @@ impl<S: Steps> Recommender<'_, '_, S> {
         Ok(smallest.map(|(setting, _)| setting))
     }
 
-    /// The lines in the order of the rule. Of those in one group, the fastest setting wins, or
-    /// else the smallest change.
-    fn groups_of_lines(&self, settings: &Settings) -> Vec<Vec<Line>> {
+    /// The lines in the order in which they are tried. Lines in one group have the same rank, and
+    /// [`Self::smallest_confirmed`] chooses between them. Most groups have a single line.
+    fn groups_of_lines(&self) -> Vec<Vec<Line>> {
+        let settings = self.settings;
+        let intervals = self.intervals();
+        // Deadlines that are too short for the goals, such as a stall limit, rise on all lines.
+        let raised = settings.raised_limits(self.reviewer.goals);
+        let timeouts_with = |interval| vec![settings.timeout_line(interval, &raised)];
+        let mut others = settings.other_lines(&raised);
+
+        // Perhaps it is enough to raise those deadlines.
+        let mut groups = vec![vec![Line::only(raised.clone())]];
+        match self.aim {
+            // Try the timeouts with each interval, and only then the other parameters.
+            Aim::LongestWithin(_) => {
+                groups.extend(intervals.iter().copied().map(timeouts_with));
+                others.retain(|line| !self.settings_along(line).is_empty());
+                for interval in intervals {
+                    groups
+                        .extend(others.iter().map(|line| vec![Line { interval, ..line.clone() }]));
+                }
+            }
+            // The other parameters compete with the timeouts at the preferred interval.
+            Aim::ShortestSafe => {
+                let (preferred, further) = intervals.split_first().expect("there is an interval");
+                groups.push([timeouts_with(*preferred), others].concat());
+                groups.extend(further.iter().copied().map(timeouts_with));
+            }
+        }
+        groups.push(vec![settings.interval_line(&raised)]);
+        groups
+    }
+
+    /// The intervals to try, with the preferred one first. `None` keeps the current interval.
+    fn intervals(&self) -> Vec<Option<f64>> {
         let goals = self.reviewer.goals;
-        let scale = settings.current.time_scale();
 
         // The number of messages is inversely proportional to the interval. From `cheap` on,
         // intervals meet the goal for messages.
         let Review { baseline, setting, .. } = self.current;
         let excess = goals.messages.map_or(0.0, |goal| goal.shortfall(baseline.messages_per_s));
         let cheap = excess * setting.interval().seconds();
-        let shortest = self.detection_limit.unwrap_or(scale.longest_timeout) / MOST_HEARTBEATS;
-        let mut longest = INTERVAL_PER_DELAY * goals.length_of(NodeFault::Slow).seconds();
-        if self.detection_limit.is_none() {
-            longest = longest.max(goals.longest_fault().unwrap_or_default().seconds());
-        }
-        let intervals = settings.intervals.ladder(shortest.max(cheap), longest, cheap);
 
-        // First try the raised limits alone, and then the timeouts with each interval.
-        let fixed = settings.raised_limits(goals);
-        let mut groups = vec![vec![Line::only(fixed.clone())]];
-        for &interval in &intervals {
-            groups.push(vec![settings.timeout_line(interval, &fixed)]);
-        }
-
-        let mut others = settings.other_lines(&fixed);
-        if self.detection_limit.is_some() {
-            others.retain(|line| !self.settings_along(settings, line).is_empty());
-            for interval in intervals {
-                groups.extend(others.iter().map(|line| vec![Line { interval, ..line.clone() }]));
-            }
-        } else {
-            // If speed is no goal, the other parameters compete with the first line of timeouts.
-            groups[1].extend(others);
-        }
-
-        groups.push(vec![settings.interval_line(&fixed)]);
-        groups
+        let covers_delay = INTERVAL_PER_DELAY * goals.length_of(NodeFault::Slow).seconds();
+        let (detection_time, longest) = match self.aim {
+            Aim::LongestWithin(limit) => (limit, covers_delay),
+            Aim::ShortestSafe => (
+                self.settings.current.time_scale().longest_timeout,
+                covers_delay.max(goals.longest_fault().unwrap_or_default().seconds()),
+            ),
+        };
+        let shortest = (detection_time / MOST_HEARTBEATS).max(cheap);
+        self.settings.intervals.ladder(shortest, longest, cheap)
     }
 
     /// The settings of a line that could help.
-    fn settings_along(&self, settings: &Settings, line: &Line) -> Vec<Setting> {
+    fn settings_along(&self, line: &Line) -> Vec<Setting> {
         let goals = self.reviewer.goals;
         let detection = goals.detection.map(|goal| goal.limit);
         let survival = goals.longest_fault();
-        let mut all = settings.along(line, detection.max(survival).unwrap_or_default().seconds());
+        let mut all =
+            self.settings.along(line, detection.max(survival).unwrap_or_default().seconds());
 
         // A shorter interval must not put needlessly many heartbeats into the timeout.
         let current = &self.current.setting;
@@ -237,17 +317,24 @@ impl<S: Steps> Recommender<'_, '_, S> {
                 || heartbeats(one) <= MOST_HEARTBEATS.max(heartbeats(current))
         });
 
-        // A parameter that changes no timeout can still be a deadline that a fault must not miss.
-        let is_too_slow =
-            self.detection_limit.is_some_and(|limit| self.current.detection.high > limit);
-        if has_same_wait(&all) && (survival.is_none() || is_too_slow) && !line.axis.is_chosen {
-            all.clear();
+        // Values that the user has listed with --over are tried even if they seem useless.
+        if line.axis.is_chosen {
+            return all;
         }
 
-        // Without a goal for speed, there is no reason to shorten anything.
-        if self.detection_limit.is_none() && !line.axis.is_chosen {
-            let shortest =
-                self.current.setting.wait().min(detection.map_or(f64::INFINITY, Span::seconds));
+        // A parameter that changes no timeout cannot speed up the detection. It only helps if it is
+        // a deadline that a fault must not miss.
+        let is_too_slow =
+            matches!(self.aim, Aim::LongestWithin(limit) if self.current.detection.high > limit);
+        let deadline_could_help = survival.is_some() && !is_too_slow;
+        if has_same_wait(&all) && !deadline_could_help {
+            return Vec::new();
+        }
+
+        // Safety is no reason to shorten the timeout. A compromise that gives up the goal for the
+        // detection time may still come down to that goal.
+        if let Aim::ShortestSafe = self.aim {
+            let shortest = current.wait().min(detection.map_or(f64::INFINITY, Span::seconds));
             all.retain(|one| one.is_round && one.wait() >= shortest);
         }
         all
@@ -261,12 +348,12 @@ impl<S: Steps> Recommender<'_, '_, S> {
             settings.retain(|one| one.is_round && !one.has_few_heartbeats(&self.current.setting));
         }
 
-        let limit = self.detection_limit.map(|limit| (1.0 - margin) * limit);
-        if let Some(limit) = limit
+        // If all values are about equally fast, only safety can choose between them.
+        if let Aim::LongestWithin(limit) = self.aim
             && !has_same_wait(all)
         {
             // Begin with the longest value that is fast enough, and continue with shorter ones.
-            settings.truncate(self.count_fast_enough(&settings, limit)?);
+            settings.truncate(self.count_fast_enough(&settings, (1.0 - margin) * limit)?);
             settings.reverse();
         } else {
             // Begin with the shortest value that is safe, and continue with longer ones.
@@ -284,7 +371,10 @@ impl<S: Steps> Recommender<'_, '_, S> {
             return Ok(None);
         }
         let detection = self.detection(first, Effort::ROUGH)?;
-        let is_fast_enough = limit.is_none_or(|limit| detection <= limit);
+        let is_fast_enough = match self.aim {
+            Aim::LongestWithin(limit) => detection <= (1.0 - margin) * limit,
+            Aim::ShortestSafe => true,
+        };
         Ok(is_fast_enough.then_some(Proposal { margin, settings, detection }))
     }
 
@@ -296,9 +386,8 @@ impl<S: Steps> Recommender<'_, '_, S> {
         })
     }
 
-    /// The confirmed setting of the first proposal that has one. Larger margins come first.
-    fn first_confirmed(&mut self, mut proposals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
-        sort_by_number(&mut proposals, |one| -one.margin);
+    /// The confirmed setting of the first proposal that has one.
+    fn first_confirmed(&mut self, proposals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
         for proposal in proposals {
             if let Some(setting) = self.confirm(proposal)? {
                 return Ok(Some(setting));
@@ -307,44 +396,60 @@ impl<S: Steps> Recommender<'_, '_, S> {
         Ok(None)
     }
 
-    /// Checks a proposal with the full number of trials. They can find what a few have missed, and
-    /// then the later settings of the proposal are tried, in growing steps.
-    fn confirm(&mut self, proposal: Proposal) -> Result<Option<Setting>, Error> {
+    /// Checks a proposal with the full number of trials. These can show that the suggested setting
+    /// is too slow or unsafe after all. Then the later settings of the proposal are tried.
+    fn confirm(
+        &mut self,
+        Proposal { margin, settings, .. }: Proposal,
+    ) -> Result<Option<Setting>, Error> {
+        let goals = self.reviewer.goals;
         let mut position = 0;
-        while let Some(setting) = proposal.settings.get(position) {
+        while let Some(setting) = settings.get(position) {
+            // Each attempt is expensive, so the steps grow: 0, 1, 2, 4, 7, 11, …
             position += 1 + position / 2;
 
-            if let Some(limit) = self.detection_limit
-                && self.detection(setting, Effort::FULL)? > (1.0 - proposal.margin) * limit
-            {
-                continue;
-            }
-            if self.is_safe(setting, Effort::FULL, proposal.margin)? {
-                let mut missed = self.reviewer.review(setting, &[])?.misses(self.reviewer.goals);
-                if self.detection_limit.is_none() {
-                    missed.retain(|kind| *kind != GoalKind::Detection);
+            match self.aim {
+                // The first setting that is fast enough decides, because the later ones are
+                // usually shorter, and so no safer.
+                Aim::LongestWithin(limit) => {
+                    if self.detection(setting, Effort::FULL)? > (1.0 - margin) * limit {
+                        continue;
+                    }
+                    let is_confirmed = self.is_safe(setting, Effort::FULL, margin)?
+                        && self.reviewer.review(setting, &[])?.misses(goals).is_empty();
+                    return Ok(is_confirmed.then(|| setting.clone()));
                 }
-                return Ok(missed.is_empty().then(|| setting.clone()));
-            }
-            // With a goal for speed, the later settings are usually shorter, and so no safer.
-            if self.detection_limit.is_some() {
-                break;
+                // The first safe setting decides. It may miss the goal for the detection time.
+                Aim::ShortestSafe => {
+                    if !self.is_safe(setting, Effort::FULL, margin)? {
+                        continue;
+                    }
+                    let missed = self.reviewer.review(setting, &[])?.misses(goals);
+                    let is_confirmed = matches!(missed[..], [] | [GoalKind::Detection]);
+                    return Ok(is_confirmed.then(|| setting.clone()));
+                }
             }
         }
         Ok(None)
     }
 
-    /// The first round setting that is fast enough, or else the fastest of all.
-    fn fastest(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
-        let Some(limit) = self.detection_limit else { return Ok(None) };
-        let mut fastest = None;
+    /// The first round setting that detects a failure within `limit`, or else the fastest of all.
+    /// The cluster must work with it, but the other goals are ignored.
+    fn fastest(&mut self, limit: f64) -> Result<Option<Setting>, Error> {
+        // Only a few trials judge these settings, so leave some room below the limit. The square
+        // root is half a step between two round values, or about 5 %.
+        let cautious_limit = limit / CLEAR_FACTOR.sqrt();
+
+        // A setting must be clearly faster than the best so far. With this starting value, the
+        // first one only needs to beat the current setting.
         let mut shortest = CLEAR_FACTOR * self.current.detection.value;
-        for line in self.groups_of_lines(settings).iter().flatten() {
-            let mut all = self.settings_along(settings, line);
+        let mut fastest = None;
+        for line in self.groups_of_lines().iter().flatten() {
+            let mut all = self.settings_along(line);
             all.retain(|one| one.is_round);
 
             // Take the longest value that is fast enough, or else the shortest of the line.
-            let count = self.count_fast_enough(&all, limit / CLEAR_FACTOR.sqrt())?;
+            let count = self.count_fast_enough(&all, cautious_limit)?;
             let Some(setting) = all.get(count.saturating_sub(1)) else { continue };
             if self.reviewer.breakdown(setting, Effort::ROUGH)?.is_some() {
                 continue;

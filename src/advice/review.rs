@@ -1,5 +1,8 @@
-//! What a setting delivers. Only the cells of its table that are asked for are simulated, and none
-//! twice.
+//! Reviews a setting: fills in its table of faults, and compares that table with the goals.
+//!
+//! A *cell* of the table is one result of many trials, such as "a dead machine is detected within
+//! 12 s" or "a pause of 8 s does no harm". Cells are expensive, so the [`Reviewer`] only simulates
+//! those that are asked for, and none twice.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -107,7 +110,10 @@ impl Review {
 
     /// The goals that it is not shown to meet.
     pub(crate) fn misses(&self, goals: &Goals) -> Vec<GoalKind> {
-        GoalKind::ALL.into_iter().filter(|kind| self.shortfall(*kind, goals) > Some(1.0)).collect()
+        GoalKind::ALL
+            .into_iter()
+            .filter(|kind| self.shortfall(*kind, goals).is_some_and(|factor| factor > 1.0))
+            .collect()
     }
 }
 

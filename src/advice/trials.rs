@@ -1,5 +1,14 @@
 //! A trial is a short run with one injected fault. Many trials make the table of faults: how soon
 //! each fault is detected, and up to which length it does no harm. Times are in seconds.
+//!
+//! - [`Trials::detection`] injects a fault that lasts, and measures the time until the verdict.
+//! - [`Trials::longest_survived`] injects faults that end, and looks for [`Harm`], such as a false
+//!   positive. It first tries a *ladder* of evenly spaced lengths, the *rungs*. If 2 s, 4 s and 6 s
+//!   are harmless but 8 s is not, it goes down through 7.7 s, 7.4 s and so on, until all trials of
+//!   one length are harmless.
+//!
+//! Members that hardly affect each other get their faults in the same run. So one run can hold many
+//! trials. Each run has a number, which selects its seed.
 
 use std::ops::Range;
 
@@ -57,7 +66,19 @@ impl Effort {
     /// For a promise. Harm in 1 % of the cases shows in these trials with a probability of 95 %.
     pub(crate) const FULL: Effort = Effort { trials: 300 };
 
-    /// What is compared with a goal. A few trials only give an estimate.
+    /// How many trials of a detection time are added at once. For a promise about a quantile, they
+    /// must be enough to give it an upper limit.
+    fn batch_size(self, statistic: Statistic) -> usize {
+        match statistic {
+            Statistic::Quantile(level) if self != Effort::ROUGH => {
+                let needed = observations_to_bound(level) as usize;
+                self.trials.max(needed).next_multiple_of(Effort::ROUGH.trials)
+            }
+            _ => self.trials,
+        }
+    }
+
+    /// The number to compare with a goal: the estimate in a search, the upper limit in a promise.
     pub(crate) fn decisive(self, result: Bounds) -> f64 {
         if self == Effort::ROUGH { result.value } else { result.high }
     }
@@ -231,22 +252,15 @@ impl<'a> Trials<'a> {
             one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * self.reaction
         });
 
-        // A batch must be large enough to give the quantile an upper limit.
-        let is_rough = self.effort == Effort::ROUGH;
-        let mut batch = self.effort.trials;
-        if !is_rough && let Statistic::Quantile(level) = statistic {
-            batch = batch
-                .max(observations_to_bound(level) as usize)
-                .next_multiple_of(Effort::ROUGH.trials);
-        }
-
+        // How long a run waits for the verdict at first.
         let mut wait = self.time_unnoticed(fault) + self.scale.cycle + self.reaction;
         if self.is_blind(fault, members, by, wait)? {
             return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
         }
 
-        // Nodes may often pass on that a verdict was wrong. TCP can deliver such news minutes
-        // later, and so revive a node that has died since.
+        // After a false positive, nodes tell each other that the node is alive. TCP can deliver
+        // such stale news minutes later, and so revive a node that has died since. If a pilot run
+        // shows that this can happen, the trials must be much longer.
         let pilot = self.next_run(LONGER_WAIT * wait, &recurring);
         let has_stale_news = self.scenario.network.has_tcp()
             && self.scenario.topology_properties().heartbeats.are_relayed
@@ -256,34 +270,42 @@ impl<'a> Trials<'a> {
             self.warmup += wait;
         }
 
-        let per_run = self.trials_per_run(members);
         let trial = |trials: &Self, number, _| {
             let run = trials.run(number, LONGER_WAIT * wait, &recurring);
             trials.detection_times(run, fault, members, by, wait)
         };
-        let mut runs = Vec::new();
-        let mut count = 0;
-        let mut time = loop {
-            let further = (batch - count % batch).div_ceil(per_run);
-            runs.extend(self.try_until(further, trial, |_| false)?);
-            runs.retain(|times| !times.is_empty());
-            count += further * per_run;
+        let per_run = self.trials_per_run(members);
+        let batch = self.effort.batch_size(statistic);
+        let most_trials = if self.effort == Effort::ROUGH { batch } else { MOST_BATCHES * batch };
 
-            let time = statistic_of(&runs, statistic);
+        let mut times_by_run = Vec::new();
+        let mut trials_done = 0;
+        let mut time = loop {
+            // Trials come in whole runs, so the last batch may have done some of this one.
+            let missing_trials = batch - trials_done % batch;
+            let new_runs = missing_trials.div_ceil(per_run);
+            times_by_run.extend(self.try_all(new_runs, trial)?);
+            trials_done += new_runs * per_run;
+            // A run has no times if there was no leader for its fault to hit.
+            times_by_run.retain(|times| !times.is_empty());
+
+            // More trials narrow the interval. For example, an estimate of 29 s with an upper limit
+            // of 31 s does not yet decide a goal of 30 s.
+            let time = statistic_of(&times_by_run, statistic);
             let lacks_upper_limit = time.value.is_finite() && time.high.is_infinite();
             let is_near_limit = limits.iter().any(|limit| (time.value..=time.high).contains(limit));
             let is_decided = !lacks_upper_limit && !is_near_limit;
-            if is_decided || is_rough || count >= MOST_BATCHES * batch {
+            if is_decided || trials_done >= most_trials {
                 break time;
             }
         };
 
         if has_stale_news && time.value > wait / 2.0 {
-            // Longer runs would show even later revivals.
+            // Verdicts come late in these runs, so longer runs would show even later revivals.
             time.high = f64::INFINITY;
         }
-        let undetected = runs.iter().flatten().filter(|time| time.is_infinite()).count();
-        Ok(Detection { time, undetected: undetected as f64 / count as f64 })
+        let undetected = times_by_run.iter().flatten().filter(|time| time.is_infinite()).count();
+        Ok(Detection { time, undetected: undetected as f64 / trials_done as f64 })
     }
 
     /// Whether the check cannot see a fault at all. This is tried without packet loss and
@@ -313,9 +335,11 @@ impl<'a> Trials<'a> {
         by: DetectedBy,
         wait: f64,
     ) -> Result<Vec<f64>, Error> {
+        // The faults must outlast even the longer of the two attempts below.
         let longest = LONGER_WAIT * wait;
         self.add_faults(&mut run, fault, members, 2.0 * longest, self.trials_per_run(members));
 
+        // A short run usually has all verdicts. If one is missing, repeat the run for longer.
         let mut times = Vec::new();
         for length in [wait, longest] {
             run.measured.end = run.measured.start + length;
@@ -331,8 +355,8 @@ impl<'a> Trials<'a> {
         Ok(times)
     }
 
-    /// The longest fault that does no harm at a node of any role; infinite if none does. It is
-    /// `known` to lie in a range.
+    /// The longest fault that does no harm at a node of any role; infinite if none does. Earlier
+    /// trials have shown that `known.start` is harmless, and that a finite `known.end` is not.
     pub(crate) fn longest_survived(
         &mut self,
         fault: NodeFault,
@@ -346,6 +370,8 @@ impl<'a> Trials<'a> {
             (self.time_unnoticed(fault) + self.longest_fault()).max(known.start)
         };
         let mut length = if known.end.is_finite() { shorter(longest) } else { longest };
+
+        // The search gives up at a length that is lost in the error of the timers.
         let probe_limit = self.scenario.round_trip_limit().filter(|_| fault == NodeFault::Slow);
         let shortest =
             known.start.max(TIMER_ERROR * probe_limit.map_or(self.scale.gap, Span::seconds));
@@ -390,7 +416,7 @@ impl<'a> Trials<'a> {
             Ok(trials.added_harm(run, Harm::of_takeover)?.events)
         };
         let count = (NODES_IN_TAKEOVERS / cluster.members as usize).max(Effort::ROUGH.trials);
-        let evicted = self.try_until(count, trial, |_| false)?;
+        let evicted = self.try_all(count, trial)?;
         Ok(Some(Takeover {
             harmful: evicted.iter().filter(|nodes| **nodes > 0).count() as f64 / count as f64,
             evicted: evicted.iter().sum::<u128>() as f64,
@@ -412,7 +438,7 @@ impl<'a> Trials<'a> {
             for role in self.roles(fault) {
                 let trial =
                     |trials: &Self, number, _| trials.is_harmed(number, fault, &role, length, 1);
-                let results = self.try_until(self.effort.trials, trial, |_| false)?;
+                let results = self.try_all(self.effort.trials, trial)?;
                 worst = worst.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
             }
 
@@ -583,6 +609,15 @@ impl<'a> Trials<'a> {
         let results = self.workers.until(count, trial, is_last)?;
         self.runs += results.len() as u64;
         Ok(results)
+    }
+
+    /// The results of `count` new runs.
+    fn try_all<T: Send>(
+        &mut self,
+        count: usize,
+        trial: impl Fn(&Self, u64, usize) -> Result<T, Error> + Sync,
+    ) -> Result<Vec<T>, Error> {
+        self.try_until(count, trial, |_| false)
     }
 
     /// The position of the first of `count` new runs for which `trial` is true.

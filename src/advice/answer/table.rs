@@ -15,6 +15,8 @@ use crate::answers::uncertainty::format_estimate;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 24;
 
+/// Each row has four cells: a label, the figure of the chosen setting, the goal, and the figure of
+/// the current setting. For example: `detection time (p99)`, `24 s`, `< 30 s: met`, `45 s`.
 pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     let Tuning { goals, chosen, current, .. } = &advice.tuning;
     // The headline and the lines to paste have named the changes already.
@@ -65,6 +67,7 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     };
     rows.push([label, count, String::new(), String::new()]);
 
+    // Without a change, the column "before" is dropped. If there are no goals either, so is "goal".
     let columns = if advice.is_changed() {
         4
     } else if goals.count() > 0 {
@@ -159,9 +162,11 @@ pub(super) fn faults_table(advice: &Advice) -> ReportTable {
 
     // Many systems do not notice that a host closes the connections of a killed process. Then the
     // first two rows have the same detection time, and become one.
-    if rows[0][1] == rows[1][1] {
+    if let [killed, dead_machine, ..] = &mut rows[..]
+        && killed[1] == dead_machine[1]
+    {
+        dead_machine[0] = "killed or switched off".to_owned();
         rows.remove(0);
-        rows[0][0] = "killed or switched off".to_owned();
     }
 
     let detected =
@@ -172,6 +177,8 @@ pub(super) fn faults_table(advice: &Advice) -> ReportTable {
 fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
     let chosen = &advice.tuning.chosen;
     let Some(detection) = chosen.detections.get(&fault) else { return String::new() };
+    // Whether a stall is detected depends on who sends the heartbeats, which the scenario may not
+    // say.
     if fault == NodeFault::Stall && advice.assumes_worse_stall && chosen.detection.value.is_finite()
     {
         return "unknown".to_owned();
