@@ -86,6 +86,7 @@ pub(super) struct ChartChoice {
 impl ChartChoice {
     /// Finds the mistakes that need no simulation.
     pub(super) fn check(&self, files: &[PathBuf], metrics: &[Metric]) -> Result<(), Error> {
+        // An unsupported ending such as .png counts as a picture here. It gets its own error later.
         let has_picture = files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
         if !has_picture && (self.chart.is_some() || self.title.is_some()) {
             return Err(Error::invalid("--chart and --title need a file that ends in .svg")
@@ -216,6 +217,8 @@ impl ExperimentOptions {
 
         let detail = if self.output.all { Detail::Sections } else { Detail::Overview };
         let so_far = |journal: &Journal| AnswerSoFar::of(job, journal, &shown, detail, session);
+        // This becomes a view of the journal that outlives the workspace, so that the finished runs
+        // can still be shown after Ctrl-C.
         let mut finished_runs = Journal::in_memory();
 
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing

@@ -1,4 +1,7 @@
 //! Shows the progress of long simulations, and their table so far.
+//!
+//! The *table so far* has the results of the runs that are already finished. A terminal shows it
+//! above the bar. Without a terminal, there is only a single note if the wait will be long.
 
 #![allow(clippy::disallowed_types, reason = "only announced times depend on the clock")]
 
@@ -85,6 +88,7 @@ impl ProgressDisplay {
             return work();
         }
 
+        // Nothing is ever sent. The channel only provides a sleep that ends when the work does.
         let (working, done) = mpsc::channel::<()>();
         let renew_table = move || {
             let mut pause = SHOW_BAR_AFTER;
@@ -115,6 +119,7 @@ impl ProgressDisplay {
             self.bar.reset_elapsed();
         }
         let elapsed = self.bar.elapsed();
+        // The remaining time is estimated from the time since the progress first rose above zero.
         let working = match progress.share_done {
             0.0 => Duration::ZERO,
             _ => elapsed.saturating_sub(*self.work_began.get_or_init(|| elapsed)),
@@ -124,6 +129,7 @@ impl ProgressDisplay {
         }
 
         if let Some(last_line) = &self.last_line {
+            // Time is divided into numbered slots, and the first update in each slot prints a line.
             let line = (elapsed.as_secs_f64() * LINES_PER_S) as u64;
             if last_line.swap(line, Ordering::Relaxed) != line {
                 writeln!(io::stderr(), "progress: {:.3}", progress.share_done)?;

@@ -1,4 +1,8 @@
 //! `check` and the dry runs of `sweep` and `compare`: what a simulation would cost.
+//!
+//! A *cell* is one setting of a sweep, or one scenario of a comparison. Cells that can share their
+//! simulations form a *group*, so costs are counted by group. Messages and memory are calculated,
+//! while the time is measured in a short piece of a run.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::{counted, format_bytes, format_number, precise_number, rough_duration};
@@ -39,7 +43,8 @@ pub(crate) fn check(
 
     let plan = Plan::of_scenarios(vec![scenario.clone()]);
     let cost = plan.cost(0);
-    let threads = session.threads_for(&plan, true);
+    let keeps_runs = true;
+    let threads = session.threads_for(&plan, keeps_runs);
 
     let mut lines = vec![
         ("scenario", scenario.name.clone()),

@@ -52,6 +52,8 @@ pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
         protocols: _,
     } = scenario;
 
+    // Both cases list the same options in the same order, because experiments are compared option
+    // by option.
     let mut options = match conditions {
         Some(ConditionsInput::Measured { ping, gc, base, .. }) => {
             vec![option("--in", base), option("--ping", ping), option("--gc", gc)]

@@ -45,6 +45,7 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
 
 /// The metric of this name, or all of them for `metrics`. `is_search` adds those that contain it.
 fn metrics_section(name: &str, is_search: bool) -> Option<Section> {
+    // With an underscore at both ends, only whole words of a name match.
     let words = format!("_{}_", name.replace(['.', '-', ' '], "_"));
     let meant = Metric::from_short_name(name).ok();
     let is_meant = |metric: &&Metric| match meant {
@@ -60,7 +61,8 @@ fn metrics_section(name: &str, is_search: bool) -> Option<Section> {
         .then(|| Section::new("Metrics", [Block::Facts(rows), Block::Note(usage.to_owned())]))
 }
 
-/// Whether a list such as `detection_s_p50, _p90` has this metric.
+/// Whether a list of names has this metric. A name that begins with `_` shares its stem with the
+/// first name, so `detection_s_p50, _p90` also lists `detection_s_p90`.
 fn lists(names: &str, metric: &str) -> bool {
     names.split(", ").any(|name| match metric.strip_suffix(name) {
         Some(stem) => stem.is_empty() || name.starts_with('_') && names.starts_with(stem),

@@ -1,5 +1,6 @@
 //! What `hbsim sweep` tries if nothing is swept: round intervals and timeouts around those of the
-//! file.
+//! file. For an interval of 1 s and a timeout of 10 s, these are the intervals 500 ms, 1 s and 2 s,
+//! and the timeouts 8 s, 10 s, 12 s and 20 s.
 
 use hbsim_base::config::Assignment;
 use hbsim_base::config::formula::{FormulaValue, PathLookup};
@@ -67,6 +68,7 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
         }
         input.set.retain(|set| full_path(&document, &set.key).as_ref() != Ok(&key));
 
+        // Write `interval` for `topology.interval`, if the short name means the same key.
         let short = key.rsplit('.').next().unwrap_or(&key);
         let can_shorten = settings.current.parameters.is_empty()
             && full_path(&document, short).as_ref() == Ok(&key);
@@ -82,6 +84,8 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
 /// The values to try for the key that decides how long the detector waits.
 fn timeout_choices(settings: &Settings) -> Choices {
     let scenario = &settings.current;
+
+    // Start from the key that `tune` would vary. Some detectors have a more familiar one.
     let mut axis = settings.timeouts.clone();
     if let Some(timeout) = misses_as_timeout(scenario) {
         axis = Axis::of_durations(TIMEOUT, Some(timeout));

@@ -140,7 +140,8 @@ impl Session {
     /// The number of threads for a plan. Returns an error if its runs need too much time or memory.
     /// `keeps_runs` says whether all finished runs stay in memory.
     pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
-        // A group has no runs if its messages are too large.
+        // A cell is one setting, and a group has the cells that are simulated together. A group
+        // has no runs if its messages are too large. That is only an error if no group is left.
         let groups = || (0..plan.groups()).filter(|group| plan.replications(*group) > 0);
         if plan.cells() > 0 && groups().next().is_none() {
             return Err(plan.scenario(0)?.too_large_message().expect("it has no runs"));

@@ -1,4 +1,6 @@
 //! Estimates how long runs will take on this machine, by timing their beginning.
+//!
+//! For example, if the progress grows by 1 % in 0.2 s, all runs take 20 s.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};

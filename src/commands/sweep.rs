@@ -1,5 +1,9 @@
 //! `sweep`: simulates all combinations of some settings. The results are made from the finished
 //! runs, cell by cell.
+//!
+//! An *axis* is a swept key with its values, and a *cell* is one combination of values. Two
+//! intervals and three timeouts give six cells. The table has a *row* for each cell, and also for
+//! each combination that is impossible. The *labels* of a row are its values as text.
 
 use std::collections::BTreeSet;
 
@@ -51,6 +55,7 @@ impl SweepCommand {
         let mut base = input.clone();
         let mut axes = axes.to_vec();
         let mut command_to_change = None;
+        // If neither the request nor the file sweeps anything, hbsim chooses the values.
         if axes.is_empty() && base.base_document()?.at("sweep").is_none() {
             axes = nearby_settings(&mut base)?;
             let scenario = base.clone();
@@ -167,6 +172,8 @@ impl SweepCommand {
         let mut alternatives = Vec::new();
         let mut row_count = 0;
         let mut data = Summary::empty_table(&columns.names(), &workspace.shown);
+        // Usually the rows of data are dropped here to save memory, and `write_rows` makes them
+        // again when they are needed.
         let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
         let mut totals = SweepTotals::default();
 
@@ -186,6 +193,7 @@ impl SweepCommand {
 
                     let texts = [columns.cells(&labels), summary.cells()].concat();
                     let mut alternative = Alternative::new(labels, &scenario, &summary);
+                    // Mark the row that has the same settings as the file.
                     alternative.is_own = row_count < MAX_ROWS
                         && !self.own_setting.is_empty()
                         && self.own_setting.contains(&scenario.to_resolved_toml()?);

@@ -1,4 +1,9 @@
 //! `compare --topologies`: simulates one scenario with several topologies.
+//!
+//! A *variant* is the scenario with one of the topologies. A comparison is fair if all variants
+//! detect a crash equally fast. So *short runs* first measure the detection time of the scenario
+//! itself, which is the *goal*. More short runs *calibrate* each variant: they find the timeout
+//! with which it reaches that goal. The results come from plain runs with these timeouts.
 
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
@@ -136,8 +141,9 @@ impl TopologiesCommand {
                 Runner { preview: Some(1), marks_too_large: true, ..Runner::new(&cheaper) };
             workspace.finish_runs(preview, &mut [])?;
 
-            // An answer so far simulates nothing. It ends before the first topology whose timeout
-            // is not known yet.
+            // `unfinished` is only set for a report on a job that is not finished. Such a report
+            // simulates nothing, so it leaves out the first topology whose timeout is not stored
+            // yet, and all later ones.
             let id = RunId { combination: cell, run: SHORT_RUNS };
             if let Some(unfinished) = &mut workspace.unfinished
                 && (!unfinished.is_empty() || !workspace.journal.contains(id))

@@ -1,6 +1,8 @@
 //! `why`: explains one wrong opinion or crash, or shows the events that led to a failure.
 //!
 //! The run is simulated twice: to find the incident, and to record the events around it.
+//! There are two kinds of answer. Where hbsim knows the causes of wrong opinions, [`diagnose`]
+//! names the cause, and tries remedies in further runs. Otherwise [`show_evidence`] lists events.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;
@@ -78,6 +80,7 @@ fn show_evidence(
     };
     let evidence = Evidence::new(scenario, run, case);
 
+    // The events of the second run only explain the first one if both runs were identical.
     let second = run_traced(scenario, run, evidence.event_filter(), control)?;
     let (event_log, history) = match (&first, &second) {
         (Complete(first), Complete(second))
@@ -122,6 +125,7 @@ fn diagnose(
     let outcome = &output.outcome;
     let history = if is_by_majority { output.history.as_ref() } else { None };
 
+    // The first false positive is explained by the wrong opinion that led to it.
     let subject = match (subject, opinion_behind_false_positive(outcome)) {
         (Subject::First(_), Some((number, _))) => Subject::WrongOpinion(number),
         (Subject::First(_), None) => return Ok(None),
@@ -142,7 +146,7 @@ fn diagnose(
     settings.allows_warnings = true;
     let outcome_with = |changes: &[String]| {
         let mut changed = settings.with(changes).ok()?;
-        // A change could just delay the harm.
+        // A change could just delay the harm, so simulate one more timeout.
         let wait = Span::from_seconds(changed.time_scale().longest_timeout);
         changed.duration = changed.duration.min(until + wait);
         Some(run_in_detail(&changed, run, None, control)?.outcome)

@@ -1,5 +1,12 @@
 //! Where the runs of an experiment are kept, and where its tables go. All commands that need many
 //! runs ask it for them, and it has the missing ones simulated.
+//!
+//! Finished runs are kept in a *journal*, in memory or on disk. A *cell* is one setting with all
+//! its runs. What happens to a run that the journal lacks depends on the purpose of the workspace.
+//!
+//! Normally, the run is simulated. When stored results are shown (`is_read_only`), it is an error.
+//! An *answer so far* is the report on a job that is still running or was interrupted. It leaves
+//! the cell out, and notes its name in `unfinished`.
 
 use hbsim_base::error::{Error, ErrorKind, printable};
 use hbsim_base::files::{Manifest, ResultsFolder};
@@ -22,7 +29,7 @@ pub(crate) struct Workspace {
     pub journal: Journal,
     /// Whether missing runs stay missing, because stored results are being shown.
     pub is_read_only: bool,
-    /// In an answer so far, settings may lack their runs. These are their names.
+    /// `Some` only for an answer so far. It collects the names of the settings that lack runs.
     pub unfinished: Option<Vec<String>>,
     pub detail: Detail,
     /// The metrics that the user has chosen. Without any, reports have their usual ones.

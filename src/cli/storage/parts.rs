@@ -1,4 +1,7 @@
 //! Combines the parts of a sweep that was split into shards.
+//!
+//! A *shard* is the share of the runs that one process simulates. It stores them in a *part*, a
+//! file such as `2-of-8.part`.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,8 @@
 //! Lets a workspace write its runs and its tables to the disk.
+//!
+//! With `--out results`, each finished run is first added to the file `results.journal`, from which
+//! `--resume` can continue. At the end, the runs move into the folder `results`, and the journal is
+//! deleted. The folder also gets a *manifest*, which says how and when the results were made.
 
 #![allow(
     clippy::disallowed_types,
