@@ -17,8 +17,6 @@
 //! - U: age of the newest heartbeat at the time of a crash, uniform from 0 to η
 //! - E X, Var X, P(…): mean, variance, probability
 
-#![expect(clippy::type_complexity, reason = "the rows of a table are easiest to read as tuples")]
-
 /// `name=value` for each of these variables.
 macro_rules! parameters {
     ($($name:ident),+) => {
