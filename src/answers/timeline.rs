@@ -136,7 +136,10 @@ impl<'a> Timeline<'a> {
             // an opinion is drawn as dead here, and not as a suspicion.
             for opinion in &mut lane.opinions {
                 opinion.dead |= self.histories.opinions.iter().any(|one| {
-                    one.value.opinion == Opinion::Dead && one.from.seconds() == opinion.from
+                    one.value.opinion == Opinion::Dead
+                        && one.from.seconds() == opinion.from
+                        && one.value.pair.subject == *node
+                        && self.scenario.node_name(one.value.pair.observer) == opinion.observer
                 });
             }
             // Verdicts come last, so that they are drawn over the suspicions.

@@ -39,6 +39,7 @@ make_mistake() {
     shows-hash-seed) echo "hash seed $PYTHONHASHSEED" >&2 && echo '[]' ;;
     claims-a-role) echo '[{"set_role":"leader"}]' ;;
     # The process id differs from run to run.
+    sends-its-id) echo "[{\"send\":{\"to\":0,\"packet\":$$,\"bytes\":5}}]" ;;
     uses-its-id) echo "[{\"set_timer\":{\"delay\":0.0$$,\"timer\":0}}]" && mistake= ;;
   esac
 }

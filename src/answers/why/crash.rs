@@ -367,7 +367,7 @@ impl CrashExplanation<'_, '_> {
         let has_pause_guard =
             scenario.verdict.policy.is_some_and(|policy| policy.local_pause_guard.is_some());
         if counts_missed_replies || has_pause_guard {
-            // Such a timeout stands still during a pause.
+            // Such a timeout does not run during a pause.
             steps.add_with_pauses(expired, name, &advice);
         } else {
             // A pause can delay the start of the timeout, because the last heartbeat waits to be

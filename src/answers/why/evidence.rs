@@ -130,7 +130,8 @@ impl<'a> Evidence<'a> {
         let TimeRange { from, until } = self.window;
         match self.case {
             Case::Exception(_) => until,
-            _ => until + (until - from).scaled(SHARE_AFTER),
+            _ => (until + (until - from).scaled(SHARE_AFTER))
+                .min(Time::ZERO + self.scenario.duration),
         }
     }
 
@@ -156,9 +157,10 @@ impl<'a> Evidence<'a> {
 
         let names = Vec::from_iter(self.nodes.iter().map(|node| self.scenario.node_name(*node)));
         let mut title = format!(
-            "These are the packets from and to {} since {}, and what happened around them.",
+            "These are the packets from and to {} between {} and {}, and the events around them.",
             list_text(&names),
             format_time(self.window.from),
+            format_time(self.window.until),
         );
         if lines.len() < total {
             title += &format!(
@@ -181,7 +183,7 @@ impl<'a> Evidence<'a> {
         let mut chart = diagram.chart(&answer);
         chart.subtitle.clone_from(&title);
         if lines.first().is_some_and(|line| line.at < self.window.from) {
-            title += " Earlier lines say what was still in effect then.";
+            title += " Earlier lines say what was already in effect.";
         }
 
         IncidentReport {

@@ -198,6 +198,22 @@ fn each_command_that_repeats_a_run_notices_a_program_that_is_not_deterministic()
 }
 
 #[test]
+fn why_notices_packets_that_differ_although_the_results_are_the_same() {
+    let output = hbsim_in(&folder("contents"), "why pair.toml", "sends-its-id");
+
+    assert!(output.stderr.contains("is not deterministic"), "{}{}", output.stdout, output.stderr);
+}
+
+#[test]
+fn why_writes_a_page_with_its_diagram() {
+    let folder = folder("why-page");
+    hbsim_in(&folder, "why pair.toml --report why.html", "");
+
+    let page = fs::read_to_string(folder.join("why.html")).expect("it was written");
+    assert!(page.contains("</html>") && page.contains("timeout of 3.5 s"));
+}
+
+#[test]
 fn a_trace_has_the_packets_and_the_printed_lines_up_to_a_failure() {
     let output = hbsim_in(&folder("trace"), "run pair.toml --trace -", "exits");
 
