@@ -17,7 +17,7 @@ const FIRST_WITHOUT_HINTS: usize = 5;
 /// The exercises in Python. Replacing one text of the solution gives the tempting wrong answer.
 const IN_PYTHON: [(&str, &str, &str); 3] = [
     ("9-heartbeats", "self.interval * host.phase", "self.interval"),
-    ("10-ring", "self.observers.add(sender)", "self.observers = {sender}"),
+    ("10-ring", "sender in self.subjects", "sender == self.subjects[-1]"),
     ("11-broken-link", "helpers = 3", "helpers = 0"),
 ];
 
