@@ -6,7 +6,7 @@
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use hbsim_base::error::Error;
 
@@ -29,7 +29,7 @@ pub struct RunControl {
     counters: Arc<Counters>,
     is_stopped: Arc<AtomicBool>,
     /// Why the runs were stopped, unless the user has asked for it.
-    failure: Arc<OnceLock<Failure>>,
+    failure: Arc<Mutex<Option<Failure>>>,
     /// The run that this clone controls, if it belongs to a plan.
     run: Option<RunOfCell>,
     callback: Option<ProgressCallback>,
@@ -45,6 +45,8 @@ pub struct RunOfCell {
     pub cell: u32,
     /// The number of the run, from 0.
     pub run: u32,
+    /// How many runs a single thread would simulate before this one.
+    pub position: usize,
 }
 
 struct Failure {
@@ -82,9 +84,9 @@ impl RunControl {
         RunControl { run: Some(run), ..self }
     }
 
-    /// The run that has failed first.
+    /// The first of the runs that have failed.
     pub fn failed_run(&self) -> Option<RunOfCell> {
-        self.failure.get()?.run
+        self.failure().as_ref()?.run
     }
 
     /// Adds work that will be done.
@@ -104,19 +106,28 @@ impl RunControl {
         self.is_stopped.store(true, Relaxed);
     }
 
-    /// Stops all runs because one has failed. Only the first error is kept.
+    /// Stops the other runs because this one has failed.
+    ///
+    /// The runs before it in the plan go on, because one of them may fail, too. Its error then
+    /// replaces this one. So the user gets the same error with any number of threads.
     pub fn fail(&self, error: Error) {
-        self.failure.get_or_init(|| Failure { error, run: self.run });
-        self.stop();
+        let mut failure = self.failure();
+        if failure.as_ref().is_none_or(|other| self.precedes(other)) {
+            *failure = Some(Failure { error, run: self.run });
+        }
     }
 
     /// Why the runs were stopped.
     pub fn reason_to_stop(&self) -> Error {
-        self.failure.get().map_or_else(Error::interrupted, |failure| failure.error.clone())
+        self.failure().as_ref().map_or_else(Error::interrupted, |failure| failure.error.clone())
     }
 
     /// Reports the progress, and returns whether the runs must stop.
     pub fn must_stop(&self) -> bool {
+        if self.failure().as_ref().is_some_and(|failure| !self.precedes(failure)) {
+            return true;
+        }
+
         if !self.is_stopped.load(Relaxed)
             && let Some(callback) = &self.callback
             && callback(self.progress()).is_break()
@@ -124,6 +135,18 @@ impl RunControl {
             self.stop();
         }
         self.is_stopped.load(Relaxed)
+    }
+
+    fn failure(&self) -> MutexGuard<'_, Option<Failure>> {
+        self.failure.lock().expect("nothing panics with the lock")
+    }
+
+    /// Whether the plan has this run before the one that has failed.
+    fn precedes(&self, failure: &Failure) -> bool {
+        match (self.run, failure.run) {
+            (Some(own), Some(failed)) => own.position < failed.position,
+            _ => false,
+        }
     }
 }
 
@@ -150,5 +173,25 @@ impl Reported {
         control.counters.events.fetch_add(events - self.events, Relaxed);
         control.counters.done_work.fetch_add(work - self.work, Relaxed);
         *self = Reported { events, work };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_error_is_that_of_the_first_run_in_the_plan_even_if_a_later_run_fails_sooner() {
+        let all = RunControl::default();
+        let [first, second, third] = [0, 1, 2]
+            .map(|run| all.clone().for_run(RunOfCell { cell: 0, run, position: run as usize }));
+
+        second.fail(Error::invalid("second"));
+        assert!(!first.must_stop());
+        assert!(third.must_stop() && all.must_stop());
+
+        first.fail(Error::invalid("first"));
+        third.fail(Error::invalid("third"));
+        assert_eq!(all.reason_to_stop(), Error::invalid("first"));
     }
 }

@@ -2,6 +2,7 @@
 //! in the order of the plan, so the results do not depend on the number of threads.
 
 use std::collections::BTreeMap;
+use std::iter::Enumerate;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -40,8 +41,8 @@ struct SharedState<'a, 's> {
     plan: &'a Plan,
     journal: &'a mut Journal,
     sinks: &'a mut [&'s mut dyn RunSink],
-    /// The units to simulate.
-    units: std::vec::IntoIter<(WorkUnit, SharedScenarios)>,
+    /// The units to simulate, with their positions.
+    units: Enumerate<std::vec::IntoIter<(WorkUnit, SharedScenarios)>>,
     /// How many runs the sinks have received.
     delivered: u32,
     /// Finished runs that the sinks have not received yet.
@@ -79,12 +80,16 @@ impl Runner<'_> {
         // Now only the units hold the scenarios, so the last unit of a group frees them.
         drop(scenarios);
 
-        let mut state = SharedState { units: units.into_iter(), ..self.state(journal, sinks) };
+        let mut state = self.state(journal, sinks);
+        state.units = units.into_iter().enumerate();
         // The runs of an interrupted command come first.
         state.deliver()?;
 
         let state = Mutex::new(state);
         on_threads(self.threads, || self.simulate_units(&state, control));
+        if control.failed_run().is_some() {
+            return Err(control.reason_to_stop());
+        }
         lock(&state).error.take().map_or(Ok(()), Err)
     }
 
@@ -102,7 +107,7 @@ impl Runner<'_> {
         journal: &'a mut Journal,
         sinks: &'a mut [&'s mut dyn RunSink],
     ) -> SharedState<'a, 's> {
-        let units = Vec::new().into_iter();
+        let units = Vec::new().into_iter().enumerate();
         let undelivered = BTreeMap::new();
         SharedState {
             plan: self.plan,
@@ -136,8 +141,13 @@ impl Runner<'_> {
     fn simulate_units(&self, state: &Mutex<SharedState<'_, '_>>, control: &RunControl) {
         let _others_stop = StopOnPanic(control);
         loop {
-            let Some((unit, scenarios)) = lock(state).units.next() else { return };
-            let simulated = self.simulate_unit(unit, &scenarios, control);
+            let Some((position, (unit, scenarios))) = lock(state).units.next() else { return };
+            let simulated = self.simulate_unit(unit, position, &scenarios, control);
+            if simulated.is_err() && control.failed_run().is_some() {
+                // The control stops the later runs, and lets the earlier ones finish.
+                return;
+            }
+
             let mut state = lock(state);
             if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
                 // Keep the first error; later ones follow from it.
@@ -151,6 +161,7 @@ impl Runner<'_> {
     fn simulate_unit(
         &self,
         unit: WorkUnit,
+        position: usize,
         shared: &SharedScenarios,
         control: &RunControl,
     ) -> Result<Vec<RunRecord>, Error> {
@@ -160,7 +171,8 @@ impl Runner<'_> {
         }
         let scenarios = Vec::from_iter(shared.wait());
 
-        let run = RunOfCell { cell: self.plan.cells_in_group(unit.group)[0], run: unit.run };
+        let cell = self.plan.cells_in_group(unit.group)[0];
+        let run = RunOfCell { cell, run: unit.run, position };
         let control = control.with_work(self.work(unit.group)).for_run(run);
         let records =
             run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);
