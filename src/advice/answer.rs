@@ -90,12 +90,6 @@ impl Advice {
             evidence += &format!(" In the real system, {note}.");
         }
 
-        // A single note is already part of the answer.
-        let mut warnings = Vec::from_iter(scenario.notes_on_ignored_settings());
-        if warnings.len() == 1 {
-            warnings.clear();
-        }
-
         Report {
             title: scenario.name.clone(),
             question: "Are the interval and the timeout good?".to_owned(),
@@ -112,7 +106,6 @@ impl Advice {
                 ),
             ],
             footer,
-            warnings,
             remarks: vec![Remark::for_data(self.about_count())],
             missed_goal: !meets_goals || self.is_in_doubt(),
             data: data::data_table(self),

@@ -47,7 +47,14 @@ impl TuneCommand {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        self.question.scenario().replaced.clone()
+        let scenario = self.question.scenario();
+        let mut warnings = scenario.replaced.clone();
+
+        // The answer has room for one such note. Of several, it only names the settings.
+        if scenario.notes_on_ignored_settings().count() > 1 {
+            warnings.extend(scenario.notes_on_ignored_settings());
+        }
+        warnings
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {

@@ -49,6 +49,17 @@ fn tune_cannot_tell_whether_a_goal_is_met_if_it_ignores_a_setting_that_matters()
 }
 
 #[test]
+fn tune_says_of_each_ignored_setting_why_it_is_ignored() {
+    let tune = "tune kubernetes-node --nodes 3 --set nodeStatusUpdateFrequency=60s \
+        --set pod-eviction-timeout=60s";
+    let output = hbsim(&Vec::from_iter(tune.split_whitespace()));
+
+    for setting in ["nodeStatusUpdateFrequency", "pod-eviction-timeout"] {
+        assert!(output.stderr.contains(setting), "{}", output.stderr);
+    }
+}
+
+#[test]
 fn a_failover_of_sentinel_needs_a_majority_of_all_sentinels() {
     const CRASH: &str = "kind='crash',nodes=['n0','m0','m1']";
     for (sentinels, fault, failovers) in [
