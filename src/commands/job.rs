@@ -9,13 +9,13 @@ use hbsim_base::error::Error;
 use hbsim_report::{DataFormat, Report};
 
 use super::check::{CostEstimate, cost_of_cells};
-use super::command_line::command_about;
 use super::compare::CompareCommand;
 use super::run::RunCommand;
 use super::stopwatch::Clock;
 use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::{Goals, TuneCommand};
+use super::why::hint_to_failure;
 use super::{Experiment, Request, Session, Workspace};
 
 /// A request that is valid and ready to be simulated.
@@ -96,25 +96,22 @@ impl Job {
             Command::Topologies(topologies) => topologies.execute(workspace),
             Command::Tune(tune) => tune.execute(workspace),
         };
-        let report = report.map_err(|error| match self.why_command(workspace) {
-            Some(command) => error.with_context(format!("To see what led there:\n{command}")),
-            None => error,
-        })?;
+        let report = report.map_err(|error| self.with_why_command(error, workspace))?;
         Ok(Report { command: command_line, warnings: self.warnings(), ..report })
     }
 
-    /// The command that shows the run in which a protocol has failed.
-    fn why_command(&self, workspace: &Workspace) -> Option<String> {
-        let failed = workspace.control.failed_run()?;
+    /// If a protocol has failed, adds the command that shows that run.
+    fn with_why_command(&self, error: Error, workspace: &Workspace) -> Error {
+        let Some(failed) = workspace.control.failed_run() else { return error };
         let scenario = match &self.command {
             Command::Run(_) | Command::Compare(_) => {
                 self.experiment.request.scenarios()[failed.cell as usize].clone()
             }
             Command::Sweep(sweep) => sweep.input_of(failed.cell),
             // These commands make up scenarios that no command line names.
-            Command::Topologies(_) | Command::Tune(_) => return None,
+            Command::Topologies(_) | Command::Tune(_) => return error,
         };
-        Some(format!("{} --run {}", command_about("why", &scenario), failed.run))
+        error.with_context(hint_to_failure(&scenario, failed.run))
     }
 
     /// Writes the numbers of its report, even if they would not fit into memory.

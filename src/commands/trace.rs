@@ -12,7 +12,7 @@ use hbsim_sim::scenario::{Scenario, select_nodes};
 use hbsim_sim::single_run::{TracedRun, protocol_error, run_traced};
 use hbsim_sim::trace::Trace;
 
-use super::why::check_run;
+use super::why::{check_run, hint_to_failure};
 use super::{ScenarioInput, Session};
 
 /// Each trace begins with this text. So hbsim can tell an earlier trace from a file that it must
@@ -48,7 +48,8 @@ pub(crate) struct WrittenTrace {
 
 pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<WrittenTrace, Error> {
     let TraceRequest { run, max_events, .. } = *request;
-    let scenario = &session.with_protocols(request.scenario.clone()).read()?;
+    let input = session.with_protocols(request.scenario.clone());
+    let scenario = &input.read()?;
     check_run(run, scenario)?;
     let mut window = time_window(request, scenario.duration)?;
     let (selects, nodes) = selector(request.nodes.as_ref(), scenario)?;
@@ -59,7 +60,8 @@ pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<Written
     let event_log = &match run_traced(scenario, run, filter, &control)? {
         TracedRun::Complete(output) => output.event_log,
         TracedRun::Failed(failure) => {
-            error = Some(protocol_error(&failure, scenario, Some(run)));
+            let reason = protocol_error(&failure, scenario, Some(run));
+            error = Some(reason.with_context(hint_to_failure(&input, run)));
             window.until = window.until.min(failure.time);
             window.from = window.from.min(failure.time);
             failure.event_log

@@ -195,6 +195,11 @@ fn opinion_behind_false_positive(outcome: &Outcome) -> Option<(usize, &WrongOpin
         .min_by_key(|(_, one)| one.start)
 }
 
+/// Tells the author of a protocol how to see the run in which it has failed.
+pub(super) fn hint_to_failure(input: &ScenarioInput, run: u32) -> String {
+    format!("To see what led there:\n{} --run {run}", command_about("why", input))
+}
+
 /// Returns an error if there is no run with this number.
 pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), Error> {
     let existing = match scenario.replications {

@@ -181,7 +181,8 @@ impl Workspace {
         let note = format!("{runs} finished runs are saved in {path}: continue with --resume");
         Err(match error.kind() {
             ErrorKind::Interrupted => Error::new(error.kind(), format!("interrupted; {note}")),
-            _ => error.with_context(note),
+            // Runs of two versions of a protocol are never mixed.
+            _ => error.with_context(format!("{note}, or delete it if you change the protocol")),
         })
     }
 

@@ -172,6 +172,7 @@ fn finished_runs_stay_and_only_the_same_version_and_command_continue_them() {
     let line = "run pair.toml --threads 1 --out results --resume";
     let failed = hbsim_in(&folder, line, "second-run count").stderr;
     assert!(failed.contains("in run 1 ") && failed.contains("1 finished run"), "{failed}");
+    assert!(failed.contains("delete it if you change the protocol"), "{failed}");
 
     let other = hbsim_in(&folder, line, "other-version").stderr;
     assert!(other.contains("pair version 1 there, pair version 2 here"), "{other}");
@@ -202,6 +203,14 @@ fn why_notices_packets_that_differ_although_the_results_are_the_same() {
     let output = hbsim_in(&folder("contents"), "why pair.toml", "sends-its-id");
 
     assert!(output.stderr.contains("is not deterministic"), "{}{}", output.stdout, output.stderr);
+}
+
+#[test]
+fn why_says_which_packets_still_wait_for_their_receiver() {
+    let pause = "faults=[{kind='pause',nodes='n0',at='20s',for='10s'}]";
+    let output = hbsim_in(&folder("waits"), &format!("why pair.toml --set {pause}"), "").stdout;
+
+    assert!(output.contains("waits until n0 reads it"), "{output}");
 }
 
 #[test]
@@ -242,10 +251,11 @@ fn a_failure_prints_the_command_that_shows_it() {
     fs::write(folder.join("sweep.toml"), with_sweep).expect("it can be written");
     for (line, time) in [
         ("run pair.toml", "1.000 s"),
+        ("run pair.toml --trace -", "1.000 s"),
         ("sweep pair.toml --sweep interval=500ms", "0.500 s"),
         ("sweep sweep.toml", "2.000 s"),
     ] {
-        let error = hbsim_in(&folder, &format!("{line} --threads 1"), "exits").stderr;
+        let error = hbsim_in(&folder, &format!("{line} --threads 3"), "exits").stderr;
 
         let why = error.lines().find_map(|line| line.strip_prefix("hbsim why")).expect(&error);
         let arguments = ["-c", &format!("\"$0\" why {why}"), env!("CARGO_BIN_EXE_hbsim")];
