@@ -5,8 +5,8 @@
 //!
 //! The queue is a hierarchical timer wheel. It has one *level* for each of the eight bytes of a
 //! time, and on each level one *slot*, an unsorted list of events, for each value of that byte. An
-//! event is stored at the level of the highest byte in which its time differs from `base`, the time
-//! that the wheel has reached. With a `base` of `0x01_00_00` nanoseconds:
+//! event is stored at the level of the highest byte in which its time differs from `base`, a time
+//! that no waiting event precedes. With a `base` of `0x01_00_00` nanoseconds:
 //!
 //! ```text
 //! time of the event    level    slot    the slot covers
@@ -31,23 +31,36 @@ use std::ops::Range;
 use hbsim_base::units::Time;
 
 /// Events, ordered by time.
+///
+/// Invariants:
+///
+/// - No waiting event is due before `base`, and `base` never decreases.
+/// - The open slot covers the times `base..opened_until`. If that range is empty, no slot is open,
+///   and all events are in `slots`.
+/// - An event that is due before `opened_until` is in `opened`. All later events are in `slots`.
+/// - Each waiting event of `opened` either has a key in `order[cursor..]`, which is sorted, or is
+///   one of the last `unordered` events.
 pub(crate) struct Queue<E> {
-    /// The start of the open slot.
+    /// The start of the slot that was last opened or distributed.
     base: u64,
-    /// The end of the open slot, exclusive.
+
+    // The open slot.
+    /// The end of the open slot, exclusive. At most `base` if no slot is open.
     opened_until: u64,
-    /// The events of the open slot, in the order in which they were scheduled.
+    /// The events of the open slot, in the order in which they were scheduled. Delivered events
+    /// stay here until the next slot is opened.
     opened: Vec<QueueEntry<E>>,
-    /// A sort key for each event of `opened`, in delivery order. The high bits are the time since
-    /// `base`, and the low bits the index in `opened`. With 12 index bits, `0x20_003` means that
-    /// `opened[3]` is due at `base + 0x20`. Keys are cheaper to sort than whole events.
+    /// The keys of the events in `opened`, in delivery order; see [`pack_key`]. Keys are cheaper to
+    /// sort than whole events.
     order: Vec<u64>,
     /// The position in `order` of the next event. The keys before it may be overwritten.
     cursor: usize,
     /// How many events at the end of `opened` are not in `order` yet.
     unordered: usize,
-    /// How many low bits of an entry of `order` hold the index.
+    /// How many low bits of a key hold the index.
     index_bits: u32,
+
+    // All other slots.
     /// `LEVELS × SLOTS` slots, lowest level first.
     slots: Vec<QueueSlot>,
     /// One bit for each slot, set if it contains events.
@@ -64,16 +77,33 @@ const INDEX_BITS: u32 = 12;
 
 /// How many events a slot of this level can have to be sorted as a whole. Larger slots are
 /// distributed.
-///
-/// Sorting thousands of events is faster than distributing them. But events that are scheduled into
-/// an open slot must be inserted in order, so slots that cover a long time are opened only with few
-/// events. In the longest ones, the time and the index do not fit into 64 bits.
 const fn max_events_to_sort(level: usize) -> usize {
     match level {
+        // A slot covers at most 17 ms. Sorting thousands of events is faster than distributing
+        // them.
         0..=3 => 1 << INDEX_BITS,
+        // A slot covers 4 s or more, so many new events will be scheduled into it while it is open.
+        // Each must be inserted in order, which is only cheap in a short list.
         4..=6 => 1 << 8,
+        // A time within the slot needs 56 bits, which leaves too few for the index in a key.
         _ => 0,
     }
+}
+
+/// The sort key of the event `opened[index]`, which is due `offset` nanoseconds after `base`.
+///
+/// The offset is in the high bits, and the index in the low bits. So keys sort by time, and
+/// simultaneous events stay in the order in which they were scheduled. With 12 index bits,
+/// `0x20_003` means that `opened[3]` is due at `base + 0x20`.
+#[inline(always)]
+fn pack_key(offset: u64, index: usize, index_bits: u32) -> u64 {
+    offset << index_bits | index as u64
+}
+
+/// The offset and the index from which [`pack_key`] has made a key.
+#[inline(always)]
+fn unpack_key(key: u64, index_bits: u32) -> (u64, usize) {
+    (key.wrapping_shr(index_bits), (key & !u64::MAX.wrapping_shl(index_bits)) as usize)
 }
 
 /// Up to this many new events are always inserted one by one.
@@ -118,10 +148,15 @@ impl<E: Copy> Queue<E> {
         }
     }
 
-    /// Schedules `event` at `time`, which must not be before the last event that was removed.
+    /// Schedules `event` at `time`, which must not be in the past of the queue.
+    ///
+    /// Removing an event moves the queue to the time of that event. A [`Queue::pop_before`] that
+    /// returns `None` can move it, too: if later events are waiting, then as far as the last
+    /// nanosecond before its `limit`.
     #[inline(always)]
     pub(crate) fn push(&mut self, time: Time, event: E) {
         let entry = QueueEntry { time: time.nanos(), event };
+        debug_assert!(entry.time >= self.base, "an event is scheduled in the past");
         if entry.time < self.opened_until {
             self.opened.push(entry);
             self.unordered += 1;
@@ -151,7 +186,7 @@ impl<E: Copy> Queue<E> {
         }
     }
 
-    /// Adds the events of `opened` from this index on, and sorts again.
+    /// Adds the keys of `opened[first..]` to `order`, and sorts again.
     fn append_to_order(&mut self, first: usize) {
         let Queue { base, index_bits, .. } = *self;
         let start = self.order.len();
@@ -160,16 +195,14 @@ impl<E: Copy> Queue<E> {
         let keys = &mut self.order[start..][..new.len()];
 
         for (position, entry) in new.iter().enumerate() {
-            // The index in the low bits keeps simultaneous events in the order in which they were
-            // scheduled.
-            keys[position] = (entry.time - base) << index_bits | (first + position) as u64;
+            keys[position] = pack_key(entry.time - base, first + position, index_bits);
         }
         self.order[self.cursor..].sort_unstable();
     }
 
     /// Inserts the key of `opened[index]` at its place in `order`.
     fn insert_into_order(&mut self, index: usize) {
-        let key = (self.opened[index].time - self.base) << self.index_bits | index as u64;
+        let key = pack_key(self.opened[index].time - self.base, index, self.index_bits);
 
         // A message often arrives before anything else happens. It can then take the place of the
         // event that was delivered last.
@@ -179,11 +212,11 @@ impl<E: Copy> Queue<E> {
             return;
         }
 
-        let (Ok(earlier) | Err(earlier)) =
+        let (Ok(earlier_count) | Err(earlier_count)) =
             self.order[self.cursor..].binary_search_by_key(&key, |other| *other);
-        let position = self.cursor + earlier;
+        let position = self.cursor + earlier_count;
         // Moves the earlier or the later events, whichever are fewer.
-        if self.cursor > 0 && earlier < self.order.len() - position {
+        if self.cursor > 0 && earlier_count < self.order.len() - position {
             self.order.copy_within(self.cursor..position, self.cursor - 1);
             self.order[position - 1] = key;
             self.cursor -= 1;
@@ -192,7 +225,8 @@ impl<E: Copy> Queue<E> {
         }
     }
 
-    /// The open slot is full. Distributes its remaining events over the lower levels.
+    /// The open slot is full. Distributes its remaining events over the lower levels, after which
+    /// no slot is open. `unordered` are the indices of the events that have no key yet.
     #[cold]
     fn close_slot(&mut self, unordered: Range<usize>) {
         self.opened_until = self.base;
@@ -241,18 +275,12 @@ impl<E: Copy> Queue<E> {
         self.next_opened_time() == Some(time)
     }
 
-    /// The event that will probably be removed after so many others. Ignores events scheduled since
-    /// the last one was removed.
+    /// Looks ahead in the open slot: `upcoming(0)` is the next event, `upcoming(1)` the one after
+    /// it. This is only a guess, because it ignores events scheduled since the last removal.
     #[inline(always)]
     pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
-        let index = self.index_in(*self.order.get(self.cursor + after)?);
+        let (_, index) = unpack_key(*self.order.get(self.cursor + after)?, self.index_bits);
         Some(&self.opened[index].event)
-    }
-
-    /// The index in `opened` that a key of `order` has in its low bits.
-    #[inline(always)]
-    fn index_in(&self, key: u64) -> usize {
-        (key & !u64::MAX.wrapping_shl(self.index_bits)) as usize
     }
 
     /// Whether no event is waiting.
@@ -263,15 +291,16 @@ impl<E: Copy> Queue<E> {
 
     #[inline(always)]
     fn next_opened_time(&self) -> Option<Time> {
-        self.order
-            .get(self.cursor)
-            .map(|key| Time::from_nanos(self.base | key.wrapping_shr(self.index_bits)))
+        let (offset, _) = unpack_key(*self.order.get(self.cursor)?, self.index_bits);
+        // This is `base + offset` without a check for overflow. A slot starts at a multiple of its
+        // length, so the two have no bit in common.
+        Some(Time::from_nanos(self.base | offset))
     }
 
     /// Removes the next event of the open slot, which must not be empty.
     #[inline(always)]
     fn take_opened(&mut self) -> QueueEntry<E> {
-        let index = self.index_in(self.order[self.cursor]);
+        let (_, index) = unpack_key(self.order[self.cursor], self.index_bits);
         self.cursor += 1;
         self.opened[index]
     }
@@ -288,7 +317,8 @@ impl<E: Copy> Queue<E> {
     }
 
     /// Opens the earliest slot that contains events, unless it starts at `limit` or later. Returns
-    /// whether it has. `base` must not pass `limit`, because events may still be scheduled there.
+    /// whether a slot was opened. `base` can advance in either case, but stays before `limit`,
+    /// because the caller may still schedule events from there on.
     #[inline(never)]
     fn open_next_slot(&mut self, limit: u64) -> bool {
         // Each pass moves the earliest events to a lower level, and level 0 is never distributed.
