@@ -33,7 +33,7 @@ pub struct RunControl {
     /// The run that this clone controls, if it belongs to a plan.
     run: Option<RunOfCell>,
     callback: Option<ProgressCallback>,
-    /// The work of one run, in any unit.
+    /// The work of one run, in the same unit as the argument of [`RunControl::plan`].
     work: u64,
     pub(crate) no_fast_path: bool,
 }
@@ -155,24 +155,25 @@ const EVENTS_BETWEEN_REPORTS: u64 = 1 << 16;
 
 /// What one run has added to the [`RunControl`] so far.
 #[derive(Default)]
-pub(crate) struct Reported {
+pub(crate) struct ReportedProgress {
     events: u64,
     work: u64,
 }
 
-impl Reported {
+impl ReportedProgress {
     /// Whether a run that has handled so many events should report again.
     #[inline(always)]
     pub(crate) fn is_outdated(&self, events: u64) -> bool {
         events - self.events >= EVENTS_BETWEEN_REPORTS
     }
 
-    /// Adds what is new. `share` is the share of the simulated time that has passed.
+    /// Adds the progress since the last report to `control`. `events` is the total of the run so
+    /// far, and `share` is the share of its simulated time that has passed.
     pub(crate) fn update(&mut self, events: u64, share: f64, control: &RunControl) {
         let work = (share * control.work as f64) as u64;
         control.counters.events.fetch_add(events - self.events, Relaxed);
         control.counters.done_work.fetch_add(work - self.work, Relaxed);
-        *self = Reported { events, work };
+        *self = ReportedProgress { events, work };
     }
 }
 

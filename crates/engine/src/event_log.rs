@@ -302,10 +302,10 @@ pub struct EventFilter {
     pub from: Time,
     /// When it ends.
     pub until: Time,
-    /// The maximum number of events; the first ones are kept. At most half of them are earlier
-    /// events that last.
+    /// The maximum number of events; the first ones are kept. The events in
+    /// [`RecordedEvents::active_before`] count, too, and can take up to half of it.
     pub max_events: usize,
-    /// Selects events of this time.
+    /// Which events are recorded.
     pub selects: EventSelector,
 }
 
@@ -337,8 +337,8 @@ pub struct RecordedEvents {
     pub omitted: u64,
     /// How many events were omitted from `active_before`.
     pub omitted_before: u64,
-    /// A checksum of what all packets said, also those that were not selected. Results can be the
-    /// same although a protocol has behaved differently.
+    /// A checksum of the text of all packets, including those that were not selected. It reveals
+    /// that a protocol has behaved differently in two runs, even if their results are the same.
     pub packet_checksum: u64,
 }
 
@@ -395,7 +395,8 @@ pub struct ProtocolFailure {
 /// Receives all events of a run and keeps those that match the filter.
 pub(crate) struct EventLog {
     filter: EventFilter,
-    /// What lasts at present. It needs no more memory than the run itself.
+    /// The events whose effects still last, such as active faults and opinions. They need no more
+    /// memory than the run itself.
     lasting: LastingEvents,
     has_begun: bool,
     recorded: RecordedEvents,
@@ -453,7 +454,7 @@ impl EventLog {
         }
     }
 
-    /// Writes down what lasts when the recording begins.
+    /// Once `filter.from` is reached, copies the events that still last to `active_before`.
     fn begin_if_due(&mut self, now: Time) {
         if !self.has_begun && now >= self.filter.from {
             self.has_begun = true;
@@ -462,7 +463,7 @@ impl EventLog {
         }
     }
 
-    /// The run ends with a panic. If a protocol has failed, it gets the events that led there.
+    /// The run ends with a panic. If that is a [`ProtocolFailure`], adds the recorded events to it.
     pub(crate) fn add_to_failure(&mut self, panic: &mut dyn Any) {
         if let Some(failure) = panic.downcast_mut::<ProtocolFailure>() {
             failure.event_log = self.finish();

@@ -29,6 +29,7 @@ use super::protocol::{Latency, NodeId};
 pub use burst_loss::BurstLoss;
 pub(crate) use degradation::LinkQuality;
 pub(crate) use delivery::{NetworkState, SendAttempt};
+use packets::loss_of_any;
 pub use packets::{
     HEADER_BYTES, MAX_DATAGRAM_BYTES, SMALLEST_MTU, USUAL_MTU, exceeds_datagram, packet_count,
 };
@@ -99,6 +100,21 @@ pub enum Transport {
         /// The first retransmission timeout.
         rto: Span,
     },
+}
+
+impl Transport {
+    /// The probability that a message does not arrive with its first attempt.
+    ///
+    /// With TCP, later packets reveal a gap, which is then filled after a round trip. So the sender
+    /// only needs its timer if the last packet is lost, or another one twice.
+    #[inline]
+    pub fn message_loss(self, loss: f64, packets: u64) -> f64 {
+        match self {
+            _ if packets == 1 || loss == 0.0 => loss,
+            Transport::Udp => loss_of_any(loss, packets),
+            Transport::Tcp { .. } => loss + (1.0 - loss) * loss_of_any(loss * loss, packets - 1),
+        }
+    }
 }
 
 impl<'a> Network<'a> {

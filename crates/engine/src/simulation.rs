@@ -38,7 +38,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use hbsim_base::units::{Span, Time};
 
-use crate::control::{Reported, RunControl};
+use crate::control::{ReportedProgress, RunControl};
 use crate::event_log::{ActiveFault, Event, MessageStep};
 use crate::monitoring::{
     Check, DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables,
@@ -165,7 +165,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// run was stopped.
     fn run(&mut self, control: &RunControl) -> Option<()> {
         let mut fast_path = FastPath::new(&self.state);
-        let mut reported = Reported::default();
+        let mut reported = ReportedProgress::default();
 
         while let Some((time, event)) = self.next_event() {
             self.state.advance(time);
@@ -625,9 +625,9 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                 // The process can be paused while its input and output are blocked. Both pauses
                 // note the expiry, because either can end last.
                 let is_first_in_pause =
-                    state.faults.paused_processes.delay_first_timer(node_index, position);
+                    state.faults.paused_processes.record_expiry(node_index, position);
                 let is_first_in_block =
-                    state.faults.blocked_processes.delay_first_timer(node_index, position);
+                    state.faults.blocked_processes.record_expiry(node_index, position);
                 is_first_in_pause && is_first_in_block
             }
             MissedTimers::None => false,
@@ -921,7 +921,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             }
             // Pauses and partitions have taken effect above.
             (FaultEffect::Pause(pause), Some((node, _))) => {
-                state.set_paused(node, pause.scope, true)
+                state.record_pause(node, pause.scope, true)
             }
             (FaultEffect::Partition(_) | FaultEffect::Surge { .. }, _) | (_, None) => (),
         }
@@ -995,7 +995,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 }
             }
             (FaultEffect::Pause(pause), Some((node, node_index))) => {
-                state.set_paused(node, pause.scope, false);
+                state.record_pause(node, pause.scope, false);
                 if let Some(paused_node) = paused_node {
                     self.resume(node_index, pause.scope, paused_node);
                 }

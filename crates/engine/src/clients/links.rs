@@ -107,7 +107,9 @@ impl Links {
     /// shares of the attempts that the usual network would have let through.
     pub(super) fn shares(&mut self, history: &History, statuses: &[Status]) -> FailureShares {
         let qualities = statuses.iter().filter_map(|status| match status {
-            Status::Degraded(fault) => Some(history.degradations[fault].degradation.link_quality()),
+            Status::Degraded(fault) => {
+                Some(LinkQuality::of(&history.degradations[fault].degradation))
+            }
             _ => None,
         });
         let Some(quality) = qualities.reduce(LinkQuality::combine) else {

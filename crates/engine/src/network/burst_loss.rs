@@ -38,7 +38,8 @@ impl BurstLoss {
         bad * self.loss_bad + (1.0 - bad) * self.loss_good
     }
 
-    /// The same bursts with the losses of messages instead of packets.
+    /// The same bursts, but `loss_good` and `loss_bad` apply to a whole message of `packets`
+    /// packets.
     pub fn of_messages(self, transport: Transport, packets: u64) -> BurstLoss {
         BurstLoss {
             loss_good: transport.message_loss(self.loss_good, packets),

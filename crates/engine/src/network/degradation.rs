@@ -1,7 +1,6 @@
 //! Links with temporarily higher packet loss or latency.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::sync::Arc;
 
 use hbsim_base::units::Span;
@@ -15,7 +14,8 @@ pub(super) struct Degradations {
     on_named_links: Vec<(FaultId, Arc<Degradation>)>,
     /// Degradations of all links of a node, by fault id and in the order in which they started.
     by_node: BTreeMap<NodeId, Vec<(FaultId, LinkQuality)>>,
-    /// The combined effect of `by_node`, up to the last node that was ever affected.
+    /// For each node, the combined effect of its degradations in `by_node`. The list ends with the
+    /// last node that was ever affected.
     node_links: Vec<LinkQuality>,
 }
 
@@ -33,7 +33,17 @@ impl LinkQuality {
     pub(crate) const UNCHANGED: LinkQuality =
         LinkQuality { delivery_rate: 1.0, latency_factor: 1.0, added_latency: Span::ZERO };
 
-    /// Losses are independent, latency factors multiply.
+    /// The effect of one degradation on each link that it affects.
+    #[inline]
+    pub(crate) fn of(degradation: &Degradation) -> LinkQuality {
+        LinkQuality {
+            delivery_rate: 1.0 - degradation.loss,
+            latency_factor: degradation.latency_factor,
+            added_latency: degradation.added_latency,
+        }
+    }
+
+    /// Both effects together. Losses are independent, and latency factors multiply.
     pub(crate) fn combine(self, other: LinkQuality) -> LinkQuality {
         LinkQuality {
             delivery_rate: self.delivery_rate * other.delivery_rate,
@@ -56,38 +66,6 @@ impl LinkQuality {
     }
 }
 
-impl Degradation {
-    #[inline]
-    pub(crate) fn link_quality(&self) -> LinkQuality {
-        LinkQuality {
-            delivery_rate: 1.0 - self.loss,
-            latency_factor: self.latency_factor,
-            added_latency: self.added_latency,
-        }
-    }
-
-    /// Whether it loses every packet between two nodes, in at least one direction.
-    pub(crate) fn separates(&self, one: NodeId, other: NodeId) -> bool {
-        self.loss == 1.0 && one != other && (self.affects(one, other) || self.affects(other, one))
-    }
-
-    /// Whether the degradation names this link.
-    fn affects(&self, from: NodeId, to: NodeId) -> bool {
-        match &self.links {
-            DegradedLinks::ToAndFrom(nodes) => {
-                contains_node(nodes, from) || contains_node(nodes, to)
-            }
-            DegradedLinks::Between(senders, receivers) => {
-                contains_node(senders, from) && contains_node(receivers, to)
-            }
-        }
-    }
-}
-
-fn contains_node(ranges: &[Range<u32>], node: NodeId) -> bool {
-    ranges.iter().any(|range| range.contains(&node.0))
-}
-
 impl Degradations {
     pub(super) fn is_empty(&self) -> bool {
         self.on_named_links.is_empty() && self.by_node.is_empty()
@@ -102,7 +80,10 @@ impl Degradations {
     ) {
         match (&degradation.links, affected) {
             (DegradedLinks::ToAndFrom(nodes), Some(node)) if nodes.is_empty() => {
-                self.by_node.entry(node).or_default().push((fault_id, degradation.link_quality()));
+                self.by_node
+                    .entry(node)
+                    .or_default()
+                    .push((fault_id, LinkQuality::of(degradation)));
                 self.update_node(node);
             }
             _ => self.on_named_links.push((fault_id, degradation.clone())),
@@ -145,7 +126,7 @@ impl Degradations {
 
         for (_, degradation) in &self.on_named_links {
             if degradation.affects(from, to) {
-                total = total.combine(degradation.link_quality());
+                total = total.combine(LinkQuality::of(degradation));
             }
         }
         total
@@ -154,6 +135,8 @@ impl Degradations {
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
     use super::*;
 
     fn degradation(links: DegradedLinks, loss: f64, latency_factor: f64) -> Arc<Degradation> {

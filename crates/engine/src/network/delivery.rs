@@ -22,7 +22,8 @@ pub(crate) struct NetworkState<'a> {
     default_loss: Bernoulli,
     /// A copy of `network.mtu`, which saves an indirection for each message.
     mtu: u64,
-    /// Times the size of a large message, this bounds its probability of loss on the default link.
+    /// On the default link, a message that exceeds the MTU is lost with a probability of at most
+    /// its size times this.
     most_loss_per_byte: f64,
     latency: RandomSource,
     loss: RandomSource,
@@ -53,7 +54,7 @@ pub(crate) struct SendAttempt {
     pub channel: u8,
     /// How often the message was already sent.
     pub previous_attempts: u8,
-    /// Its size. Zero stands for a single packet.
+    /// The size of the message. Zero stands for a single packet.
     pub bytes: u64,
 }
 
@@ -160,8 +161,8 @@ impl<'a> NetworkState<'a> {
         Delivery::Arrives(latency)
     }
 
-    /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both
-    /// losses, so that the fast path needs no second one.
+    /// Whether the acknowledgement of a packet that has arrived is lost. This uses the same random
+    /// number as the loss of the packet itself, so that the fast path needs no second one.
     pub(crate) fn loses_acknowledgement(
         &self,
         attempt: SendAttempt,
@@ -182,7 +183,8 @@ impl<'a> NetworkState<'a> {
         outward + (1.0 - outward) * loss([to, from])
     }
 
-    /// The link for single packets of this kind and position, if it is stable.
+    /// What the fast path needs to draw the losses and latencies of a link, for messages of one
+    /// packet with this kind and position. `None` if the model of the link is not stable.
     pub(crate) fn stable_link(
         &self,
         ends: [NodeId; 2],

@@ -8,10 +8,11 @@ use crate::protocol::NodeId;
 /// The overrides of a link are the intersection of two of these sets. The cost does not depend on
 /// the number of overrides.
 pub(super) struct LinkOverrides {
-    /// Up to the last node that an override names.
+    /// The list ends with the last node that an override names.
     by_node: Vec<OverrideBits>,
 }
 
+/// Bit `n` is set if override `n` names the node as a sender (`from`) or as a receiver (`to`).
 #[derive(Clone, Copy, Default)]
 struct OverrideBits {
     from: u64,

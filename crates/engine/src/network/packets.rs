@@ -1,10 +1,9 @@
 //! A message that is larger than the MTU travels in several packets, and each can be lost.
 //!
 //! One random number decides about all of them, so a large message costs no more than a small one.
-//! They leave within microseconds. So they have the same latency, and meet the same state of a link
-//! with bursts. Sizes include the headers of IP and UDP.
+//! The packets leave within microseconds, so they have the same latency. On a link with burst loss,
+//! they all find the link good, or all find it bad. Sizes include the headers of IP and UDP.
 
-use super::Transport;
 use crate::protocol::Random;
 
 /// Each packet of a message repeats the header of IP.
@@ -30,8 +29,8 @@ pub fn packet_count(bytes: u64, mtu: u32) -> u64 {
     (bytes - u64::from(IP_HEADER_BYTES)).div_ceil(payload_per_packet.into())
 }
 
-/// An upper limit for a message of several packets. The worst is one byte more than fits into the
-/// first.
+/// An upper limit of `packet_count(bytes, mtu) / bytes` for messages that exceed the MTU. The worst
+/// case is a message that needs a second packet for its last byte.
 pub(super) fn most_packets_per_byte(mtu: u32) -> f64 {
     2.0 / f64::from(mtu - IP_HEADER_BYTES - FRAGMENT_UNIT_BYTES)
 }
@@ -43,7 +42,7 @@ pub fn exceeds_datagram(bytes: u64) -> bool {
 }
 
 /// The probability that at least one of so many packets is lost.
-fn loss_of_any(loss: f64, packets: u64) -> f64 {
+pub(super) fn loss_of_any(loss: f64, packets: u64) -> f64 {
     if packets == 1 { loss } else { -libm::expm1(packets as f64 * libm::log1p(-loss)) }
 }
 
@@ -53,21 +52,6 @@ pub(super) fn loses_any(loss: f64, packets: u64, mut random: Random) -> bool {
     // Most draws are above the simple bound, which saves the logarithm.
     let draw = random.fraction();
     draw < loss * packets as f64 && draw < loss_of_any(loss, packets)
-}
-
-impl Transport {
-    /// The probability that a message does not arrive with its first attempt.
-    ///
-    /// With TCP, later packets reveal a gap, which is then filled after a round trip. So the sender
-    /// only needs its timer if the last packet is lost, or another one twice.
-    #[inline]
-    pub fn message_loss(self, loss: f64, packets: u64) -> f64 {
-        match self {
-            _ if packets == 1 || loss == 0.0 => loss,
-            Transport::Udp => loss_of_any(loss, packets),
-            Transport::Tcp { .. } => loss + (1.0 - loss) * loss_of_any(loss * loss, packets - 1),
-        }
-    }
 }
 
 #[cfg(test)]

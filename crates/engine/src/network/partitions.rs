@@ -16,7 +16,7 @@ pub struct Partitions {
 /// The partitions that block the same channels.
 #[derive(Default)]
 struct Blocks {
-    /// Partitions between groups of nodes.
+    /// The active partitions between groups of nodes.
     active: Vec<ActivePartition>,
     /// The last few partitions of `active` that ended, and when.
     recent: VecDeque<(ActivePartition, Time)>,
@@ -45,7 +45,7 @@ struct NodeIsolation {
     ended: Option<Time>,
 }
 
-/// The node can reach all others.
+/// The side of a node that the partition does not affect, so that it reaches all others.
 const NO_SIDE: u32 = u32::MAX;
 
 /// How many ended partitions are remembered.
@@ -80,12 +80,12 @@ impl Partitions {
         }
     }
 
-    /// Whether a partition of all channels blocks the messages between two nodes.
+    /// Whether a partition of all channels blocks the messages from one node to another.
     pub(crate) fn blocks(&self, from: NodeId, to: NodeId) -> bool {
         self.of_all_channels.blocks(from, to)
     }
 
-    /// Whether any partition blocks their messages on this channel.
+    /// Whether any partition blocks the messages from one node to another on this channel.
     #[inline(always)]
     pub fn blocks_channel(&self, channel: u8, from: NodeId, to: NodeId) -> bool {
         self.blocks(from, to)

@@ -11,8 +11,9 @@ use super::{EntrySet, MissedReply, PayloadId, SuspicionReason, Topology};
 /// Everything that a node can learn and do. It sends messages and sets timers itself, and has three
 /// further parts: [`NodeInfo`], [`Watching`] and [`Deciding`].
 ///
-/// A node has no way to ask whether another node is up, or to look at the network. So a protocol
-/// cannot know more than a real one by mistake.
+/// A node cannot ask whether another node is up, or look at the network. That makes it hard for a
+/// protocol to know more than a real one by mistake. The exceptions are [`Deciding::succession`]
+/// and [`Deciding::acting_leader`], which tell the truth about leaders.
 ///
 /// A handler acts through these methods instead of returning a list of actions. Such a list would
 /// have to be filled and read again for each event. This is a trait so that unit tests can replace
@@ -20,21 +21,34 @@ use super::{EntrySet, MissedReply, PayloadId, SuspicionReason, Topology};
 pub(crate) trait Context<T: Topology + ?Sized>: NodeInfo + Watching + Deciding {
     /// Sends a message.
     fn send(&mut self, to: NodeId, message: T::Message);
-    /// Sends a message with the random numbers of this position in an event. Otherwise the first
-    /// messages of two simultaneous events would be lost together.
-    fn send_as(&mut self, _position: u32, to: NodeId, message: T::Message) {
+    /// Like `send`, but the caller chooses the *position* of the message.
+    ///
+    /// The loss and the latency of a message are drawn from its link, time, kind and position.
+    /// `send` gives position 0 to the first message of each handler, 1 to the second, and so on. So
+    /// if two handlers of a node run at the same time and send to the same receiver, their messages
+    /// can get the same random numbers, and be lost together. `topologies/own` avoids that for the
+    /// user's protocols: it counts all packets that a node sends at one time.
+    fn send_with_position(&mut self, _position: u32, to: NodeId, message: T::Message) {
         self.send(to, message);
     }
 
-    /// Stores a payload for messages that are sent during this call of the topology.
+    /// Stores a payload, and returns the id to put into messages. Send these messages before the
+    /// handler returns or stores another payload. The engine then keeps the payload until the last
+    /// of them has been handled or lost.
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId;
-    /// The payload of the message that is being handled.
+    /// The payload of the message that is being handled. Do not keep its id after the handler has
+    /// returned, because ids are reused.
     fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem];
-    /// Sets a timer that expires once, at `at` by the clock of this node. Returns the true time,
-    /// which differs if the clock drifts.
+
+    /// Sets a timer that expires once, and returns the true time at which it will. A time in the
+    /// past counts as now.
+    ///
+    /// The node measures the wait, `at - now()`, with its own clock. If that clock runs twice as
+    /// fast, a timer for `now() + 10 s` expires after 5 s.
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time;
     /// Sets a timer that expires at `first` and then at every `interval`, until this node crashes.
-    /// `missed` says what happens if it expires while the process is paused.
+    /// The node measures these waits with its own clock, as in `wake_at`. `missed` says what
+    /// happens if the timer expires while the process is paused.
     fn wake_every(&mut self, first: Time, interval: Span, missed: MissedTimers, timer: T::Timer);
 
     /// The bytes that survive a crash of this node. They are empty at the start of a run.
@@ -55,7 +69,7 @@ pub(crate) trait NodeInfo {
     fn me(&self) -> NodeId;
     /// All nodes.
     fn cluster(&self) -> Cluster;
-    /// The present time.
+    /// The true time, which is the same for all nodes, even if their clocks drift.
     fn now(&self) -> Time;
     /// How fast the clock of this node runs; 1 is exact.
     fn clock_rate(&self) -> f64 {
@@ -67,12 +81,13 @@ pub(crate) trait NodeInfo {
         false
     }
 
-    // Random numbers. They depend on the purpose and on what they are for, never on the order of
-    // events.
+    // Random numbers. They never depend on the order of events, nor on the id of the calling node.
+    // So for numbers that differ from those of other nodes, a node passes `me()` as `about`.
 
-    /// Random numbers for `about`, the same until this node restarts.
+    /// Random numbers for `about`. They also depend on how often the calling node has crashed, so
+    /// they stay the same until it restarts.
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random;
-    /// Random numbers for `about` at this time.
+    /// Random numbers for `about` and the time `at`.
     #[inline]
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
         self.random_streams().of(purpose).at(self.cluster().random_stream_id(about), at.nanos())
@@ -96,9 +111,11 @@ pub(crate) trait Watching {
     fn unwatch(&mut self, subject: NodeId);
     /// Reports a heartbeat of `subject` that was sent at `sent`.
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
-    /// Reports that `subject` said at `sent` that it leaves. If it has planned that, it counts as
-    /// dead until it has joined again. Otherwise it is suspected at once, until a later heartbeat
-    /// arrives.
+    /// Reports that `subject` said at `sent` that it leaves.
+    ///
+    /// After a planned leave, the subject counts as dead until it has joined again. A subject can
+    /// also leave unplanned, for example because its application has stalled for longer than
+    /// `Process::stall_limit`. Then it is suspected at once, until a later heartbeat arrives.
     fn subject_left(&mut self, subject: NodeId, sent: Time);
     /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one
     /// after `period`.
@@ -138,13 +155,18 @@ pub(crate) trait Deciding {
     fn trust(&mut self, subject: NodeId);
     /// Declares `subject` dead for the cluster, where `Authority::Protocol` decides.
     fn declare_dead(&mut self, subject: NodeId);
-    /// Withdraws this verdict.
+    /// Withdraws the verdict of `declare_dead`.
     fn declare_alive(&mut self, subject: NodeId);
     /// This node has a new role in the election of a leader, or begins a further term as leader.
     fn set_election_role(&mut self, role: ElectionRole);
-    /// Who has replaced whom as the leader.
+    /// Who has replaced whom as the leader. All nodes share this one record.
+    ///
+    /// A protocol with elections writes it whenever a node takes over, resigns or receives a
+    /// packet. A new leader then reads which former leaders it must declare dead, even if it has
+    /// never missed them itself. No real node knows that, so it may only affect verdicts.
     fn succession(&mut self) -> &mut Succession;
-    /// The newest of the nodes that lead. No real node knows that, so it may only affect verdicts.
+    /// The newest of the nodes that are up and consider themselves the leader. No real node knows
+    /// that either, so it may only affect verdicts.
     fn acting_leader(&self) -> Option<NodeId> {
         None
     }

@@ -49,8 +49,8 @@ pub trait Detector: Clone + Sync {
     /// counter here.
     fn trusted_again(&self, _history: &mut Self::History) {}
 
-    /// Whether the deadline is a fixed time after the one from which the last heartbeat counts.
-    /// Then the engine can skip earlier heartbeats, and keeps only that time.
+    /// Whether the deadline is always a fixed span after [`HeartbeatArrival::counts_from`] of the
+    /// last heartbeat. Then the engine can skip earlier heartbeats, and keeps only that time.
     fn has_fixed_timeout(&self) -> bool {
         false
     }

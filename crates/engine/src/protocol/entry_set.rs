@@ -124,7 +124,7 @@ impl EntrySet {
 pub(crate) struct SetBits<'a> {
     words: &'a [u64],
     next_word: usize,
-    /// What is left of the word before that.
+    /// The bits of the word before `next_word` that have not been returned yet.
     bits: u64,
 }
 

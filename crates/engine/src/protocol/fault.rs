@@ -57,9 +57,9 @@ impl FaultContext {
         }
     }
 
-    /// The id of the occurrence after `others` earlier ones.
-    pub(crate) fn fault_id(&self, others: usize) -> u64 {
-        self.fault_index << 32 | others as u64
+    /// The id of an occurrence of this fault. Occurrences are numbered from 0, across all targets.
+    pub(crate) fn fault_id(&self, number: usize) -> u64 {
+        self.fault_index << 32 | number as u64
     }
 
     /// The random stream id for nodes that are affected together, for the leader, and for the

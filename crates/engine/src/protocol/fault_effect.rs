@@ -168,7 +168,8 @@ impl FaultEffect {
         }
     }
 
-    /// The same effect, now that its node is known. The plan cannot name the side of a leader.
+    /// Completes the effect when the fault starts, and its target `node` is known. Only a partition
+    /// with sides changes: the plan cannot know who will lead, so it leaves that side empty.
     pub(crate) fn with_node(&self, node: Option<NodeId>, members: u32) -> Cow<'_, FaultEffect> {
         match (self, node) {
             (FaultEffect::Partition(partition), Some(node)) if !partition.sides.is_empty() => {
@@ -204,8 +205,8 @@ impl FaultEffect {
 pub struct PauseEffect {
     /// Which part of the process is paused.
     pub scope: PauseScope,
-    /// What the process does first when it resumes, unless the topology decides. Of several pauses,
-    /// the first counts.
+    /// What the process does first when it resumes; `None` leaves that to the topology. If pauses
+    /// overlap, the first one decides.
     #[serde(skip)]
     pub(crate) on_resume: Option<ResumeOrder>,
 }
@@ -252,8 +253,10 @@ pub struct NetworkPartition {
 }
 
 impl NetworkPartition {
-    /// Puts the leader on its side. Where another side names it, a member of no side takes its
-    /// place. So "the leader and n0" is one broken link, also if n0 leads.
+    /// Puts the leader on the empty side, which the plan has reserved for it.
+    ///
+    /// If another side names the same node, the first member that is on no side replaces it there.
+    /// For example, a partition between the leader and n0 separates n0 from n1 if n0 leads.
     fn with_leader(&self, leader: NodeId, members: u32) -> NetworkPartition {
         let only = |NodeId(node): NodeId| node..node + 1;
         let substitute =
@@ -279,7 +282,8 @@ impl NetworkPartition {
         self.sides.iter().position(|side| side.iter().any(|nodes| nodes.contains(&node)))
     }
 
-    /// Whether it blocks the messages between two nodes in at least one direction.
+    /// Whether it blocks the messages between two nodes in at least one direction. `affected` is
+    /// the target of the fault, which a partition without sides isolates.
     pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
         let sides = [one, other].map(|node| self.side_of(node));
         match self.sides.len() {
@@ -303,7 +307,8 @@ impl NetworkPartition {
         }
 
         let mut sides = Vec::from_iter(&self.sides);
-        // Of equal sides, the one with the last node counts. That is a monitor, if there is one.
+        // Among sides of equal size, the one with the highest node number counts as the largest.
+        // Monitors are numbered after the members, so this prefers the side of a monitor.
         let largest = (0..sides.len()).max_by_key(|&side| {
             let size: usize = sides[side].iter().map(ExactSizeIterator::len).sum();
             let end = sides[side].iter().map(|range| range.end).max();
@@ -349,7 +354,8 @@ pub struct Degradation {
 }
 
 impl Degradation {
-    /// The nodes of which it affects all links, also those to clients.
+    /// The nodes whose links are all degraded, including their links to clients. `affected` is the
+    /// target of the fault, if that is a node.
     pub(crate) fn nodes(&self, affected: Option<NodeId>) -> Vec<NodeId> {
         match &self.links {
             DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => Vec::from_iter(affected),
@@ -359,6 +365,27 @@ impl Degradation {
             DegradedLinks::Between(..) => Vec::new(),
         }
     }
+
+    /// Whether it loses every packet between two nodes, in at least one direction.
+    pub(crate) fn separates(&self, one: NodeId, other: NodeId) -> bool {
+        self.loss == 1.0 && one != other && (self.affects(one, other) || self.affects(other, one))
+    }
+
+    /// Whether `links` names the link from one node to the other.
+    pub(crate) fn affects(&self, from: NodeId, to: NodeId) -> bool {
+        match &self.links {
+            DegradedLinks::ToAndFrom(nodes) => {
+                contains_node(nodes, from) || contains_node(nodes, to)
+            }
+            DegradedLinks::Between(senders, receivers) => {
+                contains_node(senders, from) && contains_node(receivers, to)
+            }
+        }
+    }
+}
+
+fn contains_node(ranges: &[Range<u32>], node: NodeId) -> bool {
+    ranges.iter().any(|range| range.contains(&node.0))
 }
 
 /// A selection of links.

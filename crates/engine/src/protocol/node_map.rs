@@ -5,15 +5,18 @@ use rustc_hash::FxHashMap;
 use super::cluster::NodeId;
 use super::prefetch::prefetch;
 
-/// A hash map becomes a table when it has this many entries, and they fill this part of the table.
+/// A hash map only becomes a table when it has at least this many entries.
 const MIN_ENTRIES: usize = 32;
+/// The table must also need no more than this many slots for each entry.
 const SLOTS_PER_ENTRY: usize = 8;
 
-/// A hash map while few nodes have a value, and then a table. With thousands of nodes, the cache
-/// misses of a tree would be half of the cost of a wrong opinion, or of an update in SWIM. A table
-/// from the start would need gigabytes.
+/// A hash map while few nodes have a value, and then a table with a slot for each node.
 ///
-/// The order of the hashes is never seen.
+/// With thousands of nodes, the cache misses of a tree would be half of the cost of a wrong
+/// opinion, or of an update in SWIM. If all maps were tables from the start, they would need
+/// gigabytes.
+///
+/// Iteration is always in the order of the nodes, so the hash function cannot affect results.
 #[derive(Clone, Debug)]
 pub(crate) enum NodeMap<V> {
     Sparse { map: FxHashMap<NodeId, V>, highest: NodeId },

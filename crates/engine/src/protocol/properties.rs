@@ -61,8 +61,8 @@ pub struct Heartbeats {
 /// How a node behaves when it is slow, pauses or leaves.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Process {
-    /// The kind of messages that need the application, and not only the heartbeat thread. If the
-    /// application is paused, they wait.
+    /// The kind of messages that need the application, and not only the heartbeat thread, as an
+    /// index in `Traffic::message_kinds`. If the application is paused, they wait.
     pub application_message: Option<usize>,
     /// Whether the application of a member also handles its messages and timers, so that a stall is
     /// a pause.
@@ -78,8 +78,8 @@ pub struct Process {
     pub leave_takes: Option<Span>,
     /// Set if a monitor loses its role in a long fault.
     pub monitor_lease: Option<MonitorLease>,
-    /// The mean time that a member needs to learn where a new monitor is; `None` if that keeps its
-    /// address.
+    /// The mean time that a member needs to learn where a new monitor is; `None` if the new monitor
+    /// has the address of the old one.
     pub discovery_takes: Option<Span>,
     /// How fast each node handles messages; `None` if that takes no time.
     pub capacity: Option<Capacity>,
@@ -88,10 +88,10 @@ pub struct Process {
 /// How a monitor loses its role.
 #[derive(Clone, Copy, Debug)]
 pub struct MonitorLease {
-    /// Another machine takes over if it is down, paused or isolated for longer.
+    /// Another machine takes over if the monitor is down, paused or isolated for longer than this.
     pub replaced_after: Option<Span>,
-    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to
-    /// notice that.
+    /// The monitor exits if it is isolated for longer than this, and starts again afterwards. It
+    /// must be running to notice the isolation.
     pub(crate) exits_after: Option<Span>,
 }
 
@@ -157,8 +157,8 @@ impl Properties {
         }
     }
 
-    /// Whether the opinions of all nodes count that can have one. Otherwise only those of the
-    /// present observers count.
+    /// Whether the results count the opinion of every node that can have one, because news is
+    /// passed on. Otherwise they only count the nodes that watch the subject at the time.
     fn counts_all_opinions(&self) -> bool {
         self.heartbeats.are_relayed || self.relays_opinions
     }
@@ -182,8 +182,8 @@ impl Properties {
         Some([observers, cluster.range(NodeRole::Global)])
     }
 
-    /// The members of which the opinions of `observer` count, including `observer` itself. Empty if
-    /// only those of the present observers count.
+    /// The subjects about which the opinion of `observer` counts in the results. The range can
+    /// include `observer` itself. It is empty if only the nodes that watch at the time count.
     pub(crate) fn counted_subjects(&self, cluster: Cluster, observer: NodeId) -> Range<u32> {
         if !self.counts_all_opinions() {
             return 0..0;

@@ -1,8 +1,11 @@
 //! Random numbers that depend only on the seed, the run, the purpose, the entity and an index.
 //!
-//! They do not depend on the order of events. For example, the crash times of node 7 are the same
-//! for every topology and detector. So two scenarios that differ in one setting differ only by the
-//! effects of that setting.
+//! The *entity* is what the numbers are drawn for, such as a node or a link. The *index* tells its
+//! draws apart, and is often a time. [`RandomPurpose`] lists both for each purpose.
+//!
+//! The numbers do not depend on the order of events. For example, the crash times of node 7 are the
+//! same for every topology and detector. So two scenarios that differ in one setting differ only by
+//! the effects of that setting.
 //!
 //! One generator for the whole run would be simpler. But then one more message would shift all
 //! later numbers, and a comparison would need many more runs to tell an effect from chance.

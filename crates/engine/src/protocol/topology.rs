@@ -184,13 +184,13 @@ pub(crate) trait Shortcuts: Topology {
         None
     }
 
-    /// Rounds of this timer were counted. Returns the timer for the next round, which is `due`
-    /// then.
+    /// The fast path has counted rounds of this timer instead of simulating them. Returns the timer
+    /// for the next round, which is due at `due`.
     fn postpone(&self, _node: &mut Self::Node, timer: Self::Timer, _due: Time) -> Self::Timer {
         timer
     }
 
-    /// Rounds were counted. Called for the sender, and with a
+    /// The fast path has counted these rounds. Called for the sender, and with a
     /// [`protocol_timeout`](Exchange::protocol_timeout) also for the receivers.
     fn on_rounds_counted(
         &self,

@@ -14,7 +14,7 @@ pub(super) struct Absence {
     faults: u32,
     /// When its process ends.
     pub(super) stops_at: Time,
-    /// False if it has never been a member.
+    /// True if the node leaves, and false if it is away because it has not joined yet.
     pub(super) has_left: bool,
 }
 

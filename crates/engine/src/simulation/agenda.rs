@@ -20,8 +20,9 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     /// When the next fault or timer in the ring is due. Events from the queue never change that.
     pub(super) next_planned: Time,
     pub(super) queue: Queue<EventOf<T>>,
-    /// Events that are due now and have left the queue, with and without a rank.
+    /// Events that are due now and have left the queue, sorted by their [`Rank`].
     ranked: VecDeque<(Rank, EventOf<T>)>,
+    /// Those that have no rank, in the order in which they were scheduled.
     unranked: VecDeque<EventOf<T>>,
     /// Whether `ranked` or `unranked` has an event. The loop asks that before each event.
     pub(super) has_simultaneous: bool,
@@ -39,7 +40,7 @@ pub(super) enum NextEvent<'a, T: FullTopology> {
 /// Orders the checks and timers that are due at the same time; a lower rank comes first.
 ///
 /// The order in which they were scheduled would not do, because it depends on earlier checks and on
-/// the fast path. Events without a rank follow in that order.
+/// the fast path. Events without a rank come last, and do keep the order of scheduling.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
     PeriodicTimer(u32),
@@ -145,6 +146,8 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
 }
 
 impl Rank {
+    /// Checks always have a rank. Timers only have one if the topology has exchanges, because the
+    /// fast path may then schedule them in another order.
     pub(super) fn of<T: FullTopology>(
         event: &EventOf<T>,
         node_order: &NodeOrder,

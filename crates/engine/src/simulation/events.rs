@@ -40,7 +40,8 @@ pub(super) enum ScheduledEvent<M, T> {
     StallLimit(NodeIndex),
     /// A node leaves or starts.
     Membership(NodeId, MembershipStep),
-    /// A node may have served the requests before a waiting message or timer.
+    /// A busy node may now have served the requests of clients behind which a message or a timer
+    /// waits.
     BacklogServed(NodeIndex),
 }
 
@@ -112,6 +113,7 @@ pub(super) enum MembershipStep {
     Ready,
     /// The initial delay of this detector is over.
     FirstCheck(DetectorId),
-    /// The startup probes of the start at this time have failed.
+    /// The application has not started within `RestartPolicy::start_within`. The time says when
+    /// that start began.
     TooSlow(Time),
 }

@@ -22,9 +22,9 @@ pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
     node_index: NodeIndex,
     /// The node whose message is being handled, or else this node.
     pub(super) sender: NodeId,
-    /// Most calls are about the sender, so this saves looking up its position.
+    /// The index of `sender`. Most calls are about the sender, so this saves looking it up.
     pub(super) sender_index: NodeIndex,
-    /// The channel on which this message arrived.
+    /// The channel on which the message arrived, or else 0.
     pub(super) channel: u8,
     /// How many messages the node has sent while handling this event.
     sent_messages: u32,
@@ -78,7 +78,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
         );
     }
 
-    /// The true time at which the clock of this node will show `at`.
+    /// The true time at which this node has waited for `at - now` by its own clock.
     fn real_time_at(&self, at: Time) -> Time {
         let now = self.state.now;
         // Always later than now, so that a node that wakes too early and sets the timer again makes
@@ -132,7 +132,8 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
             sending::send_plain(self.state, InFlight { sent, from, to, message }, position);
         } else if self.sender_index == from && self.state.node_states[from].has(NodeFlag::IoBlocked)
         {
-            // A blocked process handles no message. If it seems to, its host answers.
+            // The output of the process is blocked. That does not apply to an answer to another
+            // node: a blocked process handles no message, so the answer comes from its host.
             sending::hold_back(self.state, InFlight { sent, from, to, message });
         } else {
             sending::send_with_extras(
@@ -144,7 +145,7 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
-    fn send_as(&mut self, position: u32, to: NodeId, message: T::Message) {
+    fn send_with_position(&mut self, position: u32, to: NodeId, message: T::Message) {
         self.sent_messages = position;
         self.send(to, message);
     }

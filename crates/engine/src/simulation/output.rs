@@ -25,7 +25,7 @@ pub struct EngineOutput {
     pub counted_messages: u64,
     /// What happened to each node, if the run has kept that.
     pub history: Option<History>,
-    /// The recorded events.
+    /// The recorded events; empty if the run had no event filter.
     pub event_log: RecordedEvents,
     /// A hash of all results except the recorded events.
     pub digest: Digest,

@@ -8,9 +8,10 @@ use rustc_hash::FxHashMap;
 use crate::node_order::NodeIndex;
 use crate::protocol::{FaultId, PauseEffect, ResumeOrder};
 
-/// All paused processes. `E` is an event.
+/// The nodes that have a pause of one scope, such as the whole process. `E` is an event.
 pub(super) struct PausedNodes<E> {
-    /// Nothing iterates over it. A tree for each topology would take much longer to compile.
+    /// Nothing iterates over this map, so its order cannot affect results. A `BTreeMap` for each
+    /// topology would take much longer to compile.
     by_node: FxHashMap<NodeIndex, PausedNode<E>>,
 }
 
@@ -18,14 +19,14 @@ pub(super) struct PausedNodes<E> {
 pub(super) struct PausedNode<E> {
     /// When the pause started.
     pub(super) since: Time,
-    /// What it does first when it resumes.
+    /// What it does first when it resumes; `None` leaves that to the topology.
     pub(super) resume_order: Option<ResumeOrder>,
     /// The pause faults that are active at the node.
     active_faults: Vec<FaultId>,
     /// The events that wait, each with the time at which it was due.
     pub(super) delayed_events: Vec<(Time, E)>,
-    /// Periodic timers that have expired during the pause, where only the first expiry counts.
-    delayed_timers: BTreeSet<TimerPosition>,
+    /// The periodic timers with `MissedTimers::One` that have expired during the pause.
+    expired_timers: BTreeSet<TimerPosition>,
 }
 
 /// Identifies a periodic timer, by its position in the ring or its number outside.
@@ -64,7 +65,7 @@ impl<E> PausedNodes<E> {
             resume_order: pause.on_resume,
             active_faults: Vec::new(),
             delayed_events: Vec::new(),
-            delayed_timers: BTreeSet::new(),
+            expired_timers: BTreeSet::new(),
         };
         self.by_node.entry(node_index).or_insert_with(new_pause).active_faults.push(fault_id);
     }
@@ -84,12 +85,12 @@ impl<E> PausedNodes<E> {
         if resumes { self.by_node.remove(&node_index) } else { None }
     }
 
-    /// Another pause of a node has ended during this one. What waited for it is older, and now
-    /// waits here.
+    /// A pause of another scope, `earlier`, has ended. If the node is still paused here, the events
+    /// that waited in `earlier` move to the front of those that wait here.
     pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
         if let Some(paused_node) = self.by_node.get_mut(&node_index) {
             paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));
-            paused_node.delayed_timers.append(&mut earlier.delayed_timers);
+            paused_node.expired_timers.append(&mut earlier.expired_timers);
         }
     }
 
@@ -106,15 +107,12 @@ impl<E> PausedNodes<E> {
         }
     }
 
-    /// Notes that a periodic timer expires. Returns false if it has already done so in this pause.
-    pub(super) fn delay_first_timer(
-        &mut self,
-        node_index: NodeIndex,
-        timer: TimerPosition,
-    ) -> bool {
+    /// Records that a periodic timer expires. Returns false if it has already expired in this
+    /// pause, and true otherwise, also if the node is not paused.
+    pub(super) fn record_expiry(&mut self, node_index: NodeIndex, timer: TimerPosition) -> bool {
         self.by_node
             .get_mut(&node_index)
-            .is_none_or(|paused_node| paused_node.delayed_timers.insert(timer))
+            .is_none_or(|paused_node| paused_node.expired_timers.insert(timer))
     }
 }
 
@@ -169,7 +167,7 @@ mod tests {
             TimerPosition::Ring(4),
         ];
         assert_eq!(
-            is_first.map(|timer| paused_nodes.delay_first_timer(N0, timer)),
+            is_first.map(|timer| paused_nodes.record_expiry(N0, timer)),
             [true, true, false, true]
         );
     }

@@ -96,7 +96,8 @@ pub(super) fn depart<T: FullTopology>(
     in_flight: InFlight<T::Message>,
 ) {
     if !state.delay_io(in_flight.from, ScheduledEvent::Departure(in_flight)) {
-        // Messages that leave together need different random numbers.
+        // All messages that were held back leave at the same time, but need different random
+        // numbers. So the time at which each was held back serves as its position.
         let position = in_flight.sent.0.nanos() as u32;
         let sent = PackedTime(state.now);
         send_with_extras(state, tcp, InFlight { sent, ..in_flight }, position);
@@ -114,7 +115,7 @@ fn schedule_arrival<T: FullTopology>(
 ) {
     let arrival = state.now + delay;
     // The fast path must know which messages are still on their way.
-    state.note_in_flight(in_flight.from, in_flight.to, arrival);
+    state.record_in_flight(in_flight.from, in_flight.to, arrival);
     if arrival <= state.setup.end {
         state.agenda.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
     } else {

@@ -35,7 +35,7 @@ pub struct RunSetup<'a> {
     pub end: Time,
     /// What to keep besides the counts.
     pub details: RunDetails,
-    /// The events to record, if any. Then there is only one detector.
+    /// The events to record, if any. A run that records events has only one detector.
     pub event_filter: Option<EventFilter>,
     /// Whether to keep the history of the nodes.
     pub keeps_history: bool,
@@ -106,9 +106,10 @@ pub struct RestartPolicy {
     /// Whether a new process that fails its checks is killed, too. A fenced machine must be back
     /// first.
     pub(crate) repeats: bool,
-    /// If set, no verdict restarts a starting node. Instead it is restarted if it takes longer.
+    /// If set, no verdict restarts a node while its application starts. Instead, the node is
+    /// restarted if its start takes longer than this.
     pub start_within: Option<Span>,
-    /// The crash that it has in the meantime.
+    /// The crash that keeps the node down between the kill and the new start.
     pub(crate) crash: FaultEffect,
 }
 

@@ -67,7 +67,7 @@ pub(super) struct ActiveFaults<'a, T: FullTopology> {
     pub(super) blocked_processes: PausedNodes<EventOf<T>>,
     /// The faults by which nodes hang.
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
-    /// When the last start of an application ends.
+    /// When the application of a node is ready, or was, after its most recent start.
     pub(super) ready_times: BTreeMap<NodeId, Time>,
     pub(super) absences: Absences,
 }
@@ -111,16 +111,19 @@ pub(super) struct Counters {
 
 /// What only saves time. The results would be the same without it.
 pub(super) struct Optimizations {
-    /// By node, for the fast path. `None` if all messages go through the event queue.
+    /// Until when each node has messages in flight, by [`NodeIndex`]. Only the fast path needs
+    /// that, so this is `None` in a run without it.
     pub(super) in_flight: Option<Box<[InFlightUntil]>>,
     /// Whether there is no partition, no blocked process, no event log and no load, so that a
     /// message needs no further checks.
     pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
-    /// Whether the detectors need more memory than the processor caches.
+    /// Whether the state of a pair is loaded before its event. That pays if the detectors need more
+    /// memory than the processor caches.
     pub(super) prefetches_pairs: bool,
-    /// Whether nodes receive messages in random order, and need more memory than that, too.
+    /// Whether a node is loaded before its message. That pays if nodes receive messages in random
+    /// order, and do not all fit into the cache.
     pub(super) prefetches_nodes: bool,
 }
 
@@ -151,7 +154,7 @@ const CACHE_BYTES: usize = 1 << 20;
 /// A node of gossip or SWIM needs about a kilobyte, and the cache of one core has about a megabyte.
 const NODES_IN_CACHE: u32 = 1000;
 
-/// Lets detectors schedule their next check.
+/// Lets detectors schedule their next check. A time of `None` means that they need none.
 pub(super) struct Scheduler<'s, T: FullTopology> {
     queue: &'s mut Queue<EventOf<T>>,
     end: Time,
@@ -197,9 +200,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     ) -> Self {
         let cluster = setup.cluster;
 
-        // The fast path skips single messages, so it cannot serve a log of them. And it must know
-        // in advance when nodes change.
         let allows_fast_path = properties.speed.has_exchanges && setup.network.is_stable();
+        // The fast path skips single messages, so an event log would miss them. It must also know
+        // in advance when nodes change.
         let uses_fast_path = uses_fast_path
             && allows_fast_path
             && setup.event_filter.is_none()
@@ -254,7 +257,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         };
 
         if allows_fast_path {
-            // Timers in the ring cannot be postponed, so it stays empty.
+            // The fast path postpones timers, which is not possible in the ring. Starting the ring
+            // before any node has set a timer keeps it empty.
             state.agenda.periodic_timers.start();
         }
         state
@@ -277,8 +281,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
     }
 
-    /// How many pairs count in the results that consist of `node` and another node that is up. Zero
-    /// if only current observers count.
+    /// In how many pairs `node` is the observer or the subject, while the other node is up. Only
+    /// pairs whose opinions count in the results are included. Zero if the results only count the
+    /// current observers; see [`Properties::counted_observers`].
     pub(super) fn counted_pairs_of(&self, node: NodeId) -> u64 {
         let properties = &self.properties;
         let cluster = self.setup.cluster;
@@ -382,7 +387,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         scheduler.check_deadline(detector_id, indices, next);
     }
 
-    /// Tells each detector some news of a pair, and schedules the check that it asks for.
+    /// Calls `tell` with each detector, the pair and the present time. If `tell` returns a time,
+    /// the deadline of the pair is checked then.
     #[inline(always)]
     pub(super) fn tell_detectors(
         &mut self,
@@ -417,9 +423,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         scheduler.check_table(detector_id, observer, next);
     }
 
-    /// Remembers that the event queue contains a message until `time`.
+    /// Tells the fast path that a message between these nodes is in flight until `time`.
     #[inline(always)]
-    pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
+    pub(super) fn record_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
         if let Some(in_flight) = &mut self.optimizations.in_flight {
             let sent = &mut in_flight[from.as_usize()].sent;
             *sent = time.max(*sent);
@@ -469,13 +475,15 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.properties.heartbeats.bytes + self.topology.extra_bytes(message)
     }
 
-    /// The size that decides whether a message arrives.
+    /// The size that decides whether a message arrives. It is zero, which stands for one packet, if
+    /// the message has a TCP connection of its own.
     #[inline(always)]
     pub(super) fn bytes_on_link(&self, message: &T::Message) -> u64 {
         if T::has_own_connection(message) { 0 } else { self.bytes_of(message) }
     }
 
-    /// Counts so many messages of one size, if they are sent to another region.
+    /// Counts `count` messages of `bytes` each, if their sender and receiver are in different
+    /// regions.
     #[inline]
     pub(super) fn count_between_regions(&mut self, ends: [NodeIndex; 2], count: u64, bytes: u64) {
         if !self.setup.network.regions.is_empty()
@@ -487,8 +495,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
     }
 
-    /// A node sends or receives this many messages at each of these times. Together, those of one
-    /// time have `extra_bytes` beyond the usual size.
+    /// Counts that a node sends or receives `messages` messages at each of the `times`.
+    /// `extra_bytes` is how much the messages of one time together exceed the usual size.
     #[inline(always)]
     pub(super) fn count_load(
         &mut self,
@@ -524,7 +532,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         let number = T::number_of(&in_flight.message);
         let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel, number };
 
-        // When a refusal has come back, another message may have taken the place of the payload.
+        // When a refusal comes back, the id of the payload may already belong to another one.
         let packet = match T::payload_of(&in_flight.message) {
             Some(id) if step != MessageStep::ConnectionRefused => T::text_of(self.payloads.get(id)),
             _ => None,
@@ -599,7 +607,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         let attempt =
             SendAttempt { ends: [from, to], link, channel: 0, previous_attempts: 0, bytes: 0 };
         if let Delivery::Arrives(delay) = self.network.attempt(attempt, message_key) {
-            self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);
+            self.record_in_flight(in_flight.to, in_flight.from, self.now + delay);
             self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
         }
     }
@@ -666,8 +674,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         Some(paused_node)
     }
 
-    /// A pause begins or ends. If it stops the heartbeats, it can be the cause of a false positive.
-    pub(super) fn set_paused(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
+    /// Tells the scorers that a pause begins or ends, so that they can name it as the cause of a
+    /// false positive. A pause of the application only counts if heartbeats need the application.
+    pub(super) fn record_pause(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
         if scope == PauseScope::Application && !self.properties.process.needs_application() {
             return;
         }
@@ -686,7 +695,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
     }
 
-    /// Records for the clients that a fault begins or ends. They notice no slow nodes or clocks.
+    /// Records that a fault begins or ends in the history, from which the results of clients are
+    /// calculated. Slow processing and clock drift do not affect clients, and are left out.
     pub(super) fn add_to_history(
         &mut self,
         id: FaultId,
@@ -760,7 +770,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         hangs.len() == 1
     }
 
-    /// A hang begins or ends. It stops the protocol of a member if the application runs that.
+    /// A hang begins or ends. If the application of a member also runs its protocol, the hang
+    /// *freezes* the member: its whole protocol stops. This tells the leaders and the scorers.
     pub(super) fn set_frozen(&mut self, node: NodeId, is_frozen: bool) {
         if !self.properties.process.application_sends || !self.setup.cluster.is_member(node) {
             return;
@@ -773,7 +784,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
     }
 
-    /// The clock of a node changes its rate. Timers that are already set do not move.
+    /// A fault begins to change the rate of a clock by `ppm`, or ends if that is `None`. Timers
+    /// that are already set do not move.
     pub(super) fn set_drift(&mut self, node_index: NodeIndex, fault_id: FaultId, ppm: Option<f64>) {
         let drifts = self.faults.clocks.set_drift(node_index, fault_id, ppm);
         self.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);

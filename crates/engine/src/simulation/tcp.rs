@@ -277,8 +277,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     /// Schedules an event that can lead to messages in both directions.
     fn continue_at(&mut self, time: Time, id: ConnectionId, event: TcpEvent) {
         let [client, server] = self.indices_of(id, Direction::ToServer);
-        self.state.note_in_flight(client, server, time);
-        self.state.note_in_flight(server, client, time);
+        self.state.record_in_flight(client, server, time);
+        self.state.record_in_flight(server, client, time);
         self.state.schedule(time, ScheduledEvent::Tcp(id, event));
     }
 

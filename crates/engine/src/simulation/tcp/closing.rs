@@ -64,7 +64,7 @@ impl ConnectionClose {
                     DisconnectPolicy::Probe => latency + reconnect_delay(state, observer, subject),
                     DisconnectPolicy::Ignore | DisconnectPolicy::Suspect => latency,
                 };
-                state.note_in_flight(subject, observer, state.now + delay);
+                state.record_in_flight(subject, observer, state.now + delay);
                 state.schedule(state.now + delay, ScheduledEvent::ConnectionClosed(self));
             }
             Delivery::Lost => self.retry(state, rto),
@@ -98,7 +98,7 @@ impl ConnectionClose {
     ) {
         let timeout = retransmission_timeout(rto, self.previous_attempts);
         let retry_at = kernel_timer(state, self.pair.subject, timeout);
-        state.note_in_flight(self.pair.subject, self.pair.observer, retry_at);
+        state.record_in_flight(self.pair.subject, self.pair.observer, retry_at);
 
         self.previous_attempts = self.previous_attempts.saturating_add(1);
         state.schedule(retry_at, ScheduledEvent::CloseConnection(self));

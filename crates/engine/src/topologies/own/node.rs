@@ -184,7 +184,11 @@ impl<N: Node> Host<'_, N> {
 
         let payload_id = self.context.store_payload(packet);
         let number = self.state.sent_packets;
-        self.context.send_as(self.state.sent_now, to, Packet { payload_id, bytes, number });
+        self.context.send_with_position(
+            self.state.sent_now,
+            to,
+            Packet { payload_id, bytes, number },
+        );
         self.state.sent_now += 1;
         self.state.sent_packets = number.wrapping_add(1);
     }
