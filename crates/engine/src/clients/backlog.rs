@@ -35,7 +35,7 @@ use crate::outcome::history::{History, Status, StatusChange};
 use crate::outcome::load::{Backlogs, Work};
 use crate::protocol::NodeId;
 pub use collapse::Collapse;
-use collapse::CollapseWatch;
+use collapse::CollapseTracker;
 use server::{Attempts, Batch, Limits, Server};
 
 /// The timeout of clients has this many whole steps. Times are then right to 2.5 % of it.
@@ -44,7 +44,7 @@ const STEPS_PER_TIMEOUT: u64 = 20;
 const SHORTEST_STEP: Span = Span::from_millis(5);
 
 /// The members as their clients see them.
-struct Servers {
+pub(super) struct Servers {
     all: Vec<Server>,
     /// The indices of the nodes that a step must visit, in ascending order. All other nodes are in
     /// service and serve each request at once.
@@ -78,7 +78,7 @@ struct Servers {
     /// Whether every request is served at once, so that no steps are needed.
     keeps_up: bool,
     tally: Tally,
-    collapse: CollapseWatch,
+    collapse: CollapseTracker,
 }
 
 /// A verdict, or its withdrawal, of which clients learn at `time`.
@@ -106,14 +106,6 @@ pub(super) fn add(clients: &Clients, history: &History, links: Links, tally: &mu
     tally.outcome.keep_within_requests();
 }
 
-impl Clients {
-    /// The backlogs at the beginning of a run.
-    pub fn empty_backlogs(&self, links: Links) -> Box<dyn Backlogs> {
-        // The engine only asks for waiting times, so the tally measures nothing.
-        Box::new(Servers::new(self, links, Tally::new(0.0, &[], Time::ZERO..Time::ZERO)))
-    }
-}
-
 impl Backlogs for Servers {
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work {
         self.advance(history, now);
@@ -124,7 +116,7 @@ impl Backlogs for Servers {
 }
 
 impl Servers {
-    fn new(clients: &Clients, links: Links, tally: Tally) -> Servers {
+    pub(super) fn new(clients: &Clients, links: Links, tally: Tally) -> Servers {
         let steps_per_timeout =
             (clients.timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
         // The requests of a step arrive in its middle on average, so they wait half a step more.
@@ -159,7 +151,7 @@ impl Servers {
             pending_verdicts: VecDeque::new(),
             in_service: 0,
             keeps_up: true,
-            collapse: CollapseWatch::new(tally.measured()),
+            collapse: CollapseTracker::new(tally.measured()),
             tally,
         };
         servers.distribute_requests();
@@ -287,7 +279,7 @@ impl Servers {
             self.keeps_up &= server.keeps_up(self.limits);
             strained += usize::from(server.is_strained(self.limits));
         }
-        self.collapse.note_strain(strained, self.all.len(), self.now);
+        self.collapse.end_if_recovered(strained, self.all.len(), self.now);
     }
 
     /// Requests arrive and are served for some seconds, in which nothing else changes.

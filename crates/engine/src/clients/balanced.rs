@@ -12,14 +12,13 @@ use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 
-use super::config::Breaker;
 use super::links::{FailureShares, ROUNDING_ERROR};
 use super::outcome::Tally;
 use super::periods::Periods;
 use super::timeline::{
     Disruptions, Episode, FOREVER, NodeTimeline, Symptom, episodes, failing_attempts,
 };
-use super::{Clients, FailureCause};
+use super::{Breaker, Clients, FailureCause};
 
 /// Adds the results for the nodes with these timelines. All other nodes always work.
 pub(super) fn add(
@@ -42,6 +41,7 @@ pub(super) fn add(
     changes.0.sort_unstable_by_key(|change| change.time);
 
     let mut pool = Pool { usual_failing_share: usual.failing, ..Pool::default() };
+    // The periods in which every node is failing or removed.
     let mut blackouts = Periods::default();
     let mut last_change = Time::ZERO;
     for change in changes.0 {
@@ -57,7 +57,7 @@ pub(super) fn add(
     pool.add_period(clients, last_change..FOREVER, tally);
 
     for failover in failovers {
-        // It does not help to turn to the other nodes while none of them works.
+        // If no node works when the failover would end, it lasts until one works again.
         tally.add_failover(failover.start..blackouts.wait_out(failover.end));
     }
 }

@@ -33,7 +33,7 @@ impl FailureCause {
         FailureCause::Overload,
         FailureCause::Deployment,
     ];
-    /// With these, it is right to take a node out of service.
+    /// The causes for which it is right to take a node out of service: that is no false positive.
     pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] =
         [FailureCause::Crash, FailureCause::Deployment];
 }
@@ -111,17 +111,19 @@ impl Tally {
         }
 
         let mut tally = Tally { rate, surges, measured, outcome: ClientOutcome::default() };
+        // This leaves out nothing, and only counts the requests.
         tally.begin_at(Time::ZERO);
         tally
     }
 
-    /// Leaves out the requests before this time.
+    /// Moves the start of the measured part forward to `start`, and counts its requests anew.
     pub(super) fn begin_at(&mut self, start: Time) {
         self.measured.start = start.clamp(self.measured.start, self.measured.end);
         self.outcome.requests = self.requests(&self.measured);
     }
 
-    /// The parts of a period, each with its requests per second.
+    /// Splits a period into parts with a constant number of requests per second. The parts without
+    /// a surge come first, so the list is not in the order of time.
     pub(super) fn rates(&self, period: Range<Time>) -> Vec<(Range<Time>, f64)> {
         let usual = self.surges.gaps(period.clone()).map(|part| (part, self.rate));
         let raised = self.surges.within(period).map(|(part, factor)| (part, self.rate * factor));
@@ -144,7 +146,7 @@ impl Tally {
         if start < end { (end - start).seconds() } else { 0.0 }
     }
 
-    /// The requests of all clients in a period.
+    /// The requests of all clients in the measured part of a period.
     pub(super) fn requests(&self, period: &Range<Time>) -> f64 {
         let mut seconds = self.seconds(period);
         for (surge, factor) in self.surges.within(period.clone()) {
@@ -157,7 +159,8 @@ impl Tally {
         self.outcome.failed[cause as usize] += requests;
     }
 
-    /// Adds the time from a fault until requests succeed again.
+    /// Adds the time from a fault until requests succeed again. A fault that begins before the
+    /// measured part is ignored.
     pub(super) fn add_failover(&mut self, Range { start, end }: Range<Time>) {
         if start < self.measured.start {
             return;

@@ -1,7 +1,7 @@
 //! Periods of time that do not overlap, each with a value.
 //!
-//! Everything is built in the order of time, so a sorted list is enough. Trees of ranges made
-//! clients three times as expensive.
+//! Everything is built in the order of time, so a sorted list is enough. With trees of ranges, the
+//! results for clients took three times as long to calculate.
 
 use std::ops::Range;
 
@@ -129,7 +129,7 @@ pub(super) fn overlap(one: &Range<Time>, other: &Range<Time>) -> Range<Time> {
     one.start.max(other.start)..one.end.min(other.end)
 }
 
-/// A period that is shorter by `span`, or empty.
+/// Cuts `span` off the end of a period. The result is empty if the period is no longer than that.
 pub(super) fn without_last(period: &Range<Time>, span: Span) -> Range<Time> {
     let length = period.end - period.start;
     period.start..period.start + (length - span.min(length))

@@ -1,52 +1,55 @@
 //! When a cluster has collapsed, and when it has recovered.
 //!
-//! It collapses when most requests fail although their nodes work. It has not recovered as soon as
-//! fewer fail: nodes that take turns at being overloaded and marked down serve a few requests in
-//! between. Nearly all nodes must keep up with their requests again.
+//! A cluster collapses when most requests fail although their nodes work. The collapse ends only
+//! when nearly all nodes keep up with their requests again. It is not enough that fewer requests
+//! fail, because nodes that take turns at being overloaded and marked down serve a few requests in
+//! between.
 
 use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-/// More than this share of the requests must fail, for at least this long. The end of one backlog
-/// is no collapse.
+/// In a collapse, more than this share of the requests fails.
 const FAILED_SHARE: f64 = 0.5;
+/// The failures must go on for this long. A short burst, such as the requests of one backlog that
+/// fail together, is no collapse.
 const SHORTEST_COLLAPSE: Span = Span::SECOND;
-/// A large cluster always has a few nodes with a backlog. It has recovered if at most one of this
-/// many is strained.
+/// A large cluster always has a few nodes with a backlog. So it counts as recovered if at most one
+/// in this many nodes is strained.
 const NODES_PER_STRAINED: usize = 10;
 
 /// The collapses in one run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Collapse {
-    /// When the first began, if there was one.
+    /// When the first collapse began, if there was one.
     pub(crate) began: Option<Time>,
-    /// How long all have lasted, in seconds.
+    /// How long all collapses have lasted together, in seconds.
     pub seconds: f64,
-    /// Whether the last has lasted until the end of the run.
+    /// Whether the last collapse has lasted until the end of the run.
     pub is_final: bool,
 }
 
 /// Finds the collapses that last into the measured time.
-pub(super) struct CollapseWatch {
+pub(super) struct CollapseTracker {
     measured: Range<Time>,
-    /// The requests that overload and false positives have cost in this step.
+    /// The requests that overload and false positives have made fail in the current step.
     failed: f64,
     /// Since when most requests have failed in every step.
     failing_since: Option<Time>,
+    /// When the current collapse began; `None` if there is none.
     collapsed_since: Option<Time>,
-    found: Collapse,
+    summary: Collapse,
 }
 
-impl CollapseWatch {
-    pub(super) fn new(measured: Range<Time>) -> CollapseWatch {
-        CollapseWatch {
+impl CollapseTracker {
+    pub(super) fn new(measured: Range<Time>) -> CollapseTracker {
+        CollapseTracker {
             measured,
             failed: 0.0,
             failing_since: None,
             collapsed_since: None,
-            found: Collapse::default(),
+            summary: Collapse::default(),
         }
     }
 
@@ -69,7 +72,7 @@ impl CollapseWatch {
 
     /// Ends a collapse if few enough nodes are strained, that is, overloaded or needlessly out of
     /// service.
-    pub(super) fn note_strain(&mut self, strained: usize, nodes: usize, now: Time) {
+    pub(super) fn end_if_recovered(&mut self, strained: usize, nodes: usize, now: Time) {
         if strained * NODES_PER_STRAINED <= nodes && now <= self.measured.end {
             self.end_collapse(now);
         }
@@ -80,14 +83,14 @@ impl CollapseWatch {
         if let Some(since) = self.collapsed_since.take()
             && now > self.measured.start
         {
-            self.found.began.get_or_insert(since);
-            self.found.seconds += (now - since.max(self.measured.start)).seconds();
+            self.summary.began.get_or_insert(since);
+            self.summary.seconds += (now - since.max(self.measured.start)).seconds();
         }
     }
 
     pub(super) fn finish(mut self) -> Collapse {
         let is_final = self.collapsed_since.is_some();
         self.end_collapse(self.measured.end);
-        Collapse { is_final, ..self.found }
+        Collapse { is_final, ..self.summary }
     }
 }
