@@ -26,13 +26,13 @@ pub struct Estimates(Vec<Option<Estimate>>);
 impl Estimates {
     /// Estimates all metrics.
     pub fn of(records: &[RunRecord]) -> Estimates {
-        let samples = DetectionTimes::of(records);
+        let detection_times = DetectionTimes::of(records);
         let estimate = |metric: &Metric| {
             if !metric.applies_to(records) {
                 return None;
             }
             let bursts = records.first().map_or(Bursts::NONE, |run| metric.bursts_in(run));
-            let counted = metric.formula().estimate(records, &samples, bursts)?;
+            let counted = metric.formula().estimate(records, &detection_times, bursts)?;
             Some(with_unfollowed_members(counted, *metric, records))
         };
         Estimates(Metric::ALL.iter().map(estimate).collect())

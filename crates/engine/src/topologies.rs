@@ -83,13 +83,14 @@ impl TopologyReadContext<'_> {
         }
     }
 
-    /// The keys that all topologies have, for a topology with another default interval.
+    /// The heartbeat schedule, with this `interval` unless the scenario gives one.
     fn schedule_with_default_interval(&self, interval: Span) -> HeartbeatSchedule {
         let interval = if self.has_interval { self.heartbeat_schedule.interval } else { interval };
         HeartbeatSchedule { interval, ..self.heartbeat_schedule }
     }
 
-    /// Three, or fewer if a member has fewer others.
+    /// A default for how many other members a member contacts: three, or all others in a smaller
+    /// cluster, but at least one.
     fn up_to_three_others(&self) -> u32 {
         self.members.map_or(3, |members| 3.min(members.max(2) - 1))
     }

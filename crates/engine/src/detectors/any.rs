@@ -10,6 +10,7 @@ use crate::protocol::{Detector, HeartbeatArrival, MissedReply};
 #[derive(Clone, Copy)]
 pub struct AnyDetector<'a> {
     variant: Variant<'a>,
+    // What the methods of these names return for the detector. The answers never change.
     has_fixed_timeout: bool,
     counts_late_replies: bool,
     resets_after_restart: bool,

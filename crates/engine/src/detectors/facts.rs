@@ -4,7 +4,7 @@ use hbsim_base::units::{Span, exact_seconds};
 
 use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
 
-/// From this many heartbeats, a standard deviation is known within a tenth.
+/// With this many heartbeats, the estimate of a standard deviation is right to about 10 %.
 pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
 
 /// What is known about a detector without a run. Every method has a default.
@@ -42,8 +42,8 @@ pub trait DetectorFacts: DynDetector {
         0.0
     }
 
-    /// Whether a history needs that memory even if it is told in advance that at most this many
-    /// heartbeats will arrive.
+    /// Whether a history still allocates [`Self::history_bytes`] if `limit_heartbeats` has told it
+    /// that at most this many heartbeats will arrive.
     fn needs_history_bytes_for(&self, _heartbeats: f64) -> bool {
         true
     }

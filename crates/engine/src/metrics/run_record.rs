@@ -45,7 +45,8 @@ pub struct PossibleEvents {
     pub relayed_opinions: bool,
     /// Wrong opinions are too many to find their causes. Only false positives have one.
     pub opinions_without_causes: bool,
-    /// No mistake has a cause, because only the user knows what the packets of the protocol mean.
+    /// Neither wrong opinions nor false positives have a known cause, because only the user knows
+    /// what the packets of the protocol mean.
     pub unknown_causes: bool,
     /// Nodes can be separated by a partition.
     pub partitions: bool,
@@ -58,14 +59,14 @@ pub struct PossibleEvents {
     pub one_off_fault: bool,
     /// The faults that clients experience in the runs are typical of a month.
     pub stands_for_long_term: bool,
-    /// Random faults can evict many nodes at once.
+    /// Random faults can cause many false positives at once.
     pub bursts: PossibleBursts,
 }
 
 /// What one occurrence of a random fault can cause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct PossibleBursts {
-    /// The nodes that it can evict.
+    /// The living nodes that it can have marked down.
     pub false_positives: Bursts,
     /// The opinions of their observers.
     pub wrong_opinions: Bursts,
@@ -89,19 +90,19 @@ impl RunRecord {
     /// The record of a run with this measured time and number of nodes.
     pub fn new(
         number: u32,
-        outcome: EngineOutput,
+        output: EngineOutput,
         measured: Span,
         nodes: u32,
         possible: PossibleEvents,
     ) -> RunRecord {
-        let EngineOutput { outcome, traffic, digest, .. } = outcome;
+        let EngineOutput { outcome, traffic, digest, .. } = output;
         let counted_s = measured.seconds();
         let nodes = f64::from(nodes);
         RunRecord { number, outcome, traffic, counted_s, nodes, possible, clients: None, digest }
     }
 
-    /// The crashes that had to be detected. The others would pull every detection time towards
-    /// zero, so that a detector with more false positives would seem faster.
+    /// The crashes of nodes that were not marked down already. The others would pull every
+    /// detection time towards zero, so that a detector with more false positives would seem faster.
     pub(crate) fn crashes_to_detect(&self) -> impl Iterator<Item = &CrashRecord> {
         self.outcome.crashes.iter().filter(|crash| !crash.already_declared)
     }
@@ -130,12 +131,13 @@ impl RunRecord {
         self.outcome.crashes.iter().filter(move |crash| crash.outcome() == outcome)
     }
 
-    /// The false positives of which a longer run has more. Only they have a rate.
+    /// The false positives without those that only the start of the run has caused. A longer run
+    /// has no more of those, so they do not belong in a rate.
     pub(crate) fn recurring_false_positives(&self) -> u64 {
         self.outcome.false_positives - self.outcome.false_positives_at_start
     }
 
-    /// The wrong opinions of which a longer run has more.
+    /// The wrong opinions without those that only the start of the run has caused.
     pub(crate) fn recurring_wrong_opinions(&self) -> u64 {
         self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_at_start
     }
@@ -150,7 +152,7 @@ impl RunRecord {
         self.traffic.sent.iter().sum()
     }
 
-    /// Whether mistakes of observers or of the cluster with this cause are possible, or occurred.
+    /// Whether wrong opinions or false positives with this cause are possible, or occurred.
     pub(crate) fn has_cause(&self, cause: Cause) -> bool {
         if self.possible.unknown_causes {
             return false;

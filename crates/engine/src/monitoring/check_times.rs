@@ -8,15 +8,16 @@ use crate::protocol::{RandomPurpose, RandomStreams};
 
 pub(super) struct CheckTimes {
     schedule: CheckSchedule,
-    /// When each observer's scans begin. Empty unless deadlines are checked by scans.
+    /// The time of each observer's first scan, measured from the start of the run. Empty unless
+    /// deadlines are checked by scans.
     phases: Vec<Span>,
     random_streams: RandomStreams,
 }
 
 impl CheckTimes {
     pub(super) fn new(schedule: CheckSchedule, nodes: u32, random_streams: RandomStreams) -> Self {
-        let scanning = if matches!(schedule, CheckSchedule::Scan { .. }) { nodes } else { 0 };
-        CheckTimes { schedule, phases: vec![Span::ZERO; scanning as usize], random_streams }
+        let scanners = if matches!(schedule, CheckSchedule::Scan { .. }) { nodes } else { 0 };
+        CheckTimes { schedule, phases: vec![Span::ZERO; scanners as usize], random_streams }
     }
 
     /// An observer has started. `generation` counts its restarts.
@@ -52,6 +53,7 @@ impl CheckTimes {
         }
     }
 
+    /// The first scan of an observer that is not before `time`. Without scans, that is `time`.
     pub(super) fn scan_at_or_after(&self, observer: NodeIndex, time: Time) -> Time {
         let CheckSchedule::Scan { interval, .. } = self.schedule else { return time };
         grid_at_or_after(self.phases[observer], interval, time)

@@ -1,5 +1,5 @@
-//! How observers read a deadline from their clocks: a clock can drift, and the deadline itself can
-//! count as too late.
+//! Adjusts the deadlines of a detector in two cases: the clock of the observer drifts, or a
+//! heartbeat exactly at the deadline counts as too late.
 //!
 //! Detectors calculate in true time, and their deadlines are adjusted afterwards. The alternative
 //! is a local time for each node. Then every detector would have to convert times, although few
@@ -18,7 +18,7 @@ pub(super) struct Clocks {
     rates: Vec<f64>,
     /// How many of the rates are not 1.
     drifting: u32,
-    /// Whether no deadline needs an adjustment. It is stored, because each heartbeat asks.
+    /// Whether no deadline needs an adjustment. It is stored, because each heartbeat needs it.
     are_plain: bool,
 }
 

@@ -114,6 +114,8 @@ impl VerdictLimit {
         let burst = self.steady_rate.map_or(u32::MAX, |steady| steady.burst);
         let Some(alarm) = self.alarm else { return burst };
 
+        // The burst ends just before the number of suspected or dead subjects that raises the
+        // alarm. If even all `watched` subjects do not raise it, they are fewer than `min_count`.
         let raised_from = (1..=watched).find(|untrusted| alarm.is_raised(*untrusted, watched));
         burst.min(raised_from.unwrap_or(alarm.min_count) - 1)
     }
@@ -133,7 +135,7 @@ impl MassFailureAlarm {
     }
 }
 
-/// Writes a single duration if both are equal, as scenarios do.
+/// Writes a single duration if `over` and `hold` are equal, as scenario files do.
 fn serialize_guard<S: Serializer>(
     guard: &Option<PauseGuard>,
     serializer: S,

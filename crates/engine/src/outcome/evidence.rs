@@ -9,7 +9,7 @@ use super::run_outcome::{Cause, MissingCounts};
 pub(crate) struct SilenceEvidence {
     /// When the last heartbeat that it received had been sent.
     pub last_heartbeat: Option<Time>,
-    /// Whether it has waited for the first heartbeat since the run began.
+    /// Whether the observer has watched since the run began, and has received no heartbeat yet.
     pub is_since_start: bool,
     /// What prevented further heartbeats.
     pub missing: MissingCounts,

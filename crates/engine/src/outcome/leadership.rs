@@ -12,11 +12,12 @@ pub(crate) struct Leaders {
     count_from: Time,
     /// These nodes, and since when they lead.
     leaders: BTreeMap<NodeId, Time>,
-    /// The nodes that led when they began to hang.
+    /// The leaders that hang, and since when they led. They are not in `leaders` meanwhile.
     frozen: BTreeMap<NodeId, Time>,
     /// When a node last began or resumed to lead.
-    last_joined: Time,
+    last_leader_added: Time,
     had_leader: bool,
+    /// `outcome` contains the times up to this moment.
     counted_until: Time,
     outcome: Leadership,
 }
@@ -27,7 +28,7 @@ impl Leaders {
             count_from,
             leaders: BTreeMap::new(),
             frozen: BTreeMap::new(),
-            last_joined: Time::ZERO,
+            last_leader_added: Time::ZERO,
             had_leader: false,
             counted_until: Time::ZERO,
             outcome: Leadership::default(),
@@ -45,19 +46,19 @@ impl Leaders {
             self.outcome.unnecessary_elections += u64::from(!self.leaders.is_empty());
         }
 
-        let leads = self.leaders.contains_key(&node);
-        match (leads, role == ElectionRole::Leader) {
-            (false, true) => {
-                self.count_time(now);
-                if !self.had_leader {
-                    self.had_leader = true;
-                    self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
-                }
-                self.leaders.insert(node, now);
-                self.last_joined = now;
+        let was_leader = self.leaders.contains_key(&node);
+        let is_leader = role == ElectionRole::Leader;
+        if is_leader && !was_leader {
+            self.count_time(now);
+            if !self.had_leader {
+                self.had_leader = true;
+                self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
             }
-            (true, false) => self.node_crashed(node, now),
-            _ => (),
+            self.leaders.insert(node, now);
+            self.last_leader_added = now;
+        } else if was_leader && !is_leader {
+            // A leader that steps down is removed just like one that crashes.
+            self.node_crashed(node, now);
         }
     }
 
@@ -72,10 +73,12 @@ impl Leaders {
     pub(crate) fn set_frozen(&mut self, node: NodeId, is_frozen: bool, now: Time) {
         self.count_time(now);
         if is_frozen {
-            self.frozen.extend(self.leaders.remove_entry(&node));
+            if let Some(since) = self.leaders.remove(&node) {
+                self.frozen.insert(node, since);
+            }
         } else if let Some(since) = self.frozen.remove(&node) {
             self.leaders.insert(node, since);
-            self.last_joined = now;
+            self.last_leader_added = now;
         }
     }
 
@@ -102,7 +105,8 @@ impl Leaders {
         if self.leaders.len() > 1 && self.outcome.first_two_leaders.is_none() {
             let mut leaders = Vec::from_iter(self.leaders.keys().copied());
             leaders.sort_by_key(|node| self.leaders[node]);
-            self.outcome.first_two_leaders = Some((self.last_joined, [leaders[0], leaders[1]]));
+            self.outcome.first_two_leaders =
+                Some((self.last_leader_added, [leaders[0], leaders[1]]));
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The requests of clients, if heartbeats wait behind them.
+//! How the engine learns of the requests that wait at a node, because heartbeats can wait behind
+//! them. `clients` calculates these backlogs.
 
 use hbsim_base::units::Time;
 
@@ -13,10 +14,10 @@ pub trait Load {
 
 /// The requests that wait at all nodes.
 ///
-/// They follow from the history of the run, and have no events of their own. So the engine asks
-/// when it needs to know.
+/// The backlogs are calculated from the history of the run, and have no events of their own. The
+/// engine asks for the backlog of a node whenever it needs to know.
 pub trait Backlogs {
-    /// How far a node is with its work. `now` never goes back.
+    /// How far a node is with its work. `now` must not be earlier than in the previous call.
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work;
 }
 

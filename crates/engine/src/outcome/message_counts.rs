@@ -42,13 +42,13 @@ pub struct MessageCounts {
     pub busiest_node_bytes: u64,
     /// Messages sent and received by all nodes.
     pub handled_messages: u64,
-    /// Messages sent and received by one node in one second, at most. Members count only if there
-    /// are no other nodes.
+    /// The most messages that one node has sent and received in one second. Members count only if
+    /// there are no other nodes, such as monitors.
     pub busiest_second_messages: u64,
 }
 
 impl MessageCounts {
-    /// All counts are zero. `seconds` is the number of seconds to count separately.
+    /// All counts are zero. `seconds` is the length of `by_second`.
     pub fn new(kinds: &'static [&'static str], seconds: usize) -> MessageCounts {
         let zeros = vec![0; kinds.len()];
         MessageCounts {

@@ -100,7 +100,11 @@ impl RecentFaults {
         self.members[receiver.index()].last_queued = Some(sent);
     }
 
-    /// The network has lost a message between these two.
+    /// The network has lost a message between these nodes. Marks the round in which it was sent.
+    ///
+    /// This assumes that losses are reported in the order in which the messages were sent. TCP can
+    /// report a message later, for example when its acknowledgement is lost. If a later round of
+    /// a node is marked already, such a loss is not counted for that node.
     pub(crate) fn message_lost(&mut self, ends: [NodeId; 2], sent: Time) {
         let round = self.round_at(sent);
         for node in ends {

@@ -10,8 +10,9 @@ use crate::protocol::{NodeId, Pair};
 /// Why an observer suspected a living node or considered it dead, or why the cluster marked it
 /// down.
 ///
-/// If several causes apply, the first one in this list counts. "Missing" means that it would have
-/// arrived after the last heartbeat. In gossip, only serious faults count: see `recent_faults`.
+/// If several causes apply, the first one in this list counts. A message is "missing" if it would
+/// have arrived after the last heartbeat. In gossip, only serious faults count: see
+/// `recent_faults`.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
@@ -163,8 +164,8 @@ pub struct WrongOpinion {
     pub last_heartbeat: Option<Time>,
     /// What happened to later messages.
     pub missing: MissingCounts,
-    /// How much too late the first heartbeat came that was sent before the verdict. `None` if no
-    /// such heartbeat came while the opinion lasted.
+    /// If a heartbeat was still on its way at `start`: how long after `start` the first such
+    /// heartbeat arrived. `None` if none arrived while the opinion lasted.
     pub late: Option<Span>,
 }
 
@@ -241,9 +242,9 @@ impl CrashRecord {
         self.restarted.unwrap_or(end) - self.at
     }
 
-    /// The detection time for those who detected the crash at `declared`.
-    pub fn detection(&self, declared: Option<Time>) -> Option<Span> {
-        declared.map(|time| time - self.at)
+    /// The time from the crash until `detected`, which is a field such as `first_detected`.
+    pub fn detection(&self, detected: Option<Time>) -> Option<Span> {
+        detected.map(|time| time - self.at)
     }
 
     /// Adds the crash to a digest.
@@ -267,7 +268,7 @@ impl CrashRecord {
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
 pub enum DurationClass {
-    /// The node was marked up again within this one of the [`Self::LIMITS`], but no shorter one.
+    /// The node was marked up again within this time: the shortest of [`Self::LIMITS`] that fits.
     UpTo(Span),
     /// It was marked up again after the last limit.
     Longer,
@@ -376,12 +377,12 @@ pub struct Outcome {
     pub digest: Digest,
 }
 
-/// The members that stood for all others in one run.
+/// The sample of members from which the results of all members were estimated in one run.
 #[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct SampleOfMembers {
     /// Their number, including all that crashed.
     pub followed: u32,
-    /// The most members for which one of them stood.
+    /// The largest number of members that one member of the sample represents.
     pub largest_weight: u32,
     /// The variance that the choice of members adds to the number of false positives.
     pub false_positive_variance: f64,
@@ -481,7 +482,7 @@ impl Outcome {
         self.false_suspicions_by_cause.iter().sum::<u64>() + self.false_suspicions_without_cause
     }
 
-    /// Adds wrong opinions that began after the warm-up, and have lasted this long together.
+    /// Adds `count` wrong opinions that began after the warm-up. `nanos` is their total duration.
     #[inline]
     pub(super) fn add_wrong_opinions(&mut self, count: u64, nanos: u128, ending: WrongOpinionEnd) {
         self.wrong_opinion_nanos += nanos;

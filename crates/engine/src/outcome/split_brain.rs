@@ -10,6 +10,7 @@ pub(super) struct SplitBrain {
     pairs: u64,
     /// When the present split brain began.
     since: Time,
+    /// The end of the warm-up.
     count_from: Time,
     /// The total time. `None` if the members do not watch each other, so that there can be none.
     nanos: Option<u128>,
@@ -26,6 +27,7 @@ impl SplitBrain {
         self.pairs
     }
 
+    /// A split brain begins with the first pair. Its time is added when the last pair is gone.
     #[inline]
     pub(super) fn set_pairs(&mut self, pairs: u64, now: Time) {
         if self.pairs == 0 {

@@ -87,11 +87,11 @@ impl Topology for Centralized {
                 context.watch(monitor);
             }
         }
-        let first = self.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
+        let first_due = self.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
         if self.is_plain() {
             return None;
         }
-        Some(Box::new(Role::Member(Member::start(self, context, first))))
+        Some(Box::new(Role::Member(Member::start(self, context, first_due))))
     }
 
     fn on_timer(&self, state: &mut State, context: &mut impl Context<Self>, timer: PackedTimer) {
@@ -147,7 +147,9 @@ impl Topology for Centralized {
         monitor: NodeId,
         event: ConnectionEvent<PackedMessage>,
     ) {
-        if let (ConnectionEvent::Reopened, Some(Role::Member(member))) = (event, state.as_deref()) {
+        if let ConnectionEvent::Reopened = event
+            && let Some(Role::Member(member)) = state.as_deref()
+        {
             member.repeat_heartbeat(context, monitor);
         }
     }
@@ -195,7 +197,8 @@ impl Topology for Centralized {
 
     fn properties(&self, cluster: Cluster) -> Properties {
         let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
-        // The fast path does not know that a heartbeat can be too late for the connection.
+        // With `connection_check`, a late heartbeat can make a member close its connection. The
+        // fast path does not simulate that.
         properties.speed.has_exchanges &= self.connection_check.is_none();
         properties.reacts_to_opinions = self.monitors.need_votes() || self.monitors.have_standbys();
         properties.heartbeats.expiry_is_final = self.expiry_is_final;
@@ -203,7 +206,7 @@ impl Topology for Centralized {
         properties.process.discovery_takes = self.discovery_takes;
         properties.process.stall_limit = self.stall_limit;
         properties.process.leave_takes = Some(Span::ZERO);
-        // Otherwise members also receive messages from monitors.
+        // With acknowledgements or standbys, members also receive messages from monitors.
         properties.heartbeats.are_one_way = !self.acknowledge && !self.monitors.have_standbys();
         properties
     }
@@ -226,7 +229,8 @@ impl Centralized {
         self.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
     }
 
-    /// Plain heartbeats are nearly all messages of a large run, so the rest stays out of line.
+    /// Handles every message but a plain heartbeat. It is not inlined, because nearly all messages
+    /// of a large run are plain heartbeats.
     #[inline(never)]
     fn on_other_message(
         &self,
@@ -389,9 +393,9 @@ impl Shortcuts for Centralized {
                     meaning: ReplyMeaning::Acknowledgement,
                     timeout: self.ack_timeout,
                 });
-                let complete =
+                let completed_by =
                     if self.announce { IntervalStart::Announcement } else { IntervalStart::Reply };
-                exchange.interval_start = self.heartbeat_schedule.interval_start(complete);
+                exchange.interval_start = self.heartbeat_schedule.interval_start(completed_by);
             }
         }
         Some(exchange)
@@ -413,7 +417,8 @@ impl Shortcuts for Centralized {
         _: &mut impl Context<Self>,
         rounds: &RoundTimes,
     ) {
-        // The numbers matter after a restart, when a late reply to the earlier process can arrive.
+        // Skips the numbers of the heartbeats that the fast path has sent. The numbers matter after
+        // a restart, when a late reply to the earlier process can arrive.
         if let Some(Role::Member(member)) = state.as_deref_mut()
             && let Some(acknowledgements) = &mut member.acknowledgements
         {
@@ -439,12 +444,13 @@ impl Predictable for Centralized {
             next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
             traffic: Some(TrafficPattern {
                 replies: if self.acknowledge { active } else { 0.0 },
-                // Monitors send heartbeats to all members, whether they are up or not.
+                // With `watch_monitors`, each active monitor also sends a heartbeat to each member,
+                // whether that is up or not.
                 observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member()
                     - active,
                 ..traffic
             }),
-            detection: self.monitors.detection_model(false),
+            detection: self.monitors.detection_model(Initiator::Subject),
             ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
         }
     }
@@ -456,8 +462,8 @@ impl Centralized {
         let active = f64::from(self.monitors.active_count());
         let standbys = f64::from(self.monitors.standby_count());
 
-        let handled = self.monitors.handled_share(members, self.heartbeat_schedule.interval);
-        let replies = if self.acknowledge { active * handled.unwrap_or(1.0) } else { 0.0 };
+        let handled_share = self.monitors.handled_share(members, self.heartbeat_schedule.interval);
+        let replies = if self.acknowledge { active * handled_share.unwrap_or(1.0) } else { 0.0 };
         // From the active monitor to the standbys.
         let announcements = standbys / members;
         let watches = self.monitors.watches_per_member();

@@ -13,7 +13,7 @@
 //! 3. The global monitor adopts these opinions, and calls `declare_dead` or `declare_alive`. If
 //!    there are several global monitors, they vote first.
 //!
-//! A region can also have standby coordinators, one of which takes over when reports stay away.
+//! A region can also have standby coordinators, one of which takes over when the reports stop.
 //! This file shows which role gets which message. Each role then has a file of its own.
 //!
 //! Heartbeats stay in their region, so no node must handle all of them, and there is little traffic
@@ -174,8 +174,8 @@ impl Topology for Hierarchical {
         message: Message,
     ) {
         match (node, message) {
-            (Node::Member(member), Message::ActiveCoordinator(active_node)) => {
-                member.on_active_coordinator(active_node, sent)
+            (Node::Member(member), Message::ActiveCoordinator(active)) => {
+                member.on_active_coordinator(active, sent)
             }
 
             (Node::Coordinator(coordinator), Message::Heartbeat | Message::HeartbeatQuery) => {
@@ -183,8 +183,8 @@ impl Topology for Hierarchical {
                 coordinator.on_heartbeat(self, context, from, sent, is_query)
             }
             (Node::Coordinator(_), Message::Leave) => context.subject_left(from, sent),
-            (Node::Coordinator(coordinator), Message::ActiveCoordinator(active_node)) => {
-                coordinator.on_active_coordinator(self, context, active_node);
+            (Node::Coordinator(coordinator), Message::ActiveCoordinator(active)) => {
+                coordinator.on_active_coordinator(self, context, active);
             }
             (Node::Coordinator(coordinator), Message::Report(list)) => {
                 coordinator.on_report(context, sent, list);
@@ -262,7 +262,7 @@ impl Topology for Hierarchical {
         properties.authority = Authority::Protocol;
         properties.reacts_to_opinions = true;
         properties.relays_opinions = true;
-        // Otherwise members also receive messages from coordinators.
+        // With standbys, members also receive messages from coordinators.
         properties.heartbeats.are_one_way = self.failover.is_none();
         properties.speed.has_exchanges = self.failover.is_none();
         properties.process.leave_takes = Some(Span::ZERO);
@@ -366,7 +366,8 @@ impl Hierarchical {
         }
     }
 
-    /// After which silence of a region its nodes are declared dead, if they are.
+    /// How long a region can be silent before its nodes are declared dead; `None` if the global
+    /// monitors keep their last opinion instead.
     pub fn region_timeout(&self) -> Option<Span> {
         (self.silent_region == SilentRegion::Dead).then(|| self.uplink.report_timeout())
     }
@@ -430,9 +431,8 @@ impl Shortcuts for Hierarchical {
         timer: Timer,
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
-        let (Timer::Periodic(due_time), Node::Member(member)) = (timer, view.state) else {
-            return None;
-        };
+        let Timer::Periodic(due_time) = timer else { return None };
+        let Node::Member(member) = view.state else { return None };
         receivers.push(member.active_coordinator()?);
         Some(self.heartbeat_schedule.exchange(view.me, due_time))
     }
@@ -458,6 +458,7 @@ impl Predictable for Hierarchical {
         TopologyModel {
             traffic: Some(TrafficPattern {
                 initiator: Initiator::Subject,
+                // All messages but the heartbeat of the member.
                 observer_initiated: cost.messages - 1.0,
                 on_events: EventTraffic::More("coordinators report each change at once"),
                 received_per_observer: Some(largest_region as f64),
@@ -476,16 +477,20 @@ impl Hierarchical {
         let coordinators = f64::from(cluster.coordinators);
         let globals = f64::from(cluster.globals);
         let regions = self.regions.len() as f64;
-        let per_region = f64::from(self.coordinators);
+        let coordinators_per_region = f64::from(self.coordinators);
 
-        // Costs are per member and heartbeat interval. Reports have an interval of their own.
-        let report_share =
+        // Costs are per member and heartbeat interval. Reports have an interval of their own, so
+        // this factor converts from messages of the whole cluster per report interval.
+        let per_report =
             self.heartbeat_schedule.interval.seconds() / self.uplink.interval.seconds() / members;
 
+        // Each region reports to all global monitors and to its standbys. Each global monitor that
+        // votes sends its list to the others.
         let voters = if self.quorum.needs_votes() { globals } else { 0.0 };
         let votes = voters * (globals - 1.0);
-        let reports = (regions * (globals + per_region - 1.0) + votes) * report_share;
-        let announcements = regions * (per_region - 1.0) / members;
+        let reports = (regions * (globals + coordinators_per_region - 1.0) + votes) * per_report;
+        let announcements = regions * (coordinators_per_region - 1.0) / members;
+        // The 1 is the heartbeat of the member.
         let messages = 1.0 + reports + announcements;
 
         let observer_bytes = coordinators * size_of::<Coordinator>() as f64
@@ -494,8 +499,8 @@ impl Hierarchical {
         Cost {
             messages,
             timers: (2.0 * coordinators + voters + regions * globals) / members,
-            watches: per_region,
-            bytes: per_region + observer_bytes / members,
+            watches: coordinators_per_region,
+            bytes: coordinators_per_region + observer_bytes / members,
             ..Cost::default()
         }
     }

@@ -58,7 +58,7 @@ pub struct Own {
 pub(crate) struct Packet {
     payload_id: PayloadId,
     bytes: u32,
-    /// Counts the packets of one process.
+    /// How many packets the same process has sent before this one.
     number: u32,
 }
 
@@ -86,32 +86,30 @@ impl Own {
             return None;
         };
 
-        let detection = catch_unwind(AssertUnwindSafe(|| protocol.detection(members)))
-            .map_err(|panic| panic_message(&*panic))
-            .and_then(|detection| match detection {
-                Detection::ByPeers(0) | Detection::ByMonitors(0) => Err("nobody watches".into()),
-                Detection::ByProtocol { timeout: Span::ZERO } => Err("its timeout is 0".into()),
-                Detection::ByMonitors(count) if count > MAX_MONITORS => {
-                    Err(format!("there can be only {MAX_MONITORS} monitors"))
-                }
-                _ => Ok(detection),
-            });
-        let report = |reason| {
-            let help = "change the settings, or correct the code of the protocol";
-            table.report("kind", format!("{kind} cannot run with these settings: {reason}"), help);
+        let detection = match checked_detection(&*protocol, members) {
+            Ok(detection) => detection,
+            Err(reason) => {
+                let help = "change the settings, or correct the code of the protocol";
+                table.report(
+                    "kind",
+                    format!("{kind} cannot run with these settings: {reason}"),
+                    help,
+                );
+                return None;
+            }
         };
-        let detection = detection.map_err(report).ok()?;
 
-        // A majority can only agree if all nodes have an opinion.
+        // The key `verdict_by` does not exist if leaders or monitors decide. Its default is the
+        // majority only if each member has an opinion of all others.
         let elects_leader = protocol.elects_leader();
-        let usual = match detection {
+        let default_verdict_by = match detection {
             _ if elects_leader => None,
             Detection::ByMonitors(_) => None,
             Detection::ByPeers(most) if most < members - 1 => Some(VerdictBy::First),
             _ => Some(VerdictBy::Majority),
         };
-        let verdict_by = match usual {
-            Some(usual) => Some(default(usual).read(table, "verdict_by", "", &())?),
+        let verdict_by = match default_verdict_by {
+            Some(value) => Some(default(value).read(table, "verdict_by", "", &())?),
             None => None,
         };
 
@@ -130,7 +128,8 @@ impl Own {
         })
     }
 
-    /// A copy for one run. Its settings are built anew, so that nothing in them reaches another run.
+    /// A copy for one run. Its settings are built anew, so that runs cannot share state through
+    /// them.
     pub(crate) fn for_one_run(&self) -> Own {
         let protocol = self.added_kind.build(self.settings.clone()).expect("they were accepted");
         Own { protocol, ..self.clone() }
@@ -147,7 +146,22 @@ impl Own {
     }
 }
 
-/// Calls the user's code, and adds the node and the time to its failure.
+/// Asks the protocol who detects failures. The error says why it cannot run like that.
+fn checked_detection(protocol: &dyn AnyProtocol, members: u32) -> Result<Detection, String> {
+    let detection = catch_unwind(AssertUnwindSafe(|| protocol.detection(members)))
+        .map_err(|panic| panic_message(&*panic))?;
+    match detection {
+        Detection::ByPeers(0) | Detection::ByMonitors(0) => Err("nobody watches".into()),
+        Detection::ByProtocol { timeout: Span::ZERO } => Err("its timeout is 0".into()),
+        Detection::ByMonitors(count) if count > MAX_MONITORS => {
+            Err(format!("there can be only {MAX_MONITORS} monitors"))
+        }
+        _ => Ok(detection),
+    }
+}
+
+/// Calls the user's code. If that panics, the panic continues as a [`ProtocolFailure`], which also
+/// names the node and the time.
 fn guarded<R>(context: &mut dyn Context<Own>, call: impl FnOnce(&mut dyn Context<Own>) -> R) -> R {
     catch_unwind(AssertUnwindSafe(|| call(context))).unwrap_or_else(|panic| {
         resume_unwind(Box::new(ProtocolFailure {
@@ -162,6 +176,7 @@ fn guarded<R>(context: &mut dyn Context<Own>, call: impl FnOnce(&mut dyn Context
 impl Topology for Own {
     type Node = Box<dyn AnyProcess>;
     type Message = Packet;
+    /// An index into the timers that the host keeps for the process.
     type Timer = u32;
     type PayloadItem = u8;
 
@@ -191,7 +206,8 @@ impl Topology for Own {
             None => Authority::FirstObserver,
         };
         properties.reacts_to_opinions = true;
-        // The protocol is not known, so it may do any of these.
+        // The engine cannot know how the protocol works. Its heartbeats may be replies, and if it
+        // needs no detector, its nodes may pass on heartbeats and opinions.
         properties.heartbeats.are_replies = true;
         properties.heartbeats.are_relayed = watches == Watches::Nobody;
         properties.relays_opinions = watches == Watches::Nobody;

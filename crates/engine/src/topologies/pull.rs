@@ -88,7 +88,7 @@ impl Topology for Pull {
         let Some(prober) = state else { return };
         match timer {
             Timer::Probe(subject, due_time) => {
-                // Each member has its own phase, whether it probes or is probed.
+                // The phase and the jitter are those of the member, whether it probes or is probed.
                 let owner = schedule_owner(context.me(), subject);
                 let next = |due_time| Timer::Probe(subject, due_time);
                 self.heartbeat_schedule.repeat_at_fixed_rate(context, owner, due_time, next);
@@ -101,7 +101,8 @@ impl Topology for Pull {
                 }
             }
             Timer::ProbeTimeout(subject, requested_at) => {
-                // Once a connection with a timeout of its own is open, `ReplyTimeout` decides.
+                // With `connect_within`, this timer only fails a probe whose connection is not open
+                // yet. Afterwards `ReplyTimeout` decides.
                 if prober.reply_deadline(self, subject).is_none() {
                     let end = requested_at + self.timeout_of_request();
                     prober.fail_probe(self, context, subject, requested_at, end);
@@ -140,7 +141,8 @@ impl Topology for Pull {
                 if prober.complete_probe(self, context, from, requested_at) {
                     context.reply_received(from, requested_at, sent);
                 } else if requested_at >= prober.started_at {
-                    // The probe has failed already, but a detector may still count its reply.
+                    // The probe has failed already, but a detector may still count its reply. A
+                    // reply to a probe from before a restart is ignored.
                     context.late_reply_received(from, requested_at, sent);
                 }
             }
@@ -210,15 +212,18 @@ impl Topology for Pull {
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
+        // The index of `ProbeRequest` in `MESSAGE_KINDS`.
         const REQUEST: usize = 0;
         let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
         properties.heartbeats.are_replies = true;
-        // With a fixed delay, each further probe would start a second series.
+        // An extra probe is only possible at a fixed rate. With a fixed delay, the end of each
+        // probe plans the next, so an extra one would start a second series.
         properties.heartbeats.are_on_demand =
             self.heartbeat_schedule.schedule == IntervalMode::FixedRate;
         properties.process.leave_takes = Some(Span::ZERO);
         properties.process.host_message = self.answered_by.is_kernel().then_some(REQUEST);
-        // The fast path takes each refusal for a failed probe.
+        // The fast path treats each refusal as a failed probe. That is wrong if the machine answers
+        // even without the process.
         properties.speed.has_exchanges &= self.answered_by != NodePart::Machine;
         properties.process.application_message =
             (self.answered_by == NodePart::Application).then_some(REQUEST);
@@ -254,13 +259,13 @@ hbsim_base::table! {
         /// Set if nodes leave as planned.
         #[serde(skip)]
         leaves: Option<LeaveBy>
-            => context.has_leaves.then(|| leave_by.unwrap_or(usual_leave(answered_by))),
+            => context.has_leaves.then(|| leave_by.unwrap_or(default_leave_by(answered_by))),
     }
     check Pull::check;
 }
 
-/// The kernel cannot say in its reply that a node leaves.
-fn usual_leave(answered_by: NodePart) -> LeaveBy {
+/// A leaving node says so in its replies. If the kernel replies, the node needs a message instead.
+fn default_leave_by(answered_by: NodePart) -> LeaveBy {
     if answered_by.is_kernel() { LeaveBy::Message } else { LeaveBy::Reply }
 }
 
@@ -350,9 +355,8 @@ impl Shortcuts for Pull {
         timer: Timer,
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
-        let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else {
-            return None;
-        };
+        let Timer::Probe(subject, due_time) = timer else { return None };
+        let prober = view.state.as_ref()?;
 
         // An open probe will time out. That changes nothing if the subject is down and considered
         // dead, unless the next probe must wait for it.
@@ -398,7 +402,7 @@ impl Predictable for Pull {
             retry_interval: self.retry_interval,
             next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
             traffic: Some(self.traffic_pattern(cluster)),
-            detection: self.monitors.detection_model(true),
+            detection: self.monitors.detection_model(Initiator::Observer),
             ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
         }
     }

@@ -1,5 +1,5 @@
-//! How often an interval exceeds the timeout, if intervals are independent and follow the assumed
-//! distribution.
+//! Tests how often an interval exceeds the timeout, if intervals are independent and follow the
+//! assumed distribution.
 
 use rand_distr::{Distribution, StandardNormal};
 
@@ -7,10 +7,12 @@ use super::tests::phi;
 use super::*;
 use crate::protocol::{Random, RandomPurpose, RandomStreams};
 
-/// The distribution of intervals: mean and standard deviation, or the mean, in seconds.
+/// The distribution of intervals, in seconds.
 #[derive(Clone, Copy, Debug)]
 enum IntervalDistribution {
+    /// The mean and the standard deviation.
     Normal(f64, f64),
+    /// The mean.
     Exponential(f64),
 }
 use IntervalDistribution::{Exponential, Normal};
@@ -36,8 +38,9 @@ impl IntervalDistribution {
     }
 }
 
-fn assert_within(errors: f64, found: f64, known: f64, error: f64, what: &str) {
-    assert!((found - known).abs() <= errors * error, "{what}: {found} ± {error}, not {known}");
+/// Asserts that `found` is within four standard errors of `known`.
+fn assert_close(found: f64, known: f64, error: f64, what: &str) {
+    assert!((found - known).abs() <= 4.0 * error, "{what}: {found} ± {error}, not {known}");
 }
 
 struct Known {
@@ -127,11 +130,11 @@ fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
 
         let all = f64::from(INTERVALS);
         let what = format!("{distribution:?} at {threshold}");
-        assert_within(4.0, count / all, share, (share / all).sqrt(), &what);
-        assert_within(4.0, time / count, recurrence, recurrence / (share * all).sqrt(), &what);
+        assert_close(count / all, share, (share / all).sqrt(), &what);
+        assert_close(time / count, recurrence, recurrence / (share * all).sqrt(), &what);
         let found: f64 = sum / count;
         let square: f64 = squares / count;
-        assert_within(4.0, found, excess, ((square - found * found) / count).sqrt(), &what);
+        assert_close(found, excess, ((square - found * found) / count).sqrt(), &what);
     }
 }
 
@@ -241,6 +244,6 @@ fn a_small_window_causes_more_false_positives() {
         let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>()
             / (batches - 1.0);
         let what = format!("{distribution:?} {window} {threshold}");
-        assert_within(4.0, mean, share, (variance / batches).sqrt(), &what);
+        assert_close(mean, share, (variance / batches).sqrt(), &what);
     }
 }

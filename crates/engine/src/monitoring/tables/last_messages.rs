@@ -92,7 +92,9 @@ impl LastMessages {
     pub(super) fn prefetch_next(&self, observer: NodeIndex) {
         if self.own_bit == FIRST_DETECTOR {
             let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
-            if let (Some(header), Some(word)) = (headers.last(), words.last()) {
+            if let Some(header) = headers.last()
+                && let Some(word) = words.last()
+            {
                 prefetch(header);
                 prefetch(word);
             }

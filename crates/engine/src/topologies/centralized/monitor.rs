@@ -14,7 +14,7 @@ use crate::topologies::shared::monitors::{
     MonitorGroupState, MonitorMessage, MonitoredTopology, RoleChange,
 };
 
-/// The heartbeats themselves are remembered by the detector.
+/// What a monitor remembers. The heartbeats are not here, because its detector keeps them.
 #[derive(Debug)]
 pub(crate) struct Monitor {
     /// What it knows about the other monitors.
@@ -40,7 +40,7 @@ impl Monitor {
         timer: Timer,
     ) {
         match timer {
-            // Members can watch the monitors, too.
+            // With `watch_monitors`, a monitor sends heartbeats to the members, too.
             Timer::Heartbeat(due_time) => {
                 config.send_heartbeats(context, due_time, context.cluster().all_members())
             }
@@ -86,7 +86,7 @@ impl Monitor {
     ) {
         config.monitors.on_opinion(Some(&mut self.group), context, subject, opinion);
         if opinion == Opinion::Dead {
-            self.takeover.on_death(context, subject);
+            self.takeover.on_considered_dead(context, subject);
         }
     }
 
@@ -99,15 +99,16 @@ impl Monitor {
         sent: Time,
         number: u32,
     ) {
-        // A standby watches nobody. It names the active monitor, if it knows that.
+        // A standby watches nobody. It tells the sender which monitor is active, if it knows.
         if !self.group.is_active() {
             if let Some(active) = self.group.active_monitor() {
-                name_active_monitor(context, from, active);
+                announce_active_monitor(context, from, active);
             }
             return;
         }
         self.takeover.on_heartbeat(from);
 
+        // With `connection_check`, the member may have closed its connection by now.
         if member::has_given_up(config, context, from, sent) {
             return context.subject_left(from, context.now());
         }
@@ -138,6 +139,8 @@ struct Takeover {
 }
 
 impl Takeover {
+    /// Announces a takeover to all members, and repeats it to the silent ones when the role is
+    /// confirmed. `change` is `None` if nothing has happened to the role of this monitor.
     fn follow_role(
         &mut self,
         config: &Centralized,
@@ -159,7 +162,7 @@ impl Takeover {
 
     fn announce(&self, context: &mut impl Context<Centralized>) {
         for member in &self.silent_members {
-            name_active_monitor(context, *member, context.me());
+            announce_active_monitor(context, *member, context.me());
         }
     }
 
@@ -167,14 +170,15 @@ impl Takeover {
         self.silent_members.remove(&member);
     }
 
-    /// A silent member may be alive, and still send its heartbeats to the earlier monitor.
-    fn on_death(&mut self, context: &mut impl Context<Centralized>, member: NodeId) {
+    /// Tells a silent member of the takeover one last time. It may be alive, and still send its
+    /// heartbeats to the earlier monitor.
+    fn on_considered_dead(&mut self, context: &mut impl Context<Centralized>, member: NodeId) {
         if self.silent_members.remove(&member) {
-            name_active_monitor(context, member, context.me());
+            announce_active_monitor(context, member, context.me());
         }
     }
 }
 
-fn name_active_monitor(context: &mut impl Context<Centralized>, to: NodeId, active: NodeId) {
+fn announce_active_monitor(context: &mut impl Context<Centralized>, to: NodeId, active: NodeId) {
     send(context, to, Message::Monitor(MonitorMessage::ActiveMonitor(active)));
 }

@@ -8,9 +8,9 @@ use crate::protocol::{Context, NodeId};
 /// The state of a member.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Member {
-    /// The active coordinator of its region, as far as it knows.
-    active_node: Option<NodeId>,
-    /// When that was announced.
+    /// The active coordinator of its region, as far as it knows; `None` until it has learnt one.
+    active: Option<NodeId>,
+    /// When the announcement of that coordinator was sent.
     announced_at: Time,
 }
 
@@ -19,13 +19,13 @@ impl Member {
         let coordinators = config.coordinators_of(context.cluster(), context.me());
         // At the start of the run the first one is active. After a restart, the member must ask.
         let is_known = coordinators.len() == 1 || context.now() == Time::ZERO;
-        let active_node = is_known.then_some(NodeId(coordinators.start));
-        Member { active_node, announced_at: Time::ZERO }
+        let active = is_known.then_some(NodeId(coordinators.start));
+        Member { active, announced_at: Time::ZERO }
     }
 
     #[inline]
     pub(super) fn active_coordinator(self) -> Option<NodeId> {
-        self.active_node
+        self.active
     }
 
     /// Sends a heartbeat to the active coordinator, or to all if it is not known.
@@ -35,8 +35,8 @@ impl Member {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) {
-        match self.active_node {
-            Some(active_node) => context.send(active_node, Message::Heartbeat),
+        match self.active {
+            Some(active) => context.send(active, Message::Heartbeat),
             None => {
                 for coordinator in config.coordinators_of(context.cluster(), context.me()) {
                     context.send(NodeId(coordinator), Message::HeartbeatQuery);
@@ -46,10 +46,10 @@ impl Member {
     }
 
     /// A coordinator has said at `sent` which one is active.
-    pub(super) fn on_active_coordinator(&mut self, active_node: NodeId, sent: Time) {
+    pub(super) fn on_active_coordinator(&mut self, active: NodeId, sent: Time) {
         // Announcements can overtake each other. The one that was sent last counts.
         if sent >= self.announced_at {
-            *self = Member { active_node: Some(active_node), announced_at: sent };
+            *self = Member { active: Some(active), announced_at: sent };
         }
     }
 }

@@ -70,44 +70,49 @@ pub struct Host<'a, N: Node> {
     pub(super) context: &'a mut dyn Context<Own>,
     pub(super) own: &'a Own,
     pub(super) state: &'a mut HostState<N::Timer>,
-    /// When the packet was sent that the node handles, if it handles one.
+    /// When the current packet was sent; `None` outside of `on_packet`.
     pub(super) packet_sent: Option<Time>,
 }
 
 /// What the host remembers for one process.
 pub(super) struct HostState<T> {
     random: Random,
-    /// The engine only takes timers that it can copy. So it gets their position here.
+    /// The pending timers. The engine only takes timers that it can copy, so it gets their
+    /// positions in this list.
     timers: Vec<Option<T>>,
+    /// The positions in `timers` that are `None`, and can be used again.
     free_timers: Vec<u32>,
     watched: BTreeSet<u32>,
     role: ElectionRole,
     /// The former leaders that it has declared dead.
     verdicts: BTreeSet<NodeId>,
-    /// The true time of the last event, and what the clock showed then.
+    /// The true time of the last event.
     last_event: Time,
+    /// What the clock of the node showed then. It can drift.
     clock: Time,
-    /// The packets that it has sent at this time, and since it started.
+    /// How many packets the process has sent at the time `last_event`.
     sent_now: u32,
+    /// How many packets it has sent since it started.
     sent_packets: u32,
     activity: Activity,
 }
 
-/// What a node has done lately. Far too much is a mistake, which would fill the memory or keep the
-/// run from ending.
+/// The packets that a node has sent lately, and the timers that it has set. Far too many are a
+/// *storm*: a bug in the protocol, which would fill the memory or keep the run from ending.
 #[derive(Default)]
 struct Activity {
     /// The count begins anew at this time.
     until: Time,
     /// The age of the oldest packet that it has answered.
-    backlog: Span,
+    oldest_packet_age: Span,
     packets: u64,
     timers: u64,
 }
 
 /// A storm is counted over this time, or over one interval if that is shorter.
 const STORM_PERIOD: Span = Span::from_secs(1);
-/// So many packets and timers of one node are a storm. Python reaches that within seconds.
+/// So many packets and timers of one node are a storm. Even a protocol in Python reaches that
+/// number within seconds.
 const STORM_SIZE: u64 = 20_000;
 /// In a large cluster, a node may also send this many packets to each other node.
 const STORM_SIZE_PER_NODE: u64 = 100;
@@ -124,7 +129,6 @@ impl<T> HostState<T> {
             timers: Vec::new(),
             free_timers: Vec::new(),
             watched: BTreeSet::new(),
-
             role: ElectionRole::Follower,
             verdicts: BTreeSet::new(),
             last_event: context.now(),
@@ -135,7 +139,8 @@ impl<T> HostState<T> {
         }
     }
 
-    pub(super) fn advance(&mut self, context: &dyn Context<Own>) {
+    /// Moves the clock of the node forward to the current event.
+    pub(super) fn advance_clock(&mut self, context: &dyn Context<Own>) {
         if context.now() > self.last_event {
             self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
             self.last_event = context.now();
@@ -178,7 +183,7 @@ impl<N: Node> Host<'_, N> {
 
     /// The same for a packet that stands for so many bytes.
     pub fn send_with_size(&mut self, to: u32, packet: &[u8], bytes: u32) {
-        let to = self.existing(to, "sends a packet to");
+        let to = self.checked_id(to, "sends a packet to");
         self.check_for_storm();
         self.state.activity.packets += 1;
 
@@ -209,7 +214,7 @@ impl<N: Node> Host<'_, N> {
 
     /// Tells the detector to expect heartbeats of a node from now on.
     pub fn watch(&mut self, subject: u32) {
-        let node = self.existing(subject, "watches");
+        let node = self.checked_id(subject, "watches");
         if subject == self.me() || !self.state.watched.insert(subject) {
             return;
         }
@@ -236,7 +241,7 @@ impl<N: Node> Host<'_, N> {
 
     /// Tells the detector of a sign of life. It only counts if this node watches the subject.
     pub fn heartbeat(&mut self, subject: u32) {
-        let subject = self.existing(subject, "reports a heartbeat of");
+        let subject = self.checked_id(subject, "reports a heartbeat of");
         if let Detection::ByProtocol { .. } = self.own.detection {
             fail("it reports a heartbeat, but with ByProtocol there is no detector".to_owned());
         }
@@ -245,7 +250,7 @@ impl<N: Node> Host<'_, N> {
 
     /// Reports a new opinion of this node. At its start, it trusts all others.
     pub fn report(&mut self, subject: u32, opinion: Opinion) {
-        let subject = self.existing(subject, "reports an opinion of");
+        let subject = self.checked_id(subject, "reports an opinion of");
         if !matches!(self.own.detection, Detection::ByProtocol { .. }) {
             fail(format!(
                 "it reports an opinion, but with {:?} the detector does",
@@ -307,16 +312,20 @@ impl<N: Node> Host<'_, N> {
         self.context.records_events()
     }
 
-    /// Only the protocol knows why it has an opinion. A silence without a length blames nothing.
+    /// The reason for an opinion that the protocol reports. Only the protocol knows the real one,
+    /// so this is a silence that begins now, for which no earlier message can be blamed.
     fn unknown_reason(&self) -> SuspicionReason {
         SuspicionReason::Silence(self.context.now())
     }
 
-    /// Begins a term as leader: declares the last leader dead, and continues its verdicts.
+    /// Begins a term as leader. Declares the predecessor dead unless there was a handover, and
+    /// repeats the verdicts about earlier leaders.
     fn take_over(&mut self) {
         let me = self.context.me();
-        let missed = self.context.succession().take_over(me);
-        if let (Some(node), Detection::ByProtocol { .. }) = (missed, self.own.detection) {
+        let dead_predecessor = self.context.succession().take_over(me);
+        if let Some(node) = dead_predecessor
+            && let Detection::ByProtocol { .. } = self.own.detection
+        {
             self.context.consider_dead(node, self.unknown_reason());
         }
 
@@ -328,8 +337,9 @@ impl<N: Node> Host<'_, N> {
         self.context.set_election_role(ElectionRole::Leader);
     }
 
-    /// Catches up with what packets to other nodes have shown: that this leader counts again, or
-    /// that a former one is back.
+    /// Applies the changes that packets have made to the succession, which all nodes share. This
+    /// node takes over if it is a former leader that has returned, and it withdraws its verdicts
+    /// about former leaders that are alive again.
     pub(super) fn follow_succession(&mut self) {
         let me = self.context.me();
         if self.context.succession().returning == Some(me) {
@@ -337,9 +347,9 @@ impl<N: Node> Host<'_, N> {
         }
 
         let succession = self.context.succession();
-        let is_back: Vec<NodeId> =
+        let alive_again: Vec<NodeId> =
             self.state.verdicts.difference(&succession.dead).copied().collect();
-        for node in is_back {
+        for node in alive_again {
             self.state.verdicts.remove(&node);
             if let Detection::ByProtocol { .. } = self.own.detection {
                 self.context.trust(node);
@@ -348,7 +358,8 @@ impl<N: Node> Host<'_, N> {
         }
     }
 
-    fn existing(&self, node: u32, action: &str) -> NodeId {
+    /// The id of a node. Ends the run if there is no such node; `action` is for that message.
+    fn checked_id(&self, node: u32, action: &str) -> NodeId {
         let last = self.context.cluster().nodes() - 1;
         if node > last {
             fail(format!("it {action} node {node}, but the numbers go from 0 to {last}"));
@@ -356,6 +367,7 @@ impl<N: Node> Host<'_, N> {
         NodeId(node)
     }
 
+    /// Ends the run if this node has sent too many packets, or set too many timers, in one period.
     fn check_for_storm(&mut self) {
         let now = self.state.last_event;
         let period = self.own.interval.min(STORM_PERIOD);
@@ -364,14 +376,14 @@ impl<N: Node> Host<'_, N> {
             *activity = Activity { until: now + period, ..Activity::default() };
         }
         if let Some(sent) = self.packet_sent {
-            activity.backlog = activity.backlog.max(now - sent);
+            activity.oldest_packet_age = activity.oldest_packet_age.max(now - sent);
         }
 
         // After a pause, a node answers the packets of many periods at once.
-        let Activity { backlog, packets, timers, .. } = *activity;
-        let periods = 1 + backlog.nanos() / period.nanos();
-        let storm = STORM_SIZE + STORM_SIZE_PER_NODE * u64::from(self.nodes());
-        if packets + timers >= storm.saturating_mul(periods) {
+        let Activity { oldest_packet_age, packets, timers, .. } = *activity;
+        let periods = 1 + oldest_packet_age.nanos() / period.nanos();
+        let limit_per_period = STORM_SIZE + STORM_SIZE_PER_NODE * u64::from(self.nodes());
+        if packets + timers >= limit_per_period.saturating_mul(periods) {
             fail(format!(
                 "it causes a storm of {packets} packets and {timers} timers within {period}; look \
                  for a tiny delay, a timer that sets several timers, or packets that multiply"

@@ -1,4 +1,7 @@
 //! Hides the types of a protocol from the engine.
+//!
+//! [`Protocol`] and [`Process`] are generic over the user's [`Node`]. The engine only sees them as
+//! the trait objects [`AnyProtocol`] and [`AnyProcess`].
 
 use std::fmt;
 
@@ -46,6 +49,7 @@ impl<N: Node> AnyProtocol for Protocol<N> {
     fn start(&self, own: &Own, context: &mut dyn Context<Own>) -> Box<dyn AnyProcess> {
         let me = context.me();
         let now = context.now();
+        // A new process does not lead, even if the previous one did.
         context.succession().resign(me, now);
 
         let mut state = HostState::new(context);
@@ -57,7 +61,7 @@ impl<N: Node> AnyProtocol for Protocol<N> {
 impl<N: Node> AnyProcess for Process<N> {
     fn handle(&mut self, own: &Own, context: &mut dyn Context<Own>, event: Event) {
         let Process { node, state } = self;
-        state.advance(context);
+        state.advance_clock(context);
         let host = &mut Host { context, own, state, packet_sent: None };
         match event {
             Event::Timer(position) => {
@@ -73,7 +77,7 @@ impl<N: Node> AnyProcess for Process<N> {
                     succession.packet_arrived(from, me, sent);
                     succession.look_for_return(from, me, acting);
                 }
-                // The node can store further payloads while it reads this one.
+                // The node gets a copy, because sending a packet changes the store of payloads.
                 let packet = host.context.payload(payload_id).to_vec();
                 node.on_packet(host, from.0, &packet);
             }

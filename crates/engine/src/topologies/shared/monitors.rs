@@ -280,13 +280,12 @@ impl Monitors {
         }
     }
 
-    /// How a crash is detected. `independent_phases` is true if each monitor probes in its own
-    /// phase.
-    pub(crate) fn detection_model(&self, independent_phases: bool) -> DetectionModel {
+    /// How a crash is detected. If the monitors start the exchanges, each probes in its own phase.
+    pub(crate) fn detection_model(&self, initiator: Initiator) -> DetectionModel {
         DetectionModel::Observers {
             observers: self.active_count(),
             quorum: self.quorum.size,
-            independent_phases,
+            independent_phases: initiator == Initiator::Observer,
         }
     }
 
@@ -365,15 +364,16 @@ impl Monitors {
         group: &mut MonitorGroupState,
         context: &mut impl Context<T>,
     ) -> Option<RoleChange> {
-        let (Some(failover), Some(failover_state)) = (&self.failover, &mut group.failover_state)
-        else {
-            let votes =
-                self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
-            Self::send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
-            return None;
-        };
-        let action = failover.on_timer(failover_state, context, T::MONITOR_TIMER);
-        Self::apply_failover(failover_state, context, action)
+        if let Some(failover) = &self.failover
+            && let Some(failover_state) = &mut group.failover_state
+        {
+            let action = failover.on_timer(failover_state, context, T::MONITOR_TIMER);
+            return Self::apply_failover(failover_state, context, action);
+        }
+
+        let votes = self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
+        Self::send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
+        None
     }
 
     /// An observer has just started, and a member is away as planned. `group` is `None` for a

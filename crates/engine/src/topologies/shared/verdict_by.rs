@@ -9,7 +9,7 @@ use crate::protocol::Authority;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum VerdictBy {
-    /// The first member that considers a node dead. Then one that is cut off declares all others
+    /// The first member that considers a node dead. So a member that is cut off declares all others
     /// dead.
     First,
     /// More than half of the other living members.

@@ -11,15 +11,15 @@ use crate::topologies::DueTime;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Message {
     pub(super) kind: MessageKind,
-    /// In a push-pull: whether the sender knows all members. Only then are those without an update
-    /// alive.
+    /// In a push-pull: whether the sender knows all members. Only then can the receiver conclude
+    /// that a member without an update is alive.
     pub(super) has_joined: bool,
     /// How many updates the payload contains. Without updates there is no payload.
     updates: u16,
     /// The member that the message is about, if it is neither sender nor receiver.
     pub(super) subject: NodeId,
-    /// The number of the probe at the member that started it. In a push-pull: the millisecond in
-    /// which the wait began.
+    /// The number of the probe at the member that started it. A push-pull has no probe, and stores
+    /// here when the member that started it began to wait, as [`wrapping_millis`].
     pub(super) probe_number: u32,
     payload_id: PayloadId,
 }
@@ -74,8 +74,8 @@ pub(super) enum MemberStatus {
     Alive,
     Suspect,
     Dead,
-    /// Dead for so long that it was removed. A real push-pull leaves it out, but here that would
-    /// mean alive.
+    /// Dead for so long that it was removed. A real push-pull leaves such a member out. Here it
+    /// needs an update, because a member without one counts as alive.
     Forgotten,
 }
 
@@ -84,11 +84,12 @@ pub(super) enum MemberStatus {
 pub(crate) enum Timer {
     /// The next probe is due.
     Probe(DueTime),
-    /// The probe timeout has expired: other members are asked to ping the target.
+    /// The probe timeout has expired: other members are asked to ping the target. Like the next
+    /// two timers, it contains the number of the probe.
     IndirectProbe(u32),
     /// The time for this probe has expired, including its indirect probes: the target is suspected.
     ProbeFailed(u32),
-    /// A ping over TCP was not answered for this long: it is sent again.
+    /// A ping over TCP was not answered: it is sent again. The span is the wait until the next try.
     RetryTcp(u32, Span),
     /// As a helper: the target has not answered in time. Contains the member that asked for help
     /// and its probe number.
@@ -133,7 +134,7 @@ impl Message {
         Message::new(kind, sender, wrapping_millis(since))
     }
 
-    /// How long the member that has started this push-pull has waited by then.
+    /// How long the member that has started this push-pull has waited at `time`.
     pub(super) fn waited_until(&self, time: Time) -> Span {
         Span::from_millis(wrapping_millis(time).wrapping_sub(self.probe_number).into())
     }
