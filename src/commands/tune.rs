@@ -48,7 +48,7 @@ impl TuneCommand {
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let scenario = self.question.scenario();
-        let mut warnings = scenario.replaced.clone();
+        let mut warnings = scenario.side_effects.clone();
 
         // The answer has room for one such note. Of several, it only names the settings.
         if scenario.notes_on_ignored_settings().count() > 1 {

@@ -60,7 +60,7 @@ pub(super) fn why(
         Some(report) => report,
         None => show_evidence(input, scenario, run, subject, control)?,
     };
-    Ok(Report { title: scenario.name.clone(), warnings: scenario.replaced.clone(), ..report })
+    Ok(Report { title: scenario.name.clone(), warnings: scenario.side_effects.clone(), ..report })
 }
 
 /// Only lists the events.

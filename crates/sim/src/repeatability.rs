@@ -11,15 +11,16 @@ use super::single_run::run_in_detail;
 use crate::scenario::Scenario;
 use crate::short_runs::short_runs;
 
-/// So many events are compared one by one. The digest covers the later ones.
+/// This many events are compared one by one. The digest covers the later ones.
 const COMPARED_EVENTS: usize = 200_000;
 /// The run lasts for this many timeouts after its first crashes. The nodes are back by then.
-const TIMEOUTS: f64 = 3.0;
+const TIMEOUTS_AFTER_CRASHES: f64 = 3.0;
 
 /// Simulates a short run with crashes twice. Returns an error if the two differ.
 pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(), Error> {
     let mut short = short_runs(scenario, 1.0);
-    let after_crashes = Span::from_seconds(TIMEOUTS * scenario.time_scale().longest_timeout);
+    let after_crashes =
+        Span::from_seconds(TIMEOUTS_AFTER_CRASHES * scenario.time_scale().longest_timeout);
     short.duration = short.warmup + after_crashes;
     short.warmup = Span::ZERO;
 
@@ -27,7 +28,8 @@ pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(),
         from: Time::ZERO,
         until: Time::NEVER,
         max_events: COMPARED_EVENTS,
-        // A log often has the time of day, which changes nothing.
+        // Ignore what the protocol prints: its log often contains the time of day, which differs
+        // between the runs but does not affect them.
         selects: Arc::new(|event| !matches!(event, Event::Printed { .. })),
     };
     let run = || {

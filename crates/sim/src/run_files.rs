@@ -29,7 +29,7 @@ impl<'a> RunFiles<'a> {
         scenario: &'a Scenario,
         with_traffic: bool,
     ) -> io::Result<RunFiles<'a>> {
-        let wrong_opinions = [
+        let wrong_opinion_columns = [
             "run",
             "observer",
             "subject",
@@ -44,7 +44,7 @@ impl<'a> RunFiles<'a> {
             "missing_not_sent",
             "late_s",
         ];
-        let messages = [
+        let message_columns = [
             "run",
             "kind",
             "messages_sent",
@@ -54,14 +54,17 @@ impl<'a> RunFiles<'a> {
             "messages_dropped",
             "messages_per_node_per_s",
         ];
-        let mut traffic = vec!["run".to_owned(), "second".to_owned()];
-        traffic.extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
+        let mut traffic_columns = vec!["run".to_owned(), "second".to_owned()];
+        traffic_columns
+            .extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
 
         Ok(RunFiles {
             scenario,
-            wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinions)?,
-            messages: table(folder, "messages.csv", &messages)?,
-            traffic: with_traffic.then(|| table(folder, "traffic.csv", &traffic)).transpose()?,
+            wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinion_columns)?,
+            messages: table(folder, "messages.csv", &message_columns)?,
+            traffic: with_traffic
+                .then(|| table(folder, "traffic.csv", &traffic_columns))
+                .transpose()?,
             wrong_opinions_left_out: 0,
         })
     }

@@ -141,10 +141,12 @@ pub struct Scenario {
     /// The files that the scenario names, with their content.
     #[serde(skip)]
     pub files: Vec<InputFile>,
-    /// What options have replaced besides their own keys.
+    /// Sentences that tell the user what options have changed besides their own keys. For example,
+    /// `--in` also replaces the latency in `[network]`.
     #[serde(skip)]
-    pub replaced: Vec<String>,
-    /// The faults and keys of the file that do not apply after these options.
+    pub side_effects: Vec<String>,
+    /// The faults and keys of the file that were removed, because they no longer apply after an
+    /// option or a sweep has changed the scenario.
     #[serde(skip)]
     pub left_out: Vec<String>,
 }
@@ -226,7 +228,7 @@ impl Scenario {
             }
             _ => {
                 diagnostics.revise_after(0, |error| keys::explain_unknown_key(error, document));
-                // An error can be about something that an option has changed unasked.
+                // A side effect of an option may have caused the error, so list these effects.
                 let notes = document.notes.iter().map(|note| format!("note: {note}"));
                 Err(notes.fold(document.error(diagnostics), Error::with_context))
             }
@@ -342,7 +344,8 @@ impl Scenario {
         let expectations = table.tables("expect", |table| Expectation::read(table, &()));
         let (parameters, rules) = parameters::read_tables(table, document);
         let not_simulated = NotSimulated::read_all(table);
-        // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
+        // `[sweep]` is removed before a scenario is read. Asking for it here makes it a known key,
+        // which can be suggested for a misspelled one.
         table.entry("sweep");
 
         let ScenarioKeys {
@@ -382,12 +385,12 @@ impl Scenario {
             rules,
             not_simulated,
             files: Vec::new(),
-            replaced: document.notes.clone(),
+            side_effects: document.notes.clone(),
             left_out: document.left_out.clone(),
         })
     }
 
-    /// A document with all its values.
+    /// The scenario as a document in which all defaults are written out.
     pub fn to_document(&self) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.to_resolved_toml()?)?;
         document.added_kinds.extend(self.topology.own().map(|own| own.added_kind.clone()));
@@ -413,8 +416,9 @@ impl Scenario {
         self.topology.own().is_none()
     }
 
-    /// Whether `try` is a task, which the goals grade. Beside a `notice`, that text quotes results
-    /// instead, which a change would make false.
+    /// Whether the scenario is an exercise: `try` sets a task, and `[[expect]]` grades the
+    /// solution. A scenario with a `notice` is none, because its `try` quotes results, which would
+    /// no longer be true after a change.
     pub fn is_exercise(&self) -> bool {
         !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
     }
@@ -453,13 +457,15 @@ impl Scenario {
         self.actions?.restart_policy()
     }
 
-    /// The clients, if heartbeats wait behind their requests.
+    /// The load that clients put on the nodes. `None` unless heartbeats wait behind the requests of
+    /// clients.
     pub fn load(&self) -> Option<&dyn Load> {
         self.clients?.backlog?;
         self.topology_properties().process.needs_application().then_some(self)
     }
 
-    /// Clients are in no region and on no special link, so they get the defaults of `[network]`.
+    /// The links between clients and nodes. Clients are in no region and on no special link, so
+    /// they get the defaults of `[network]`.
     pub(crate) fn links_of(&self, clients: Clients) -> Links {
         clients.links(&self.network.default.latency, self.network.default.packet_loss())
     }
@@ -533,10 +539,11 @@ impl Scenario {
     pub(crate) fn has_too_short_timeout(&self) -> bool {
         let Some(silence) = self.detector_silence() else { return false };
         let interval = self.heartbeat_timing().interval;
-        let tables = self.topology_model().cost.tables;
+        let tables_per_interval = self.topology_model().cost.tables;
         // Gossip needs about this many rounds to reach most members.
-        let rounds = libm::log(self.cluster().members.into()) / libm::log(1.0 + tables);
-        if tables > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
+        let rounds =
+            libm::log(self.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
+        if tables_per_interval > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
             return true;
         }
 
@@ -573,14 +580,15 @@ impl Scenario {
         [self.timeout_key().0, "detector.timeout", "detector.misses"].contains(&key)
     }
 
-    /// The keys of the other times after which somebody gives up, with their values.
+    /// The time limits that the scenario has besides the timeout of its detector, such as the probe
+    /// timeout. Each comes with its key.
     pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
         let topology = toml::Value::try_from(&self.topology).ok();
-        let written = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
+        let topology_value = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
         let connections = self.network.connections();
         let all = [
-            ("topology.probe_timeout", written("probe_timeout")),
-            ("topology.renew_deadline", written("renew_deadline")),
+            ("topology.probe_timeout", topology_value("probe_timeout")),
+            ("topology.renew_deadline", topology_value("renew_deadline")),
             (
                 "network.reconnect_after",
                 connections.gives_up_on_late_reply.then_some(connections.reconnect_after),
@@ -620,21 +628,25 @@ impl Scenario {
         self.topology_properties().process.monitor_lease?.replaced_after
     }
 
-    /// The time that a start may take whatever the timeout is, if anything can interrupt it.
+    /// How long a node may take to start without being restarted, however short the timeout is.
+    /// `None` if nothing restarts nodes, or if there are neither startup probes nor a verdict
+    /// policy.
     pub fn start_limit(&self) -> Option<Span> {
         self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
     }
 
-    /// The key that makes the cluster wait longer, and the step between its values. A duration has
-    /// no step.
+    /// The key that makes the cluster wait longer, and the step between its values. The step is
+    /// `None` if the value is a duration.
     pub fn timeout_key(&self) -> (&'static str, Option<f64>) {
         timeout_keys::timeout_key(self)
     }
 
     /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,
-    /// or both ends of an election timeout. `None` if it is enough to set `key`. With `is_literal`,
-    /// `detector.margin` means only the margin. `round` rounds the longest election timeout, in
-    /// seconds.
+    /// or both ends of an election timeout. `None` if it is enough to set `key`.
+    ///
+    /// The key `detector.margin` stands for the whole timeout, unless `is_literal` is set. Misses
+    /// are counted in units of `interval`, which defaults to that of the scenario. `round` rounds
+    /// the longest election timeout, in seconds.
     pub fn keys_of_timeout(
         &self,
         key: &str,
@@ -667,8 +679,8 @@ impl Scenario {
         self.network.default.of_messages(packets)
     }
 
-    /// The error if messages are too large for UDP from the start. Those that grow with a list of
-    /// dead nodes can only be checked in a run.
+    /// The error to report if messages are too large for UDP from the start. A message that grows
+    /// with a list of dead nodes can only be checked during a run.
     pub fn too_large_message(&self) -> Option<Error> {
         let (bytes, _) = self.message_size();
         let has_udp = self.network.deliveries().any(|link| link.transport() == Transport::Udp);
@@ -730,7 +742,8 @@ impl Scenario {
 
 // Faults and conditions.
 impl Scenario {
-    /// Each fault with the number of its table, which selects its random numbers.
+    /// Each fault with the number of its `[[faults]]` table, which selects its random numbers. The
+    /// number differs from the *position* in `faults` if a table with `kind = "none"` precedes it.
     pub fn numbered_faults(&self) -> Vec<(usize, &FaultConfig)> {
         (0..).filter(|number| !self.empty_faults.contains(number)).zip(&self.faults).collect()
     }
@@ -787,7 +800,7 @@ impl Scenario {
         &self.faults[..self.faults.len().saturating_sub(of_conditions)]
     }
 
-    /// What sentences call the fault at this position.
+    /// The name of the fault at this position for use in a sentence: `the crash in faults.0`.
     pub fn fault_name(&self, position: usize) -> String {
         if let Some(conditions) = &self.conditions
             && let Some(index) = position.checked_sub(self.own_faults().len())
@@ -798,12 +811,16 @@ impl Scenario {
         format!("the {} in faults.{number}", fault.kind())
     }
 
-    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at
-    /// least ten times. No node may stay away for good.
+    /// Whether the runs are representative of the long term. For that, each fault must either last
+    /// all the time, or recur often enough, and a restart must take less time than a run.
     pub(crate) fn shows_long_term(&self) -> bool {
-        let simulated = self.duration.seconds() * f64::from(self.replications);
+        /// How often a recurring fault must be expected in all runs together.
+        const MIN_OCCURRENCES: f64 = 10.0;
+        let simulated_s = self.duration.seconds() * f64::from(self.replications);
         let is_common = |fault: &FaultConfig| {
-            fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
+            fault
+                .long_term_rate(&self.cluster())
+                .is_some_and(|rate| rate * simulated_s >= MIN_OCCURRENCES)
         };
         let is_permanent =
             |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
@@ -824,12 +841,12 @@ impl Scenario {
 
 // The real system that a preset stands for.
 impl Scenario {
-    /// Whether it was compared with the running software.
+    /// Whether the scenario is a preset that was compared with the running software.
     pub fn is_measured(&self) -> bool {
         self.evidence.starts_with("measured against")
     }
 
-    /// Whether it stands for a real system that it was never compared with.
+    /// Whether the scenario is a preset of a real system, but was never compared with that system.
     pub fn is_unmeasured_preset(&self) -> bool {
         !self.evidence.is_empty() && !self.is_measured()
     }
@@ -867,25 +884,27 @@ impl Scenario {
     /// that were changed.
     pub fn lines_to_paste(&self) -> Vec<String> {
         self.lines_of(
-            self.parameters
-                .iter()
-                .filter(|one| one.role.is_some() || one.changed_value().is_some()),
+            self.parameters.iter().filter(|parameter| {
+                parameter.role.is_some() || parameter.changed_value().is_some()
+            }),
         )
     }
 
-    /// What is known to be wrong with the values of the parameters, unless all have their defaults.
+    /// The messages of the `[[rules]]` that the values of the parameters break. Empty as long as
+    /// all parameters have their defaults.
     pub fn traps(&self) -> Vec<String> {
         parameters::broken_rules(self).filter_map(Rule::message).collect()
     }
 
-    /// Whether one of these traps depends on a parameter with one of these names, or on the key
-    /// that it stands for.
+    /// Whether a broken rule mentions one of these parameters. `names` can contain the name of a
+    /// parameter, or the key that the parameter stands for.
     pub fn has_trap_about(&self, names: &[&str]) -> bool {
         let mut named = self.parameters.iter().filter(|parameter| parameter.is_one_of(names));
         named.any(|parameter| parameters::broken_rules(self).any(|rule| rule.is_about(parameter)))
     }
 
-    /// The names and the new values of the parameters that follow these changed ones.
+    /// The parameters whose `follows` formula uses one of the `changed` ones, each with its name
+    /// and its new value.
     pub fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&str, f64)> {
         parameters::following_parameters(self, changed)
     }
@@ -895,14 +914,15 @@ impl Scenario {
         parameters::lines_of(self, parameters)
     }
 
-    /// What the real system does differently, if that affects these results.
+    /// The note of the `[[not_simulated]]` table that affects these results. It says what the real
+    /// system does differently. Tables that are about named settings do not count.
     pub fn note_on(&self, results: Affected) -> Option<&str> {
         let is_about =
             |entry: &&NotSimulated| entry.affects == Some(results) && entry.names.is_empty();
         Some(&self.not_simulated.iter().find(is_about)?.note.0)
     }
 
-    /// All that the real system does differently, apart from its settings.
+    /// The notes of all `[[not_simulated]]` tables that are not about named settings.
     pub fn notes_on_omissions(&self) -> impl Iterator<Item = &str> {
         self.not_simulated
             .iter()
@@ -922,7 +942,7 @@ impl Scenario {
             .any(|entry| entry.affects == Some(results) && !entry.given.is_empty())
     }
 
-    /// What to know about the settings that were given, but are not simulated.
+    /// Sentences that name the settings which were given but are not simulated, and explain why.
     pub fn notes_on_ignored_settings(&self) -> impl Iterator<Item = String> {
         self.not_simulated
             .iter()
@@ -930,7 +950,8 @@ impl Scenario {
             .map(NotSimulated::note_on_given)
     }
 
-    /// The omissions that its settings, its own faults and its clients touch.
+    /// What the scenario does not simulate, as far as that matters for its settings, its own faults
+    /// and its clients. `has_restart_loop` says whether nodes were restarted repeatedly.
     pub fn omissions(&self, has_restart_loop: bool) -> Vec<Omission> {
         not_simulated::omissions(self, has_restart_loop)
     }
@@ -943,8 +964,8 @@ impl Scenario {
         warnings::warnings(self)
     }
 
-    /// The warnings that something which is written does not apply. Sweeps and comparisons show
-    /// them, too.
+    /// The warnings about settings that were overridden or have no effect. Unlike most other
+    /// warnings, they are also shown for sweeps and comparisons.
     pub fn notes(&self) -> Vec<String> {
         warnings::notes(self)
     }
@@ -954,13 +975,14 @@ impl Scenario {
         warnings::timeout_warnings(self)
     }
 
-    /// Names what was left out; `None` if nothing was.
+    /// A line that lists the faults and keys in `left_out`; `None` if there are none.
     pub fn left_out_text(&self) -> Option<String> {
         (!self.left_out.is_empty()).then(|| format!("left out: {}", self.left_out.join(", ")))
     }
 }
 
-/// Lets `--set 'detector={}'` remove that table. These tables are of no use without keys.
+/// Removes empty tables that are of no use without keys, so that `--set 'detector={}'` deletes
+/// `[detector]`.
 pub fn remove_empty_tables(document: &mut Document) {
     for table in ["sweep", "detector", "actions", "clients"] {
         if let Some(value) = document.at(table)

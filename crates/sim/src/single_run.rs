@@ -108,7 +108,8 @@ pub fn run_together(
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
 
-/// What a trial has instead of the faults, the duration and the network of its scenario.
+/// The settings of a trial, a short run with an injected fault. They replace the faults, the
+/// duration and the network of the scenario.
 pub struct PlannedRun<'a> {
     /// All that the faults do, in the order of time.
     pub faults: Vec<(Time, FaultEvent)>,
@@ -217,7 +218,7 @@ fn start_engine(
         let mut policy =
             monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
         if setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some()) {
-            // Startup probes hold back the other checks.
+            // With startup probes, the other checks only begin when the node has started.
             policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
         }
         policies.push(policy);
@@ -300,7 +301,8 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
         && let Some(history) = &result.history
     {
         let mut outcome = clients.outcome(history, scenario.links_of(clients), measured);
-        // Without the work that follows a verdict, a failover time would be too short.
+        // If the scenario leaves out work that the real system does after a verdict, its failover
+        // times would be too short.
         if scenario.note_on(Affected::Recovery).is_some() {
             outcome.forget_failovers();
         }

@@ -67,7 +67,8 @@ struct JsonLine<'a> {
     before: bool,
 }
 
-/// A packet that is JSON stays JSON, so that tools can select its fields. Any other becomes a string.
+/// The packet of a message event. A packet that is JSON stays JSON, so that tools can select its
+/// fields. Any other packet becomes a string.
 fn packet_in(event: &Event) -> Option<Box<RawValue>> {
     let Event::Message { packet: Some(text), .. } = event else { return None };
     serde_json::from_str(text).or_else(|_| to_raw_value(text)).ok()

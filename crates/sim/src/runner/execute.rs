@@ -28,12 +28,14 @@ pub struct Runner<'a> {
     /// Whether a message beyond UDP's limit only leaves its cell without a result. Otherwise it is
     /// an error.
     pub marks_too_large: bool,
-    /// Only this many runs of each cell are simulated, before the main work is known. They do not
-    /// count as progress, which would otherwise go backwards.
+    /// If set, only this many runs of each cell are simulated, as a preview before the main work is
+    /// planned. These runs do not count as progress, because the progress would go backwards when
+    /// the main work is added.
     pub preview: Option<u32>,
 }
 
-/// The scenarios of a group. They are read for its first unit, and dropped with its last.
+/// The scenarios of a group. They are read when its first unit starts, and dropped when its last
+/// unit is finished.
 type SharedScenarios = Arc<OnceLock<Vec<Scenario>>>;
 
 /// What all threads share.
@@ -82,7 +84,7 @@ impl Runner<'_> {
 
         let mut state = self.state(journal, sinks);
         state.units = units.into_iter().enumerate();
-        // The runs of an interrupted command come first.
+        // First pass on the runs that an interrupted command has left in the journal.
         state.deliver()?;
 
         let state = Mutex::new(state);
@@ -131,8 +133,9 @@ impl Runner<'_> {
         })
     }
 
-    /// What one run of a group adds to the progress. Its messages are only a rough measure, but
-    /// the groups take turns, so their errors cancel out after the first run.
+    /// How much one run of a group adds to the progress: its estimated number of messages. That is
+    /// only a rough measure of time, but the groups take turns, so the errors cancel out once each
+    /// group has had a run.
     fn work(&self, group: u32) -> u64 {
         if self.preview.is_some() { 0 } else { self.plan.cost(group).messages.max(1.0) as u64 }
     }
@@ -204,7 +207,8 @@ impl SharedState<'_, '_> {
         self.deliver()
     }
 
-    /// Passes all runs to the sinks that are next in order.
+    /// Passes finished runs to the sinks in the order of their numbers, up to the first run that is
+    /// still missing.
     fn deliver(&mut self) -> Result<(), Error> {
         while !self.sinks.is_empty() {
             let id = self.plan.run_id(0, self.delivered);

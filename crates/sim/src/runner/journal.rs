@@ -46,9 +46,9 @@ pub struct Journal {
     runs: Arc<Mutex<BTreeMap<RunId, u64>>>,
     /// The position for the next block.
     end: u64,
-    /// The checksum of the header. It is part of all other checksums, so that blocks of another
+    /// The checksum of the header. It is the seed of all other checksums, so that blocks of another
     /// file never match.
-    seed: u32,
+    checksum_seed: u32,
     /// The number of unusable bytes at the end of the file.
     lost_bytes: u64,
     /// Whether this process writes the file.
@@ -62,7 +62,8 @@ trait Storage: Read + Write + Seek + Send {}
 
 impl<T: Read + Write + Seek + Send> Storage for T {}
 
-/// Says what the runs of a journal belong to. It is in the first block, together with the shard.
+/// Identifies the experiment that the runs of a journal belong to. It is stored in the first block,
+/// together with the shard.
 pub trait JournalHeader: Serialize + DeserializeOwned {
     /// Describes the first difference from the header of another file, such as
     /// `--seed 1 there, 2 here`.
@@ -77,7 +78,7 @@ impl Journal {
             path: None,
             runs: Arc::default(),
             end: 0,
-            seed: 0,
+            checksum_seed: 0,
             lost_bytes: 0,
             is_writer: true,
             has_foreign_runs: false,
@@ -105,16 +106,16 @@ impl Journal {
             journal.storage = Arc::new(Mutex::new(file));
             journal.path = Some(path.to_path_buf());
             journal.end = header.len() as u64;
-            journal.seed = seed;
+            journal.checksum_seed = seed;
             return Ok(Some(journal));
         }
 
         let handle = file.try_clone().map_err(failed)?;
-        let (there, shard_there, mut journal) =
+        let (stored_header, stored_shard, mut journal) =
             Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
-        let mismatch = match experiment.difference(&there) {
+        let mismatch = match experiment.difference(&stored_header) {
             Some(difference) => Some(format!("belongs to another experiment: {difference}")),
-            None if shard_there != shard => Some(format!("is part {shard_there}, not {shard}")),
+            None if stored_shard != shard => Some(format!("is part {stored_shard}, not {shard}")),
             None => None,
         };
         if let Some(mismatch) = mismatch {
@@ -129,8 +130,8 @@ impl Journal {
         Ok(Some(journal))
     }
 
-    /// Opens a file to read it. `None` if it has no runs yet, because a process was killed when it
-    /// started.
+    /// Opens a file to read it. Returns `None` if the file ends within its header, because the
+    /// process that wrote it was killed right after its start.
     pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
         let file = File::open(path).map_err(|error| files::file_error("read", path, &error))?;
         Journal::scan(file, path)
@@ -165,7 +166,7 @@ impl Journal {
         }
 
         // The first block is the header.
-        let Some((content, seed)) = read_block(&mut reader, 0).map_err(failed)? else {
+        let Some((content, checksum_seed)) = read_block(&mut reader, 0).map_err(failed)? else {
             let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
             return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
         };
@@ -174,7 +175,7 @@ impl Journal {
         // Each further block is a run. Nothing after a damaged block is used.
         let mut end = line.len() as u64 + block_length(&content);
         let mut runs = BTreeMap::new();
-        while let Some((content, _)) = read_block(&mut reader, seed).map_err(failed)? {
+        while let Some((content, _)) = read_block(&mut reader, checksum_seed).map_err(failed)? {
             let Ok((id, _)) = postcard::take_from_bytes::<RunId>(&content) else { break };
             runs.insert(id, end);
             end += block_length(&content);
@@ -186,7 +187,7 @@ impl Journal {
             path: Some(path.to_path_buf()),
             runs: Arc::new(Mutex::new(runs)),
             end,
-            seed,
+            checksum_seed,
             lost_bytes: length.saturating_sub(end),
             is_writer: false,
             has_foreign_runs: true,
@@ -239,7 +240,7 @@ impl Journal {
     }
 
     fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), Error> {
-        let block = encode_block(content, self.seed).0;
+        let block = encode_block(content, self.checksum_seed).0;
         let mut storage = lock(&self.storage);
         let written =
             storage.seek(SeekFrom::Start(self.end)).and_then(|_| storage.write_all(&block));
@@ -249,12 +250,14 @@ impl Journal {
         Ok(())
     }
 
-    /// Reads the record of a run of this scenario.
+    /// Reads the record of a run of this scenario. If the journal has runs from another process, a
+    /// record that the scenario cannot have produced is an error.
     pub(crate) fn record(&mut self, id: RunId, scenario: &Scenario) -> Result<RunRecord, Error> {
         if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?)
         {
             record.traffic.kinds = scenario.topology.message_kinds();
-            if !self.has_foreign_runs || record.number == id.run && is_plausible(&record, scenario)
+            if !self.has_foreign_runs
+                || (record.number == id.run && is_plausible(&record, scenario))
             {
                 return Ok(record);
             }
@@ -268,7 +271,8 @@ impl Journal {
         Err(Error::invalid(reason).with_help("delete it, and run the simulation again"))
     }
 
-    /// Reads a result that is not a run; `None` if there is none.
+    /// Reads a result that was stored with [`Journal::add`] but is not a [`RunRecord`]. `None` if
+    /// there is none, or if it is not a `T`.
     pub fn other_result<T: DeserializeOwned>(&mut self, id: RunId) -> Result<Option<T>, Error> {
         if !self.contains(id) {
             return Ok(None);
@@ -276,14 +280,15 @@ impl Journal {
         Ok(postcard::from_bytes::<(RunId, T)>(&self.content(id)?).ok().map(|(_, result)| result))
     }
 
+    /// Reads the content of the block of a run. It is an error if the journal lacks the run.
     fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
         let position = lock(&self.runs).get(&id).copied().unwrap_or(self.end);
         let mut storage = lock(&self.storage);
         let failed = |error| self.error("read", &error);
         storage.seek(SeekFrom::Start(position)).map_err(failed)?;
-        match read_block(&mut *storage, self.seed).map_err(failed)? {
+        match read_block(&mut *storage, self.checksum_seed).map_err(failed)? {
             Some((content, _)) => Ok(content),
-            None => Err(failed(damaged()).into()),
+            None => Err(failed(checksum_error()).into()),
         }
     }
 
@@ -336,8 +341,8 @@ impl Journal {
 }
 
 impl Drop for Journal {
-    /// Deletes a file without runs. This happens while it is still locked, so that a waiting
-    /// process does not use it.
+    /// Deletes the file if it has no runs. The file is still locked at this point, so a process
+    /// that waits for it does not use it.
     fn drop(&mut self) {
         if let Some(path) = &self.path
             && self.is_writer
@@ -359,7 +364,7 @@ fn damaged_header(path: &Path) -> Error {
     Error::invalid(format!("{} {reason}", shown(path)))
 }
 
-fn damaged() -> io::Error {
+fn checksum_error() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "the checksum does not match; the file is damaged")
 }
 
@@ -367,7 +372,8 @@ fn first_line() -> String {
     format!("{MAGIC}{FORMAT}\n")
 }
 
-/// The first line and the header, and the checksum of the header.
+/// Returns the bytes with which a file starts (the first line and the header block), and the
+/// checksum of the header.
 fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u8>, u32), Error> {
     let header = (experiment, shard);
     let content =

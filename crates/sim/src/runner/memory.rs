@@ -46,7 +46,7 @@ const CGROUP_V2: CgroupFiles = CgroupFiles {
 
 fn available_memory_in(root: &Path) -> f64 {
     // If the system states no limit at all, assume a small machine.
-    const FALLBACK: f64 = 4e9;
+    const FALLBACK_BYTES: f64 = 4e9;
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
 
     let mut available = Vec::new();
@@ -66,7 +66,7 @@ fn available_memory_in(root: &Path) -> f64 {
             continue;
         };
 
-        // The limits of all groups above count, too.
+        // The limits of all parent groups apply, too.
         for group in Path::new(path.trim_start_matches('/')).ancestors() {
             let read = |name| read(&format!("{}/{}/{name}", files.folder, group.display()));
             if let Ok(limit) = read(files.limit).trim().parse::<f64>()
@@ -77,7 +77,7 @@ fn available_memory_in(root: &Path) -> f64 {
             }
         }
     }
-    available.into_iter().reduce(f64::min).unwrap_or(FALLBACK).max(0.0)
+    available.into_iter().reduce(f64::min).unwrap_or(FALLBACK_BYTES).max(0.0)
 }
 
 /// The number after this text at the beginning of a line.

@@ -1,4 +1,8 @@
 //! Plans an experiment: its cells, and the groups of cells that share their traffic.
+//!
+//! A *cell* is one scenario with its runs, such as one row of a sweep. Cells that differ only in
+//! failure detection send the same messages, so they form a *group* and are simulated together.
+//! A *unit* is one run of one group. Cells, groups and runs are numbered from 0.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -29,7 +33,7 @@ pub struct Plan {
     grouped_cells: Vec<u32>,
     files: Vec<InputFile>,
     details: RunDetails,
-    /// The different [`Scenario::notes`] of all cells.
+    /// The [`Scenario::notes`] of all cells, without duplicates.
     pub notes: BTreeSet<String>,
 }
 
@@ -105,8 +109,9 @@ enum TrafficKey {
 
 /// The number of cells that a thread reads at a time.
 const CELLS_PER_BATCH: u64 = 64;
-/// A larger sweep is simulated part by part, because its scenarios stay in memory between their
-/// runs. No table has room for so many rows.
+/// The most cells whose runs take turns. A larger sweep is simulated part by part, because the
+/// scenario of a cell stays in memory from its first run to its last. Little is lost by that, since
+/// no table could show early results for so many cells.
 const CELLS_AT_ONCE: usize = 1024;
 
 impl Plan {
@@ -127,11 +132,11 @@ impl Plan {
 
         let mut cells = Vec::new();
         let mut impossible = Vec::new();
-        let mut known = BTreeSet::new();
+        let mut identities = BTreeSet::new();
         for (combination, summary) in read_all_cells(&base, &input_files, &sweep)? {
             // Combinations that only differ in a key which does not apply, such as the timeout of
             // phi, are the same cell.
-            if !known.insert(sweep.identity(combination)) {
+            if !identities.insert(sweep.identity(combination)) {
                 continue;
             }
             match summary {
@@ -144,21 +149,21 @@ impl Plan {
         Ok(Plan { impossible, ..Plan::group_by_traffic(source, cells) })
     }
 
-    /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs
-    /// apart from earlier ones.
+    /// Plans one step of a search. Its scenarios are numbered from `first`, so that their runs do
+    /// not get the same [`RunId`]s in a journal as the runs of earlier steps.
     pub fn of_step(first: u32, scenarios: Vec<Scenario>) -> Plan {
         Plan::numbered_from(first, scenarios, RunDetails::NONE)
     }
 
     fn numbered_from(first: u32, scenarios: Vec<Scenario>, details: RunDetails) -> Plan {
-        let may_share = scenarios.len() > 1;
+        let may_share_traffic = scenarios.len() > 1;
         let mut cells = Vec::new();
         for (number, scenario) in (first..).zip(&scenarios) {
             let combination = Combination::at(number);
             cells.push(CellSummary::of(
                 combination,
                 scenario,
-                may_share,
+                may_share_traffic,
                 details.messages_by_second,
             ));
         }
@@ -205,7 +210,8 @@ impl Plan {
             summaries.into_iter().flat_map(|summary| summary.files).collect();
         files.retain(|file| names.insert(file.name.clone()));
         if let CellSource::Sweep { input_files, .. } = &mut source {
-            // A file that changes during the sweep has no effect.
+            // Keep the contents that were just read, so that editing a file during the sweep has
+            // no effect.
             *input_files = InputFiles::from_files(files.clone());
         }
         Plan {
@@ -272,8 +278,10 @@ impl Plan {
     pub fn rows(&self) -> impl Iterator<Item = (Vec<String>, Row<'_>)> {
         let cells =
             (0..).zip(&self.cells).map(|(number, cell)| (cell.combination, Row::Cell(number)));
-        let impossible =
-            self.impossible.iter().map(|(one, reason)| (*one, Row::Impossible(reason)));
+        let impossible = self
+            .impossible
+            .iter()
+            .map(|(combination, reason)| (*combination, Row::Impossible(reason)));
         let mut rows = Vec::from_iter(cells.chain(impossible));
         rows.sort_by_key(|(combination, _)| *combination);
         rows.into_iter().map(|(combination, row)| (self.labels_of(combination), row))
@@ -341,7 +349,7 @@ impl Plan {
         self.cost(group).messages * f64::from(self.replications(group))
     }
 
-    /// The groups that have runs, those with the fewest messages in a run first.
+    /// The groups that have runs, in ascending order of their messages per run.
     pub fn cheapest_first(&self) -> Vec<u32> {
         let mut groups =
             Vec::from_iter((0..self.groups()).filter(|group| self.replications(*group) > 0));
@@ -354,8 +362,8 @@ impl Plan {
         self.details
     }
 
-    /// All simulations: the first run of each group, then the second, and so on. So all cells have a
-    /// first result early.
+    /// All simulations: the first run of each group, then the second, and so on, so that every cell
+    /// has a first result early. A large sweep goes through this order part by part.
     pub fn units(&self) -> impl Iterator<Item = WorkUnit> + use<> {
         let largest_group = self.groups.iter().map(|group| group.cells.len()).max().unwrap_or(1);
         let mut units = Vec::new();
@@ -382,13 +390,15 @@ impl Plan {
 }
 
 impl CellSummary {
+    /// `may_share_traffic` is false if no other cell can have the same traffic, which saves
+    /// calculating the key. `counts_by_second` says whether runs count the messages of each second.
     fn of(
         combination: Combination,
         scenario: &Scenario,
-        may_share: bool,
-        by_second: bool,
+        may_share_traffic: bool,
+        counts_by_second: bool,
     ) -> CellSummary {
-        let traffic = if may_share && let Some(text) = scenario.traffic_key() {
+        let traffic = if may_share_traffic && let Some(text) = scenario.traffic_key() {
             TrafficKey::Shared(Digest::from_text(&text))
         } else {
             TrafficKey::Unique(combination.position)
@@ -402,7 +412,7 @@ impl CellSummary {
             } else {
                 scenario.replications
             },
-            cost: RunCost::with_detector_cost(scenario, by_second),
+            cost: RunCost::with_detector_cost(scenario, counts_by_second),
             files: scenario.files.clone(),
             notes: scenario.notes(),
         }
@@ -417,12 +427,12 @@ fn read_cell(
     position: u64,
 ) -> Result<Option<ReadCell>, Error> {
     // If every axis changes the traffic, no two cells share it.
-    let may_share = sweep.axes().iter().any(SweepAxis::changes_detection_only);
+    let may_share_traffic = sweep.axes().iter().any(SweepAxis::changes_detection_only);
     let Some(Cell { combination, scenario, .. }) = sweep.cell(base, input_files, position)? else {
         return Ok(None);
     };
     let summary = match scenario {
-        Ok(scenario) => Ok(CellSummary::of(combination, &scenario, may_share, false)),
+        Ok(scenario) => Ok(CellSummary::of(combination, &scenario, may_share_traffic, false)),
         Err(error) => Err(error.diagnostics()[0].reason.clone()),
     };
     Ok(Some((combination, summary)))

@@ -1,5 +1,5 @@
-//! Checks a record from a file. Anybody can calculate a checksum, so it does not prove that hbsim
-//! wrote the record.
+//! Checks that a record from a file has possible values. A valid checksum does not prove that
+//! hbsim wrote the record, because anybody can calculate one.
 
 use hbsim_base::units::Time;
 use hbsim_engine::clients::ClientOutcome;
@@ -9,7 +9,8 @@ use hbsim_engine::protocol::NodeId;
 
 use crate::scenario::{Scenario, possible_bursts};
 
-/// No run has as many events. Sums of smaller counts do not overflow.
+/// An upper limit for all counts. No run has this many events, and sums of smaller counts do not
+/// overflow.
 const MAX_COUNT: u64 = 1 << 44;
 
 /// Whether a run of this scenario can have this record. Metrics and reports rely on everything that

@@ -16,9 +16,9 @@ const SILENCE_WITH_TCP: f64 = 2.0;
 
 /// Occurrences of a fault that are long enough to evict living nodes.
 struct Evictions {
-    /// The position of the fault.
+    /// The position of the fault in [`Scenario::faults`].
     fault: usize,
-    /// How many nodes each can evict.
+    /// How many nodes one occurrence can evict.
     nodes: u32,
     /// How many occur in an average run.
     per_run: f64,
@@ -56,25 +56,27 @@ fn evictions(scenario: &Scenario) -> Vec<Evictions> {
         let mut all_incidents = fault.random_incidents(scenario.cluster(), scenario.duration);
         if fault.stops_nodes() {
             // A crash only evicts living nodes if it makes their region silent.
-            all_incidents
-                .retain(|one| scenario.cluster().count_in(&one.nodes, NodeRole::Coordinator) > 0);
+            all_incidents.retain(|incidents| {
+                scenario.cluster().count_in(&incidents.nodes, NodeRole::Coordinator) > 0
+            });
         }
         if all_incidents.is_empty() || scenario.has_no_effect(fault) {
             continue;
         }
 
         let scale = scenario.time_scale();
-        let harmless = harmless_seconds(scenario, fault, scale.timeout, scale.gap);
-        let measured = (scenario.duration - scenario.warmup).seconds();
+        let harmless_s = harmless_seconds(scenario, fault, scale.timeout, scale.gap);
+        let measured_s = (scenario.duration - scenario.warmup).seconds();
         for incidents in all_incidents {
-            let long_incidents = incidents.per_s * measured * incidents.share_longer_than(harmless);
+            let long_incidents =
+                incidents.per_s * measured_s * incidents.share_longer_than(harmless_s);
             if long_incidents == 0.0 {
                 continue;
             }
 
             // Each heartbeat of an incident can begin a series of losses that is long enough.
-            let excess = incidents.mean_excess(harmless, scenario.duration);
-            let losses_needed = (harmless / scale.gap).ceil().max(1.0);
+            let excess = incidents.mean_excess(harmless_s, scenario.duration);
+            let losses_needed = (harmless_s / scale.gap).ceil().max(1.0);
             let all_lost = libm::pow(incidents.loss, losses_needed);
             let chance = (all_lost * (1.0 + excess / scale.gap)).min(1.0);
             evictions.push(Evictions {
@@ -93,7 +95,8 @@ fn declares_silent_regions_dead(scenario: &Scenario) -> bool {
     hierarchy.silent_region == SilentRegion::Dead
 }
 
-/// Up to this length, a fault evicts nobody, even if the last heartbeat is as old as it can be.
+/// The length up to which a fault evicts nobody, even if the last heartbeat is as old as it can be.
+/// `gap` is the mean time between two heartbeats that arrive. All times are in seconds.
 fn harmless_seconds(scenario: &Scenario, fault: &FaultConfig, timeout: f64, gap: f64) -> f64 {
     let properties = scenario.topology_properties();
     let age_of_heartbeat = if properties.has_tables() {
@@ -102,14 +105,15 @@ fn harmless_seconds(scenario: &Scenario, fault: &FaultConfig, timeout: f64, gap:
         gap
     };
 
-    let harmless = (timeout - age_of_heartbeat).max(0.0);
+    let harmless_s = (timeout - age_of_heartbeat).max(0.0);
     if fault.is_between_hosts() && scenario.network.has_tcp() {
-        return harmless / SILENCE_WITH_TCP;
+        return harmless_s / SILENCE_WITH_TCP;
     }
-    harmless
+    harmless_s
 }
 
-/// The nodes that an incident hits, and those that it lets their observers declare dead.
+/// The most nodes that one incident can evict: the members that it hits, and the nodes that are
+/// watched by the observers that it hits.
 fn most_evicted_by(scenario: &Scenario, incidents: &Incidents) -> u32 {
     let cluster = scenario.cluster();
     let hit = |role| cluster.count_in(&incidents.nodes, role);
@@ -120,12 +124,12 @@ fn most_evicted_by(scenario: &Scenario, incidents: &Incidents) -> u32 {
     let members_decide = cluster.non_members() == 0
         && scenario.topology_properties().authority != Authority::Majority;
     // Members watch about as many others as they have observers.
-    let by_member = if members_decide { 1 + observers_per_node(scenario) } else { 1 };
-    let groups = scenario.members.groups.iter().map(|(_, members)| members.len() as u32);
-    let by_coordinator = groups.max().unwrap_or(0);
+    let evicted_per_member = if members_decide { 1 + observers_per_node(scenario) } else { 1 };
+    let group_sizes = scenario.members.groups.iter().map(|(_, members)| members.len() as u32);
+    let evicted_per_coordinator = group_sizes.max().unwrap_or(0);
 
-    let of_members = hit(NodeRole::Member).saturating_mul(by_member);
-    let of_coordinators = hit(NodeRole::Coordinator).saturating_mul(by_coordinator);
+    let of_members = hit(NodeRole::Member).saturating_mul(evicted_per_member);
+    let of_coordinators = hit(NodeRole::Coordinator).saturating_mul(evicted_per_coordinator);
     of_members.saturating_add(of_coordinators).min(cluster.members)
 }
 

@@ -12,21 +12,21 @@ const MAX_NODES: i64 = u32::MAX as i64;
 pub const NODES_KEY: &str = "cluster.nodes";
 
 /// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible,
-/// and each has at least one node. `origin` is what asks for it.
+/// and each has at least one node. `origin` is the argument or sweep that sets the number.
 pub(super) fn set_cluster_size(
     document: &mut Document,
     nodes: Value,
     origin: &SourceLocation,
 ) -> Result<(), String> {
-    let counts = match document.at("cluster.regions").map(|value| &value.kind) {
+    let regions = match document.at("cluster.regions").map(|value| &value.kind) {
         Some(ValueKind::Table(regions)) => region_sizes(regions),
         _ => None,
     };
-    let Some(counts) = counts else {
+    let Some(regions) = regions else {
         return document.insert(&parse_path(NODES_KEY)?, nodes, origin);
     };
 
-    let count = counts.len();
+    let count = regions.len();
     let total = match nodes.kind {
         ValueKind::Integer(Some(total)) if (count as i64..=MAX_NODES).contains(&total) => total,
         _ => {
@@ -37,7 +37,7 @@ pub(super) fn set_cluster_size(
         }
     };
 
-    let (names, sizes): (Vec<String>, Vec<u64>) = counts.into_iter().unzip();
+    let (names, sizes): (Vec<String>, Vec<u64>) = regions.into_iter().unzip();
     for (name, size) in names.into_iter().zip(distribute(total as u64, &sizes)) {
         let size =
             Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
@@ -60,8 +60,8 @@ fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u
     if sizes.is_empty() { None } else { Some(sizes) }
 }
 
-/// Distributes `total` in proportion to `sizes`. Each share is rounded down to at least 1; then
-/// shares with the largest rounding error are corrected by 1 until the sum is right.
+/// Distributes `total` in proportion to `sizes`. Each share is rounded down, but not below 1. Then
+/// the shares with the largest rounding error are corrected by 1 until the sum is right.
 fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
     let sum: u128 = sizes.iter().map(|size| u128::from(*size)).sum();
     let exact_times_sum = |size: u64| u128::from(total) * u128::from(size);
@@ -72,7 +72,7 @@ fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
         exact_times_sum(sizes[index]) as i128 - (u128::from(share) * sum) as i128
     };
 
-    // Of equal errors, the first is corrected.
+    // If several shares have the same error, the first of them is corrected.
     while shares.iter().sum::<u64>() < total {
         let too_small = (0..shares.len()).min_by_key(|&index| -missing(index, shares[index]));
         let Some(index) = too_small else { break };

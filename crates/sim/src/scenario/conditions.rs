@@ -92,8 +92,9 @@ impl Conditions {
         position.read(document.root(), context)
     }
 
-    /// What remains for messages that never leave their machine. A measured network stays, because
-    /// the user has measured the way of these messages.
+    /// Adapts the conditions to messages that never leave their machine: faults between hosts are
+    /// removed, and the network becomes a loopback. If the user has measured the network, its
+    /// latency and loss stay, because they were measured on the path of these messages.
     pub(super) fn within_host(mut self) -> Conditions {
         /// As in the conditions `quiet`.
         const LOOPBACK_LATENCY: Span = Span::from_nanos(100_000);
@@ -114,8 +115,11 @@ impl Conditions {
     }
 }
 
-/// Replaces the conditions of a scenario by the text of a conditions file. Its `[network]` loses
-/// its own latency and packet loss. A note says so, except for the keys that are `set` afterwards.
+/// Replaces the conditions in `document` by the conditions file `text`, and removes latency and
+/// packet loss from `[network]`.
+///
+/// A note in the document tells the user what was replaced. It does not mention the keys in `set`,
+/// the arguments of `--set` that are applied afterwards.
 pub fn use_conditions_file(
     document: &mut Document,
     name: &str,
@@ -133,13 +137,13 @@ pub fn use_conditions_file(
             replaced.push(format!("{path} = {}", entry.value.kind));
         }
     }
-    // Presets only name quiet conditions because they know no better ones.
-    let own = document.text_at("conditions").or(document.text_at("conditions.name"));
-    if let Some(own) = own
-        && own != name
-        && own != "quiet"
+    // Replacing `quiet` is not worth a note: presets only name it for lack of better conditions.
+    let previous = document.text_at("conditions").or(document.text_at("conditions.name"));
+    if let Some(previous) = previous
+        && previous != name
+        && previous != "quiet"
     {
-        replaced.push(format!("the conditions {}", printable(own)));
+        replaced.push(format!("the conditions {}", printable(previous)));
     }
     if !replaced.is_empty() {
         document.notes.push(format!(
@@ -161,7 +165,7 @@ pub fn use_conditions_file(
         .map_err(Error::invalid)
 }
 
-/// Whether its latency or its packet loss differ from those of its conditions.
+/// Whether the latency or the packet loss of a scenario differs from that of its conditions.
 fn has_own_network(scenario: &Scenario) -> bool {
     /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are
     /// faster than this.

@@ -9,13 +9,13 @@ use hbsim_base::error::{Diagnostic, MisfitCause};
 
 use super::Scenario;
 
-/// A key at one of its places.
+/// A key in one table. A key that several tables or kinds have is listed once for each.
 pub struct DeclaredKey {
     /// The path of its table, without numbers of items: `network.latency`, `faults`.
     pub table: String,
     /// How a file begins that table: `[network.latency]`, `[[faults]]`. Empty at the top.
     pub heading: String,
-    /// The kind of that table which has it, unless all do.
+    /// The `kind` that the table must have for this key; `None` if all kinds have the key.
     pub kind: Option<&'static str>,
     /// Its name, type, default and description.
     pub declaration: KeyDeclaration,
@@ -24,7 +24,7 @@ pub struct DeclaredKey {
 /// These tables mostly repeat the keys of others, or are for the authors of presets.
 const RARELY_MEANT: [&str; 4] = ["conditions", "parameters", "rules", "not_simulated"];
 
-/// The keys that people usually mean come first.
+/// All keys of a scenario. Those that people usually mean come first.
 pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {
     let mut keys = Vec::new();
     collect(&Scenario::declaration(), "", "", &[], &mut keys);
@@ -70,7 +70,8 @@ impl DeclaredKey {
         format!("{}.{}", self.table, self.declaration.name).trim_start_matches('.').to_owned()
     }
 
-    /// Lower for keys that are more likely meant. Those at the top count like those of the main
+    /// A sort key that is lower for keys that are more likely meant: whether the table is rarely
+    /// meant, and how deeply it is nested. Keys at the top of a file rank like those of the main
     /// tables.
     fn remoteness(&self) -> (bool, usize) {
         let is_rare = RARELY_MEANT.iter().any(|rare| self.table.starts_with(rare));
@@ -78,7 +79,8 @@ impl DeclaredKey {
     }
 }
 
-/// The keys for which `is_meant` holds, without those that are less likely meant than others.
+/// Of the keys for which `is_meant` holds, those that are most likely meant. For example,
+/// `network.loss` is preferred to `conditions.loss`.
 pub fn nearest_keys(is_meant: impl Fn(&DeclaredKey) -> bool) -> Vec<&'static DeclaredKey> {
     let mut keys = Vec::from_iter(ALL_KEYS.iter().filter(|key| is_meant(key)));
     let nearest = keys.first().map(|key| key.remoteness());
@@ -97,8 +99,9 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
     let declared_table = without_item_numbers(table);
 
     // The key may belong to another kind of the same table.
-    let here = nearest_keys(|key| key.table == declared_table && key.declaration.name == name);
-    let mut kinds = Vec::from_iter(here.iter().filter_map(|key| key.kind));
+    let in_this_table =
+        nearest_keys(|key| key.table == declared_table && key.declaration.name == name);
+    let mut kinds = Vec::from_iter(in_this_table.iter().filter_map(|key| key.kind));
     if table == "topology" {
         for protocol in &document.added_kinds {
             if protocol.keys.contains(&name) {
@@ -110,26 +113,27 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
         error.help =
             Some(format!("delete it, or set {table}.kind to \"{}\"", kinds.join("\" or \"")));
     }
-    if !kinds.is_empty() || !here.is_empty() {
+    if !kinds.is_empty() || !in_this_table.is_empty() {
         misfit.cause = MisfitCause::Unused;
         return;
     }
 
     // Or it may belong to another table.
     if let Some(places) = places_of(name) {
-        // A key of the same name often means something else, so those of this table come first.
-        let own_keys = error.help.take().unwrap_or_default();
+        // The key in the other table often means something else, so the help about this table
+        // comes first.
+        let original_help = error.help.take().unwrap_or_default();
         let elsewhere = format!("There is a key `{name}` {places}");
-        error.help = Some(if own_keys.ends_with('?') {
-            format!("{own_keys} {elsewhere}")
+        error.help = Some(if original_help.ends_with('?') {
+            format!("{original_help} {elsewhere}")
         } else if table.is_empty() {
-            // At the top, people have only left out the table.
+            // A key at the top of the file most likely just lacks its table.
             format!("it belongs {places}; see hbsim help {name}")
         } else {
-            format!("{own_keys}. {elsewhere}")
+            format!("{original_help}. {elsewhere}")
         });
     } else if table.is_empty() {
-        // An option can name the keys of all tables without their table.
+        // An option can name a key without its table, so look for a similar key in all tables.
         error.help = similar_key(name).or(error.help.take());
     }
 }

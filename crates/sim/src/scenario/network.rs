@@ -20,6 +20,8 @@ use serde::{Deserialize, Serialize};
 use super::regions::{NAME_PATTERN, is_name};
 pub(crate) use delivery::DeliveryConfig;
 
+const MIN_CONNECT_TIMEOUT: Span = Span::from_millis(10);
+
 hbsim_base::table! {
     /// Latency, packet loss and transport. They apply to all links in both directions.
     pub struct NetworkConfig(context: NetworkReadContext<'_>) {
@@ -162,7 +164,7 @@ impl NetworkConfig {
     }
 
     fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
-        let reject = |key: &str, setting: &str, instead: &str| {
+        let report_if_set = |key: &str, setting: &str, instead: &str| {
             if table.has(key) {
                 table.report_unused(
                     key,
@@ -173,15 +175,15 @@ impl NetworkConfig {
                 );
             }
         };
-        let for_reconnecting =
+        let reconnect_keys =
             ["reconnect_after", "reconnect_on", "reconnect_delay", "connect_timeout"].into_iter();
         if !self.has_tcp() && context.default_is_valid {
-            for key in for_reconnecting.chain(["connection"]) {
-                reject(key, "transport = \"udp\"", "transport = \"tcp\"");
+            for key in reconnect_keys.chain(["connection"]) {
+                report_if_set(key, "transport = \"udp\"", "transport = \"tcp\"");
             }
         } else if self.connections().is_per_request {
-            for key in for_reconnecting.chain(["on_disconnect"]) {
-                reject(key, "connection = \"per-request\"", "connection = \"lasting\"");
+            for key in reconnect_keys.chain(["on_disconnect"]) {
+                report_if_set(key, "connection = \"per-request\"", "connection = \"lasting\"");
             }
         }
 
@@ -209,7 +211,7 @@ impl NetworkConfig {
                 "delete connection",
             );
         }
-        if self.connections().connect_timeout < Span::from_millis(10) {
+        if self.connections().connect_timeout < MIN_CONNECT_TIMEOUT {
             let reason = "with such a short connect_timeout, nodes would do nothing but connect";
             table.report("connect_timeout", reason, "write at least \"10ms\"");
         }
@@ -255,6 +257,8 @@ impl NetworkConfig {
         }
     }
 
+    /// Checks `[[network.channels]]`. If there are channels, also sets `required_channels` to its
+    /// default.
     fn check_channels(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
         let count = self.channels.len();
         if count == 0 {

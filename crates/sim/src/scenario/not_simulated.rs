@@ -1,6 +1,7 @@
-//! What a real system has, but its preset lacks. Such a setting gets a note instead of an error, so
-//! that a whole configuration can be entered. An answer names an omission where its question
-//! touches it.
+//! `[[not_simulated]]`: the settings and behaviour of a real system that its preset leaves out.
+//!
+//! A user who gives such a setting gets a note instead of an error, so that a whole configuration
+//! can be entered. An answer mentions an omission only if it matters for the question.
 
 use hbsim_base::config::{Document, Keyword, Table, TableReader, optional, parse_path, required};
 use hbsim_engine::faults::FaultConfig;
@@ -66,13 +67,13 @@ impl NotSimulated {
         self.names.iter().map(|name| name.0.as_str())
     }
 
-    /// What to know about the settings that were given.
+    /// A sentence that says that the settings which the user has given are not simulated.
     pub(super) fn note_on_given(&self) -> String {
         let verb = if self.given.len() == 1 { "is" } else { "are" };
         format!("{} {verb} not simulated: {}", self.given.join(" and "), self.note.0)
     }
 
-    /// Remembers which of its names a document sets.
+    /// Stores in `given` which of these settings `document` contains.
     pub(crate) fn remember_given(&mut self, document: &Document) {
         let is_given =
             |name: &&str| parse_path(name).is_ok_and(|steps| document.root().get(&steps).is_some());
@@ -80,13 +81,14 @@ impl NotSimulated {
     }
 }
 
-/// The omissions that its settings, its own faults and its clients touch.
+/// The omissions that matter for a scenario's settings, own faults and clients. `has_restart_loop`
+/// says whether nodes were restarted repeatedly.
 pub(super) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omission> {
     let mut omissions = Vec::new();
     for entry in &scenario.not_simulated {
         let Some(affects) = entry.affects else { continue };
         let mut faults = scenario.own_faults().iter();
-        let (is_touched, subject) = match affects {
+        let (is_relevant, subject) = match affects {
             Affected::Verdicts => (true, "The detection"),
             Affected::Kill => {
                 (faults.any(|fault| fault.crash_profile().refuses_connections), "A kill")
@@ -103,12 +105,12 @@ pub(super) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omis
             Affected::Survival => continue,
         };
 
-        if is_touched && entry.names.is_empty() {
+        if is_relevant && entry.names.is_empty() {
             omissions.push(Omission {
                 affects,
                 text: format!("{subject} is not simulated in full: {}", entry.note.0),
             });
-        } else if is_touched && !entry.given.is_empty() {
+        } else if is_relevant && !entry.given.is_empty() {
             omissions.push(Omission { affects, text: entry.note_on_given() });
         }
     }

@@ -101,6 +101,7 @@ pub(super) fn is_name(name: &str) -> bool {
 /// [`is_name`] as a regular expression for the JSON schema.
 pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 
+/// Writes regions as they appear in a file: each name with its number of members.
 pub(super) fn serialize_regions<S: Serializer>(
     regions: &[(String, Range<u32>)],
     serializer: S,

@@ -15,8 +15,8 @@ pub fn scenario_schema() -> String {
     let mut schema = allowed_keys(&declaration);
     schema["properties"]["sweep"] = reference("sweep");
 
-    // `[detector]` is required, unless the topology detects failures itself. Then it may only
-    // have a timeout.
+    // `[detector]` is required, unless the topology detects failures itself. In that case, the
+    // table may only have a timeout.
     let mut required = required_keys(&declaration);
     let without_detector = json!({
         "properties": { "topology": has_kind(&kinds_without_detector()) },
@@ -65,15 +65,15 @@ fn with_header(mut schema: Value, id: &str, title: &str) -> String {
 
 /// The kinds of topologies that need no `[detector]`.
 fn kinds_without_detector() -> Vec<&'static str> {
-    let detects_failures = |kind: &&str| {
+    let is_valid_without_detector = |kind: &&str| {
         let text = format!("cluster.nodes = 9\ntopology.kind = '{kind}'");
         let document = Document::parse("kind", &text).expect("it is TOML");
         Scenario::read(&document, std::path::Path::new("")).is_ok()
     };
-    TopologyConfig::KINDS.iter().copied().filter(detects_failures).collect()
+    TopologyConfig::KINDS.iter().copied().filter(is_valid_without_detector).collect()
 }
 
-fn text() -> Value {
+fn non_blank() -> Value {
     json!({ "type": "string", "pattern": r"\S" })
 }
 
@@ -93,7 +93,7 @@ fn sweep() -> Value {
             "where": {
                 "description": "A condition for the combinations to simulate, such as \
                     `\"detector.timeout >= 2 * topology.interval\"`; or a list of conditions.",
-                "anyOf": [text(), { "type": "array", "items": text(), "minItems": 1 }],
+                "anyOf": [non_blank(), { "type": "array", "items": non_blank(), "minItems": 1 }],
             },
             "cases": {
                 "type": "object",

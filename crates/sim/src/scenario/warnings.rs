@@ -22,7 +22,7 @@ pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
     {
         warnings.push(format!(
             "a timeout of {} is not shorter than a run of {}: no crash can be detected",
-            as_written(scenario, silence.min),
+            timeout_as_written(scenario, silence.min),
             scenario.duration
         ));
     }
@@ -47,15 +47,15 @@ pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
     warnings
 }
 
-/// The warnings that something which is written does not apply. Sweeps and comparisons show
-/// them, too.
+/// The warnings about settings that were overridden or have no effect. Unlike most other warnings,
+/// they are also shown for sweeps and comparisons.
 pub(super) fn notes(scenario: &Scenario) -> Vec<String> {
-    let of_faults =
+    let fault_warnings =
         scenario.faults.iter().filter_map(|fault| fault_warning(scenario, fault)).collect();
     [
-        scenario.replaced.clone(),
+        scenario.side_effects.clone(),
         keys_without_effect(scenario),
-        of_faults,
+        fault_warnings,
         unused_link_warnings(scenario),
     ]
     .concat()
@@ -76,7 +76,7 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
         warnings.push(format!(
             "a timeout of {} is too short for heartbeats every {interval}: living nodes will \
              be declared dead {when}",
-            as_written(scenario, silence.max)
+            timeout_as_written(scenario, silence.max)
         ));
     }
 
@@ -96,8 +96,8 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     warnings
 }
 
-/// Keys that other settings make useless. They are no errors, because a sweep may change these
-/// settings.
+/// Warns of keys that have no effect because of other settings. These are not errors, because a
+/// sweep may change the other settings.
 fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
     let is_lease = matches!(scenario.topology, TopologyConfig::Lease(_));
     let process = scenario.topology_properties().process;
@@ -185,6 +185,8 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
     warnings.into_iter().map(str::to_owned).collect()
 }
 
+/// Warns if no node can renew its lease in time, or if a lease can expire before its holder has
+/// stopped.
 fn lease_warning(scenario: &Scenario) -> Option<String> {
     let TopologyConfig::Lease(lease) = &scenario.topology else { return None };
     let deadline = lease.renew_deadline;
@@ -220,7 +222,8 @@ fn suspicion_warning(scenario: &Scenario) -> Option<String> {
     ))
 }
 
-/// A guard must notice all pauses that make an observer suspect living nodes.
+/// Warns if `local_pause_guard` ignores pauses that are long enough to make an observer suspect
+/// living nodes.
 fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
     let guard = scenario.verdict.policy?.local_pause_guard?;
     let timeout = scenario.detector_silence()?.min;
@@ -230,7 +233,7 @@ fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
     }
 
     let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
-    let timeout = as_written(scenario, timeout);
+    let timeout = timeout_as_written(scenario, timeout);
     Some(format!(
         "an observer that was paused for longer than {timeout} suspects living nodes, but \
          {key} = \"{over}\" ignores pauses of up to {over}: make it shorter than \
@@ -238,15 +241,16 @@ fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
     ))
 }
 
-/// A timeout as it is written in the scenario.
-fn as_written(scenario: &Scenario, silence: Span) -> Span {
+/// Converts the longest tolerated silence back to the timeout that the user wrote. The two differ
+/// by a nanosecond if a heartbeat that arrives exactly at the deadline is late.
+fn timeout_as_written(scenario: &Scenario, silence: Span) -> Span {
     match scenario.detector.at_deadline {
         AtDeadline::InTime => silence,
         AtDeadline::Late => silence + Span::NANOSECOND,
     }
 }
 
-/// A warning about a fault.
+/// Warns if a fault will probably not do what the user expects.
 fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
     match fault {
         FaultConfig::Pause(pause)
@@ -261,10 +265,14 @@ fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
                     .to_owned(),
             )
         }
-        FaultConfig::Surge(_) if scenario.clients.is_none_or(|one| one.capacity.is_none()) => Some(
-            "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
-                .to_owned(),
-        ),
+        FaultConfig::Surge(_)
+            if scenario.clients.is_none_or(|clients| clients.capacity.is_none()) =>
+        {
+            Some(
+                "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
+                    .to_owned(),
+            )
+        }
         FaultConfig::Partition(_) if never_heals_after(scenario, fault) => Some(
             "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
              good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
@@ -294,7 +302,8 @@ fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
     }
 }
 
-/// Whether a partition usually ends only when no member contacts the other side any more.
+/// Whether a partition usually lasts so long that the members of SWIM have stopped contacting the
+/// other side by the time it ends.
 fn never_heals_after(scenario: &Scenario, partition: &FaultConfig) -> bool {
     let TopologyConfig::Swim(swim) = &scenario.topology else { return false };
     let Some(limit) = swim.last_contact_with_dead() else { return false };

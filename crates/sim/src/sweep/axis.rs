@@ -34,7 +34,9 @@ enum AxisEffect {
 
 /// A value to set in the document of a cell.
 pub(super) struct CellSetting<'a> {
+    /// The path, split at its dots.
     pub(super) steps: &'a [String],
+    /// Where the path comes from.
     pub(super) key: &'a SourceLocation,
     pub(super) value: &'a Value,
 }
@@ -72,7 +74,7 @@ impl SweepAxis {
         }
     }
 
-    /// Its path; empty for named cases.
+    /// The path, split at its dots; empty for named cases.
     pub(super) fn steps(&self) -> &[String] {
         match &self.effect {
             AxisEffect::Path(steps) => steps,
@@ -99,7 +101,7 @@ impl SweepAxis {
         }
     }
 
-    /// The different words that it sets at a path.
+    /// The values that the axis sets at `path`, as texts and without duplicates.
     pub(super) fn words_at(&self, path: &str) -> BTreeSet<String> {
         let settings = (0..self.values.len()).flat_map(|index| self.settings(index));
         settings
@@ -120,11 +122,11 @@ impl SweepAxis {
         }
     }
 
-    /// Adds the texts in its columns for the value `index` to `cells`.
-    pub(super) fn add_labels(&self, index: usize, cells: &mut Vec<String>) {
+    /// Appends the labels of the value `index` to `labels`, one for each column of the axis.
+    pub(super) fn add_labels(&self, index: usize, labels: &mut Vec<String>) {
         let value = &self.values[index].kind;
         if self.columns.len() == 1 && !matches!(value, ValueKind::Table(_)) {
-            cells.push(cell_text(value));
+            labels.push(cell_text(value));
             return;
         }
 
@@ -132,7 +134,7 @@ impl SweepAxis {
         visit_leaves(&self.path, value, &mut |column, value| {
             texts.insert(column.to_owned(), cell_text(value));
         });
-        cells.extend(self.columns.iter().map(|column| texts.remove(column).unwrap_or_default()));
+        labels.extend(self.columns.iter().map(|column| texts.remove(column).unwrap_or_default()));
     }
 }
 
@@ -157,7 +159,8 @@ fn visit_leaves(path: &str, value: &ValueKind, visit: &mut dyn FnMut(&str, &Valu
 fn cell_text(value: &ValueKind) -> String {
     match value {
         ValueKind::Text(text) => text.clone(),
-        // Without the `.0` that TOML requires for whole numbers, unless that gives too many digits.
+        // Write `8` instead of TOML's `8.0`. Very large and very small numbers keep the notation
+        // of TOML, because they would have too many digits.
         ValueKind::Float(number) if *number == 0.0 || (1e-9..1e15).contains(&number.abs()) => {
             number.to_string()
         }

@@ -6,7 +6,7 @@ use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, 
 use hbsim_base::error::{Diagnostics, SourceLocation, printable};
 
 use super::axis::SweepAxis;
-use super::reading::{argument_setting, expand_short_name};
+use super::reading::{argument_that_set, expand_short_name};
 
 /// A name and its settings.
 #[derive(Clone, Debug)]
@@ -20,6 +20,7 @@ pub(super) struct NamedCase {
 /// A value and the path at which it is set.
 #[derive(Clone, Debug)]
 pub(super) struct PathSetting {
+    /// The path, split at its dots.
     pub(super) steps: Vec<String>,
     /// Where the path comes from.
     pub(super) key: SourceLocation,
@@ -87,9 +88,9 @@ fn read_case(
         diagnostics.add(&entry.key, "this is not a valid name for a case", Some(help.to_owned()));
         return None;
     }
-    let what = format!("the case `{}`", printable(name));
+    let case = format!("the case `{}`", printable(name));
     let ValueKind::Table(entries) = &entry.value.kind else {
-        let reason = format!("{what} must be a table, found {}", entry.value.kind.describe());
+        let reason = format!("{case} must be a table, found {}", entry.value.kind.describe());
         diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
         return None;
     };
@@ -99,7 +100,7 @@ fn read_case(
     settings.retain_mut(|PathSetting { steps, key, value }| {
         expand_short_name(steps, value, key, document, diagnostics)
     });
-    report_duplicates(&settings, &format!("in {what}"), diagnostics);
+    report_duplicates(&settings, &case, diagnostics);
     Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
 }
 
@@ -151,8 +152,8 @@ impl NamedCase {
     }
 }
 
-/// Reports paths that are set twice. `within` says where, for the error message.
-fn report_duplicates(settings: &[PathSetting], within: &str, diagnostics: &Diagnostics) {
+/// Reports paths that are set twice. `case` names the case in the error message.
+fn report_duplicates(settings: &[PathSetting], case: &str, diagnostics: &Diagnostics) {
     for (index, setting) in settings.iter().enumerate() {
         let is_duplicate = settings.iter().enumerate().any(|(other_index, other)| {
             match setting.steps.strip_prefix(&other.steps[..]) {
@@ -165,7 +166,7 @@ fn report_duplicates(settings: &[PathSetting], within: &str, diagnostics: &Diagn
         });
         if is_duplicate {
             let path = printable(&setting.steps.join("."));
-            let reason = format!("`{path}` is set twice {within}");
+            let reason = format!("`{path}` is set twice in {case}");
             diagnostics.add(&setting.key, reason, Some("keep one of them".to_owned()));
         }
     }
@@ -176,7 +177,7 @@ fn report_useless_arguments(cases: &[NamedCase], document: &Document, diagnostic
     let Some((first, others)) = cases.split_first() else { return };
     for PathSetting { steps, key, .. } in &first.settings {
         if others.iter().all(|case| case.sets(steps))
-            && let Some(argument) = document.root().get(steps).and_then(argument_setting)
+            && let Some(argument) = document.root().get(steps).and_then(argument_that_set)
         {
             let path = printable(&steps.join("."));
             let reason =

@@ -21,6 +21,12 @@ fn invalid<T>(reason: impl Into<String>, help: impl Into<String>) -> Result<T, R
     Err(RangeError { reason: reason.into(), help: help.into() })
 }
 
+/// What follows the end of a range, not parsed yet: `step 1s` or `log 5`.
+enum Spacing<'a> {
+    Linear { step: &'a str },
+    Logarithmic { count: &'a str },
+}
+
 /// The type of the values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum NumberKind {
@@ -50,12 +56,12 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
         );
         return invalid(format!("`{text}` is not a range"), help);
     };
-    let (last, mode, step) = if let Some((last, step)) = rest.split_once("step") {
-        (last, "step", step)
+    let (last, spacing) = if let Some((last, step)) = rest.split_once("step") {
+        (last, Some(Spacing::Linear { step }))
     } else if let Some((last, count)) = rest.split_once("log") {
-        (last, "log", count)
+        (last, Some(Spacing::Logarithmic { count }))
     } else {
-        (rest, "", "")
+        (rest, None)
     };
 
     let first = parse_bound(first, text)?;
@@ -72,13 +78,13 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
         return invalid(reason, "write the smaller value first");
     }
 
-    match mode {
-        "log" => logarithmic_steps(first, last, step),
-        "step" => linear_steps(first, last, parse_bound(step, text)?),
-        _ if first.kind == NumberKind::Integer && last.kind == NumberKind::Integer => {
+    match spacing {
+        Some(Spacing::Logarithmic { count }) => logarithmic_steps(first, last, count),
+        Some(Spacing::Linear { step }) => linear_steps(first, last, parse_bound(step, text)?),
+        None if first.kind == NumberKind::Integer && last.kind == NumberKind::Integer => {
             linear_steps(first, last, Decimal { digits: 1, ..first })
         }
-        _ => {
+        None => {
             let text = printable(text.trim());
             let help =
                 format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
@@ -87,7 +93,8 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
     }
 }
 
-/// Parses a number or a duration in the range `range`.
+/// Parses an end or the step of a range: a number, a percentage or a duration. `range` is the whole
+/// text, for error messages.
 fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
     let text = text.trim();
     let share = text.strip_suffix('%').map(|percent| format!("{}e-2", percent.trim_end()));
@@ -139,11 +146,9 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
     }
 
     let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
-    let kind = if mantissa.len() < text.len() || !fraction.is_empty() {
-        NumberKind::Float
-    } else {
-        NumberKind::Integer
-    };
+    let has_exponent = mantissa.len() < text.len();
+    let kind =
+        if has_exponent || !fraction.is_empty() { NumberKind::Float } else { NumberKind::Integer };
 
     // Apply the exponent: 1.5e-2 has the digits 15 and three decimals, 1.5e2 has 150 and none.
     let decimals = fraction.len() as i32 - exponent;
@@ -238,9 +243,9 @@ fn linear_steps(
             format!("{} values are more than the limit of {}", steps + 1, Sweep::MAX_VALUES);
         return invalid(reason, "use a larger step");
     }
-    let kinds =
+    let values =
         (0..=steps).map(|count| Decimal { digits: first + count * step, decimals, kind }.to_toml());
-    Ok(kinds.collect())
+    Ok(values.collect())
 }
 
 /// The given number of values from `first` to `last` with equal ratios.

@@ -13,8 +13,11 @@ use crate::scenario::{DETECTOR_KIND, TOPOLOGY_KIND, TriedKinds, full_path, with_
 
 /// An axis whose values are not parsed yet.
 struct RawAxis {
+    /// The path, split at its dots.
     steps: Vec<String>,
+    /// Where the path is written.
     key: SourceLocation,
+    /// A list of values, or the text of a range.
     value: Value,
 }
 
@@ -22,7 +25,9 @@ struct RawAxis {
 const VALUES_EXAMPLE: &str =
     "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
 
-/// Removes the sweep from `document` and reads it.
+/// Removes `[sweep]` from `document` and reads it, together with the arguments of `--sweep`
+/// (`sweeps`) and `--where` (`conditions`). Errors are added to `diagnostics`, so the result is
+/// only valid if there are none.
 pub(super) fn extract_sweep(
     document: &mut Document,
     sweeps: &[Assignment],
@@ -86,7 +91,7 @@ pub(super) fn extract_sweep(
         }
     }
 
-    // `--sweep case=a,b` is no axis, but selects among the named cases.
+    // `--sweep case=a,b` is not an axis, but selects among the named cases.
     if let Some(index) = raw_axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]) {
         let RawAxis { key, value, .. } = raw_axes.remove(index);
         named_cases = cases::select_cases(named_cases, &key, &value, diagnostics);
@@ -121,8 +126,8 @@ pub(super) fn extract_sweep(
     Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors, swept } })
 }
 
-/// The document by which short names are found. If the topology is swept, the kind in the file says
-/// nothing about which keys are meant.
+/// A copy of the document in which to look up short names. If the topology is swept, the copy lacks
+/// the kind of topology from the file, because that kind says nothing about which keys are meant.
 fn without_swept_topology(
     document: &Document,
     table: Option<&TableEntry>,
@@ -240,7 +245,7 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
         parsed => parsed?,
     };
 
-    let listed = |items| Ok(Value { kind: ValueKind::List(items), origin: origin.clone() });
+    let list_of = |items| Ok(Value { kind: ValueKind::List(items), origin: origin.clone() });
     match &value.kind {
         ValueKind::List(_) => Ok(value),
         // Plain values, such as `1s,2s`. A text in quotes is not split, as in the file.
@@ -252,13 +257,13 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
             }
             let items: Result<Vec<Value>, String> =
                 bare.split(',').map(|item| Value::from_argument(item, origin)).collect();
-            listed(items?)
+            list_of(items?)
         }
         ValueKind::Text(_) => Ok(value),
         ValueKind::Table(_) => {
             Err(format!("expected several values, found a single table; {VALUES_EXAMPLE}"))
         }
-        _ => listed(vec![value]),
+        _ => list_of(vec![value]),
     }
 }
 
@@ -274,7 +279,7 @@ fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, diagnostics: 
         if steps[0] == "sweep" {
             let help = "name a key of the scenario, such as topology.interval";
             diagnostics.add(key, "a sweep cannot sweep itself", Some(help.to_owned()));
-        } else if let Some(argument) = document.root().get(steps).and_then(argument_setting) {
+        } else if let Some(argument) = document.root().get(steps).and_then(argument_that_set) {
             let reason = format!("`{}` has no effect: `{path}` is swept", printable(argument));
             let help = format!("to use a single value, write --sweep {path}=VALUE");
             diagnostics.add(key, reason, Some(help));
@@ -283,18 +288,19 @@ fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, diagnostics: 
 }
 
 /// The command-line argument that set `value` or a part of it.
-pub(super) fn argument_setting(value: &Value) -> Option<&str> {
+pub(super) fn argument_that_set(value: &Value) -> Option<&str> {
     match (&value.origin, &value.kind) {
         (SourceLocation::Argument(argument), _) => Some(argument),
         (_, ValueKind::Table(entries)) => {
-            entries.values().find_map(|entry| argument_setting(&entry.value))
+            entries.values().find_map(|entry| argument_that_set(&entry.value))
         }
-        (_, ValueKind::List(items)) => items.iter().find_map(argument_setting),
+        (_, ValueKind::List(items)) => items.iter().find_map(argument_that_set),
         _ => None,
     }
 }
 
-/// Turns a key with this value into its full path. Returns false after it has reported an error.
+/// Replaces a short name in `steps` by its full path. The path can depend on the `value` that is
+/// set there. Returns false after it has reported an error.
 pub(super) fn expand_short_name(
     steps: &mut Vec<String>,
     value: &Value,
@@ -314,8 +320,8 @@ pub(super) fn expand_short_name(
 
 impl RawAxis {
     fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
-        let first = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
-        expand_short_name(&mut self.steps, first, &self.key, document, diagnostics)
+        let first_value = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
+        expand_short_name(&mut self.steps, first_value, &self.key, document, diagnostics)
     }
 
     /// Parses the values. Reports an error if there are none, too many, or duplicates.
@@ -341,7 +347,7 @@ impl RawAxis {
             }
         };
 
-        // Tables and charts need numbers.
+        // Convert percentages such as "5%" to numbers, which tables and charts need.
         for value in &mut values {
             if let Some(share) = value.kind.as_share() {
                 value.kind = ValueKind::Float(share);

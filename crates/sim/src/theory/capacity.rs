@@ -7,7 +7,7 @@ use super::claim::{ClaimTopic, PredictedValue, TheoryClaim, ValueUnit};
 use crate::scenario::Scenario;
 
 /// The messages that the busiest observer receives in an interval, and the seconds that it needs
-/// for each.
+/// for each. `None` if messages take no time, or if their number is not known.
 fn load(scenario: &Scenario) -> Option<(f64, f64)> {
     let Capacity { per_message, .. } = scenario.topology_properties().process.capacity?;
     let messages = scenario.topology_model().traffic?.received_per_observer?;

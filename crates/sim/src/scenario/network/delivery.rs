@@ -54,6 +54,7 @@ impl DeliveryConfig {
     };
 
     fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        // If `[network]` has errors, the transport that this table inherits is not known.
         if !context.default_is_valid && !table.has("transport") {
             return;
         }
@@ -65,7 +66,7 @@ impl DeliveryConfig {
         }
     }
 
-    /// The same link with the losses of messages that have so many packets.
+    /// The same link, but its loss rates apply to whole messages of `packets` packets each.
     pub(crate) fn of_messages(&self, packets: u64) -> DeliveryConfig {
         let transport = self.transport();
         DeliveryConfig {
@@ -97,7 +98,7 @@ impl DeliveryConfig {
         }
     }
 
-    /// The transport for the engine.
+    /// The transport for the engine. `rto` is set if and only if the transport is TCP.
     pub(crate) fn transport(&self) -> Transport {
         self.rto.map_or(Transport::Udp, |rto| Transport::Tcp { rto })
     }
