@@ -114,6 +114,10 @@ class Schema(unittest.TestCase):
         for block in blocks:
             SCENARIOS.validate(required | tomllib.loads(block))
 
+    def test_a_range_can_be_written_in_percent(self) -> None:
+        sweep = {"sweep": {"network.loss": "1%..5% step 2%"}}
+        SCENARIOS.validate(read(Path("tests/data/sweeps/many-small-cells.toml")) | sweep)
+
     def test_invalid_scenarios_are_rejected_or_listed(self) -> None:
         accepted = {name for name, scenario in invalid_cases() if SCENARIOS.is_valid(scenario)}
         self.assertEqual(accepted, not_in_schema("cases"))

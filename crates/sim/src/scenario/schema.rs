@@ -123,7 +123,7 @@ fn axis() -> Value {
 
 /// A pattern for ranges: two numbers or two durations, and the steps between them.
 fn range_pattern() -> String {
-    let number = r"[-+]?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?";
+    let number = r"[-+]?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+|\s*%)?";
     let duration = duration_pattern(false);
     let duration = duration.trim_start_matches('^').trim_end_matches('$');
     let integer = r"[-+]?[0-9]+";
