@@ -26,7 +26,7 @@ mod review;
 mod trials;
 mod workers;
 
-pub(crate) use count::LongerCount;
+pub(crate) use count::FollowUpSweep;
 pub(crate) use goals::Goals;
 pub use goals::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use question::Question;

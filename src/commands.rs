@@ -58,30 +58,25 @@ pub(crate) use workspace::{Detail, Workspace};
 
 pub(crate) use crate::answers::charts::CHART_NAMES;
 
-impl Session {
-    /// Answers a request. Each kind of [`Request`] has an example.
-    ///
-    /// A goal that is not met is no error: [`Report::missed_goal`] shows it.
-    pub fn answer(&self, request: &Request) -> Result<Report, Error> {
-        let request = self.with_protocols_in(request.clone());
-        match &request {
-            Request::Run { .. }
-            | Request::Sweep { .. }
-            | Request::Compare { .. }
-            | Request::CompareTopologies { .. }
-            | Request::Tune { .. } => {
-                Job::prepare(request, self)?.execute(&mut Workspace::new(self))
-            }
-            Request::Why { scenario, run, wrong_opinion, crash, first } => {
-                why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash, *first)?, self)
-            }
-            Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
-            Request::Check { scenario } => check(scenario, self, None)?.into_report(),
-            Request::Measure { ping, gc, base } => conditions::measure(ping, gc, base.as_ref()),
-            Request::Replay { scenario, window } => replay::replay(scenario, *window, self),
-            Request::Describe { scenario, axes } => describe::describe(scenario, axes, self),
-            Request::ListBuiltIn => list::list_built_in(),
-            Request::ListSystems => list::list_systems(),
+/// Hands a request to its command.
+fn dispatch(request: Request, session: &Session) -> Result<Report, Error> {
+    match &request {
+        Request::Run { .. }
+        | Request::Sweep { .. }
+        | Request::Compare { .. }
+        | Request::CompareTopologies { .. }
+        | Request::Tune { .. } => {
+            Job::prepare(request, session)?.execute(&mut Workspace::new(session))
         }
+        Request::Why { scenario, run, wrong_opinion, crash, first } => {
+            why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash, *first)?, session)
+        }
+        Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, session),
+        Request::Check { scenario } => check(scenario, session, None)?.into_report(),
+        Request::Measure { ping, gc, base } => conditions::measure(ping, gc, base.as_ref()),
+        Request::Replay { scenario, window } => replay::replay(scenario, *window, session),
+        Request::Describe { scenario, axes } => describe::describe(scenario, axes, session),
+        Request::ListBuiltIn => list::list_built_in(),
+        Request::ListSystems => list::list_systems(),
     }
 }

@@ -27,6 +27,7 @@ use hbsim_sim::scenario::{Affected, ParameterRole, Scenario};
 use super::cascade::CascadeRisk;
 use super::count::Count;
 use super::goals::{GoalKind, SurvivalGoal};
+use super::lines;
 use super::node_fault::NodeFault;
 use super::recommendation::Tuning;
 use super::review::{Breakdown, Review};
@@ -166,7 +167,7 @@ impl Advice {
         let mut sentences = Vec::new();
         if goals.count() > 0 {
             sentences.push(self.sentences_on_goals());
-        } else if current.breakdown.is_none() {
+        } else if current.cluster_works() {
             sentences.push(self.review_sentences());
         }
         if let Some(breakdown) = current.breakdown {
@@ -385,8 +386,8 @@ impl Advice {
     }
 
     fn warnings_of(&self, review: &Review) -> Vec<String> {
-        let mut warnings = review.setting.warnings();
-        if review.setting.has_few_heartbeats(&self.tuning.current.setting) {
+        let mut warnings = lines::warnings(&review.setting);
+        if lines::has_few_heartbeats(&review.setting, &self.tuning.current.setting) {
             warnings.push("the timeout covers fewer than 3 heartbeats".to_owned());
         }
         if review.has_riskier_takeover
@@ -441,7 +442,7 @@ impl Advice {
         }
 
         let mut others = Vec::from_iter([faster, slower, excluded].into_iter().flatten());
-        others.retain(|one| one.breakdown.is_none());
+        others.retain(|one| one.cluster_works());
         // The headline and the table have said all about a nearest setting that meets the goals.
         others.retain(|one| {
             let is_chosen = one.setting.assignments == self.tuning.chosen.setting.assignments;

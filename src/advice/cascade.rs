@@ -10,16 +10,17 @@ use serde::{Deserialize, Serialize};
 
 use super::workers::Workers;
 
-/// So many runs find a cascade that follows one false positive in five with a probability of 99 %.
+/// If one false positive in five starts a cascade, so many runs find one in 99 % of the cases.
 const RUNS: u32 = 20;
 /// The pauses outlast the detection by so many seconds. The longer a node is away, the more
 /// requests pile up at the others.
 const FURTHER_SECONDS: [f64; 5] = [0.0, 5.0, 15.0, 30.0, 60.0];
-const PAUSED: NodeId = NodeId(0);
-/// A run lasts for this many times the pause and the way back into service. Backlogs only grow
-/// while the node is away.
+const PAUSED_NODE: NodeId = NodeId(0);
+/// From the start of the pause, a run lasts for at least this many times the node's absence: the
+/// pause and the way back into service. Backlogs only grow while the node is away.
 const LENGTHS_OF_ABSENCE: f64 = 4.0;
-/// A cluster with little spare capacity needs minutes to work off its backlogs.
+/// A run then goes on for this long, because a cluster with little spare capacity needs minutes to
+/// work off its backlogs.
 const TIME_TO_RECOVER_S: f64 = 300.0;
 
 /// What happens if one node is paused for long enough to be declared dead.
@@ -70,13 +71,14 @@ impl CascadeRisk {
 
         let scenario = with_single_pause(scenario, pause_s);
         let is_about_overloaded_peer = |opinion: &WrongOpinion| {
-            opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED
+            opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED_NODE
         };
         let simulate = |run: usize| {
             let record = run_alone(&scenario, run as u32, workers.control);
             record.ok_or_else(|| workers.control.reason_to_stop())
         };
 
+        // No result ends these runs early.
         for record in workers.until(RUNS as usize, simulate, |_| false)? {
             let outcome = &record.outcome;
             if outcome.false_positives > 1
@@ -103,7 +105,7 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let [min, max] = [scale.warmup, scale.warmup + phases].map(Span::from_seconds);
     Scenario {
         faults: vec![FaultConfig::single_pause(
-            PAUSED,
+            PAUSED_NODE,
             MinMax { min, max },
             Span::from_seconds(pause_s),
         )],
@@ -113,7 +115,7 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     }
 }
 
-/// Any number of requests can wait, unless the scenario has a limit.
+/// The scenario with an unlimited backlog of requests, unless it states a limit itself.
 fn with_backlog(scenario: &Scenario) -> Scenario {
     let clients =
         scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(u32::MAX))));

@@ -9,13 +9,14 @@ use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::{Estimates, Metric};
 use hbsim_sim::scenario::Scenario;
 
+use super::lines;
 use crate::analysis::settings::{Setting, Settings};
 use crate::answers::Finding;
 
-/// The durations that a longer count can have.
+/// The durations that the follow-up sweep can have.
 const LONG_DURATIONS: [&str; 10] = ["1h", "3h", "6h", "12h", "1d", "3d", "7d", "14d", "30d", "90d"];
-/// The runs of one timeout stay within these limits. Without the fast path, so many messages take
-/// about a minute of processor time.
+/// In the follow-up sweep, the runs of one timeout stay within these limits of messages and memory.
+/// Without the fast path, so many messages take about a minute of processor time.
 const MOST_MESSAGES: f64 = 1e8;
 const MOST_BYTES: f64 = 5e8;
 
@@ -46,30 +47,33 @@ impl Count {
     }
 }
 
-/// A sweep that counts the false positives of a setting over a longer time.
-pub(crate) struct LongerCount {
+/// The sweep that the answer suggests as the next step, to count the false positives of the chosen
+/// setting over a longer time. `tune` only prints its command, and does not simulate it.
+pub(crate) struct FollowUpSweep {
     /// The changes to the scenario, as for `--set`.
     pub set: Vec<Assignment>,
+    /// The key with its values, as for `--sweep`.
     pub axis: Assignment,
     pub runs: u32,
 }
 
-impl LongerCount {
-    /// The sweep compares the timeout with twice that, if one number states the timeout.
-    /// `scenario` belongs to the setting, with its conditions.
+impl FollowUpSweep {
+    /// If one number states the timeout, the sweep compares that number with its double. Otherwise
+    /// its axis is the duration, with a single value. `scenario` is the complete scenario of
+    /// `setting`, including the conditions.
     pub(crate) fn of(
         settings: &Settings,
         setting: &Setting,
         scenario: &Scenario,
         count: &Count,
-    ) -> LongerCount {
+    ) -> FollowUpSweep {
         // Fewer runs give no reliable interval.
         let runs = (2 * count.runs).max(ENOUGH_RUNS as u32);
         let mut set = Vec::new();
         let mut scenario = scenario.clone();
 
-        // Crashes at fixed times would only remove nodes from the count, or
-        // keep the cluster busy with elections.
+        // Crashes at fixed times would only remove nodes from the count, or keep the cluster busy
+        // with elections. So the sweep drops the scenario's own faults if all are such crashes.
         let is_one_off_crash = |fault: &FaultConfig| {
             matches!(fault, FaultConfig::Crash(_) | FaultConfig::Hang(_))
                 && fault.period().is_none()
@@ -98,13 +102,13 @@ impl LongerCount {
         for assignment in &setting.assignments {
             set.push(Assignment::parse("--set", assignment).expect("it has been applied"));
         }
-        let axis = match settings.timeout_and_twice_that(setting) {
+        let axis = match lines::timeout_and_twice_that(settings, setting) {
             Some(timeouts) => {
                 set.push(duration);
                 timeouts
             }
             None => duration,
         };
-        LongerCount { set, axis, runs }
+        FollowUpSweep { set, axis, runs }
     }
 }

@@ -19,11 +19,13 @@ pub(crate) struct Goals {
     pub detection: Option<DetectionGoal>,
     /// What must cause no false positive.
     pub survival: Option<SurvivalGoal>,
-    /// The longest pause and outage of the logs, as far as `survival` does not cover them.
+    /// Goals that `tune` adds itself: the longest pause and the longest outage in the user's logs,
+    /// unless `survival` already asks for as much.
     pub logged: Vec<SurvivalGoal>,
     /// The limit for messages.
     pub messages: Option<MessagesGoal>,
-    /// The share by which a recommendation should stay away from the goals for times.
+    /// The share by which a recommendation should beat the goals for detection and survival. With
+    /// 0.2, it should detect a crash within 24 s if the goal is 30 s.
     pub margin: f64,
 }
 
@@ -32,7 +34,8 @@ const SMALL_MARGIN: f64 = 0.05;
 /// The margin for all other scenarios. Such models detected a crash up to 11 % too soon with the
 /// defaults of their system, and 18 to 29 % with short timeouts.
 const LARGE_MARGIN: f64 = 0.2;
-/// With packet loss, a simulation lacks a few replies. A rate at the limit must not pass for that.
+/// A simulated rate of messages is raised by this share before it is compared with the goal. Lost
+/// messages get no reply, so a setting right at the limit would otherwise seem to be below it.
 const MISSING_MESSAGES: f64 = 0.005;
 
 /// What a goal is about.
@@ -60,8 +63,9 @@ impl Goals {
         if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN }
     }
 
-    /// A timeout that a log has already outlasted is no good advice. So with any other goal, the
-    /// longest pause and the longest outage of the logs must be survived.
+    /// Adds the goals to survive the longest pause and the longest outage in the logs, because a
+    /// timeout that a real fault has already exceeded is no good advice. A review without goals
+    /// gets none.
     pub(super) fn add_logs_of(&mut self, scenario: &Scenario) {
         if self.count() == 0 {
             return;
@@ -81,7 +85,7 @@ impl Goals {
         }
     }
 
-    /// A preset that does not simulate outages can promise nothing about them.
+    /// Refuses a goal about outages if the preset does not simulate them.
     pub(super) fn check_faults_of(&self, scenario: &Scenario) -> Result<(), Error> {
         if let Some(note) = NodeFault::Outage.unsimulated_in(scenario)
             && let Some(goal) = self.survival
@@ -115,7 +119,8 @@ impl Goals {
         self.to_survive().map(|goal| goal.length).max()
     }
 
-    /// Says which statistic of the detection time is shown.
+    /// The goal for the detection time, or else one without a limit. Either way, it says which
+    /// statistic the answer shows.
     pub(crate) fn detection_or_default(&self) -> DetectionGoal {
         self.detection.unwrap_or(DetectionGoal::NONE)
     }
@@ -125,6 +130,7 @@ impl Goals {
 /// which stands for any silence, or `stall 7m`, `pause 30s`, `outage 10s` and `slow 3s`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SurvivalGoal {
+    /// `None` stands for any silence: an outage, a pause and a stall.
     pub(crate) fault: Option<NodeFault>,
     pub(crate) length: Span,
 }
@@ -143,7 +149,7 @@ pub struct DetectionGoal {
     pub(crate) detected_by: DetectedBy,
     /// The statistic over all crashes.
     pub(crate) statistic: Statistic,
-    /// It must be below this.
+    /// The statistic must be below this time.
     pub(crate) limit: Span,
 }
 
@@ -255,7 +261,7 @@ impl MessagesGoal {
         }
     }
 
-    /// The factor by which a simulated rate is too high.
+    /// A simulated rate as a multiple of the limit. Above 1, the goal is missed.
     pub(super) fn shortfall(self, per_s: f64) -> f64 {
         (1.0 + MISSING_MESSAGES) * per_s / self.per_s
     }
@@ -296,6 +302,7 @@ fn look_up<T: Copy>(word: &str, known: &[(&'static str, T)], what: &str) -> Resu
     Err(format!("`{}` is not {what}; {help}", printable(word)))
 }
 
+/// The word for a value; empty if it has none, like the default observers.
 fn word_for<T: Copy + PartialEq>(value: T, known: &[(&'static str, T)]) -> &'static str {
     known.iter().find(|(_, known)| *known == value).map_or("", |(name, _)| name)
 }

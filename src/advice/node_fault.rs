@@ -44,7 +44,8 @@ impl NodeFault {
         !matches!(self, NodeFault::Slow | NodeFault::Start)
     }
 
-    /// The time that a stall, a reply or a start may take whatever the timeout is.
+    /// A separate limit that the scenario has for this fault besides its timeout: how long a stall,
+    /// a round trip or a start may take. `None` if there is no such limit.
     pub(crate) fn own_limit_in(self, scenario: &Scenario) -> Option<Span> {
         match self {
             NodeFault::Stall => scenario.topology_properties().process.stall_limit,
@@ -63,6 +64,8 @@ impl NodeFault {
         }
     }
 
+    /// What the engine does to the node. Only `Slow` uses `length`, in seconds: each direction of a
+    /// round trip gets half of it.
     pub(crate) fn effect(self, length: f64) -> FaultEffect {
         match self {
             NodeFault::Kill | NodeFault::Start => FaultEffect::Crash { refuses_connections: true },

@@ -10,8 +10,9 @@ use serde::de::DeserializeOwned;
 
 use super::answer::{Advice, HarmCurve, OtherTimeout};
 use super::cascade::CascadeRisk;
-use super::count::{Count, LongerCount};
+use super::count::{Count, FollowUpSweep};
 use super::goals::Goals;
+use super::lines;
 use super::node_fault::NodeFault;
 use super::recommendation::tune;
 use super::review::{Reviewer, Steps};
@@ -21,7 +22,8 @@ use crate::analysis::settings::Settings;
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
-/// The timeouts of the presets cover up to 600 heartbeats.
+/// Trials that wait for fewer heartbeats than this are never refused. The timeouts of the presets
+/// cover up to 600.
 const MANY_HEARTBEATS: f64 = 1000.0;
 /// With even more heartbeats, a table of faults is refused if it needs more messages than this,
 /// because it would take minutes.
@@ -74,18 +76,18 @@ impl Question {
 
         let mut unrestricted = settings.clone();
         unrestricted.allows_warnings = true;
-        let in_full = |key: &str| match full_path(&document, key) {
+        let full_key = |key: &str| match full_path(&document, key) {
             Ok(path) => Ok(path),
             // The search finds the setting of a real system that stands for this key.
             Err(reason) => main_key(key).map(str::to_owned).ok_or(Error::invalid(reason)),
         };
         for key in keep {
-            settings.keep(&in_full(key)?)?;
+            lines::keep(&mut settings, &full_key(key)?)?;
         }
         for choice in over {
-            let choice = Assignment::new(&in_full(&choice.key)?, &choice.value);
-            settings.restrict(&choice)?;
-            unrestricted.restrict(&choice)?;
+            let choice = Assignment::new(&full_key(&choice.key)?, &choice.value);
+            lines::restrict(&mut settings, &choice)?;
+            lines::restrict(&mut unrestricted, &choice)?;
         }
         Ok(Question { settings, unrestricted, goals })
     }
@@ -95,13 +97,14 @@ impl Question {
         &self.settings.current
     }
 
-    /// Chooses a setting, and counts its false positives in `plain_runs`. `command_for` writes
-    /// the command that counts for longer.
+    /// Chooses a setting, and counts its false positives. The caller provides two things that only
+    /// `commands` can do: `plain_runs` simulates and stores ordinary runs of a scenario, and
+    /// `sweep_command` writes the command line of the follow-up sweep.
     pub(crate) fn answer<S: Steps>(
         &self,
         steps: &mut S,
         plain_runs: impl FnOnce(&mut S, &Scenario) -> Result<CellResult, Error>,
-        command_for: impl FnOnce(LongerCount) -> String,
+        sweep_command: impl FnOnce(FollowUpSweep) -> String,
     ) -> Result<Advice, Error> {
         let mut reviewer = Reviewer::new(&self.settings, &self.goals, steps);
         let tuning = tune(&mut reviewer, &self.unrestricted)?;
@@ -113,7 +116,7 @@ impl Question {
         })?;
         let count = Count::of(&plain_runs(steps, &scenario)?);
         let sweep =
-            command_for(LongerCount::of(&self.settings, &chosen.setting, &scenario, &count));
+            sweep_command(FollowUpSweep::of(&self.settings, &chosen.setting, &scenario, &count));
 
         Ok(Advice {
             tuning,
@@ -121,7 +124,7 @@ impl Question {
             count,
             sweep,
             cascade,
-            assumes_worse_stall: self.settings.leaves_stalls_open(),
+            assumes_worse_stall: lines::leaves_stalls_open(&self.settings),
             has_chosen_values: self.settings.has_chosen_values(),
             curves: Vec::new(),
             other_timeouts: Vec::new(),
@@ -138,7 +141,7 @@ impl Question {
         let mut curves = Vec::new();
         for (&fault, &survived) in &review.survived {
             if survived.is_finite() {
-                let scenario = self.settings.worse_case(&review.setting, fault)?;
+                let scenario = lines::worse_case(&self.settings, &review.setting, fault)?;
                 let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
                 curves.push(HarmCurve { fault, points: trials.harm_by_length(fault, survived)? });
             }
@@ -155,7 +158,8 @@ impl Question {
         let mut steps = UnstoredSteps(workers);
         let mut reviewer = Reviewer::new(&self.settings, &self.goals, &mut steps);
         let mut others = Vec::new();
-        for setting in self.settings.around(&advice.tuning.chosen.setting, &OTHER_TIMEOUTS) {
+        let chosen = &advice.tuning.chosen.setting;
+        for setting in lines::timeouts_around(&self.settings, chosen, &OTHER_TIMEOUTS) {
             // A cluster that does not work can seem fast, and safe from further harm.
             if reviewer.breakdown(&setting, Effort::ROUGH)?.is_some() {
                 continue;
@@ -174,8 +178,8 @@ impl Question {
     }
 }
 
-/// Each trial must wait for the timeout, or for the fault that is to be survived. If that covers very
-/// many heartbeats, the answer would take minutes or hours.
+/// Refuses a question whose answer would take minutes or hours. Each trial must wait for the
+/// timeout, or for the fault that is to be survived, and that wait can cover very many heartbeats.
 fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Error> {
     let scale = scenario.time_scale();
     let fault = goals.longest_fault().unwrap_or_default().seconds();

@@ -21,6 +21,7 @@ use hbsim_base::error::Error;
 use hbsim_base::units::{Span, sort_by_number};
 
 use super::goals::{GoalKind, Goals};
+use super::lines;
 use super::node_fault::NodeFault;
 use super::review::{Breakdown, Review, Reviewer, Steps};
 use super::trials::Effort;
@@ -63,7 +64,7 @@ pub(crate) fn tune(
     let goals = reviewer.goals;
     let current = reviewer.review(&settings.unchanged()?, &[NodeFault::Slow])?;
 
-    let is_kept = current.misses(goals).is_empty() && settings.allows_current();
+    let is_kept = current.misses(goals).is_empty() && lines::allows_current(settings);
     // If not one crash is detected, the cluster lacks something that no timeout gives it.
     let needs_search =
         !is_kept && !matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
@@ -94,7 +95,7 @@ pub(crate) fn tune(
     let is_advisable = inadvisable.is_none() && !chosen.has_riskier_takeover;
     let is_allowed = is_kept || !is_current;
     let meets_goals =
-        is_advisable && is_allowed && chosen.breakdown.is_none() && chosen.misses(goals).is_empty();
+        is_advisable && is_allowed && chosen.cluster_works() && chosen.misses(goals).is_empty();
 
     let current = if is_current { chosen.clone() } else { current };
     Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, faster, slower, excluded })
@@ -119,7 +120,8 @@ fn find_compromises(
     let mut excluded = wider.recommend()?;
     if current.takeover.is_some() {
         let riskier = Search { allows_riskier_takeover: true, ..wider }.recommend()?;
-        excluded = [excluded, riskier].into_iter().flatten().min_by_key(|one| one.warnings().len());
+        excluded =
+            [excluded, riskier].into_iter().flatten().min_by_key(|one| lines::warnings(one).len());
     }
 
     // Keep only the goal for the detection time, and then only the other goals.
@@ -241,7 +243,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
             }
         }
 
-        sort_by_number(&mut confirmed, |(one, _)| one.distance_to(&self.current.setting));
+        sort_by_number(&mut confirmed, |(one, _)| lines::distance(one, &self.current.setting));
         let smallest = confirmed.into_iter().find(|(_, time)| *time <= CLEAR_FACTOR * fastest);
         Ok(smallest.map(|(setting, _)| setting))
     }
@@ -252,7 +254,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         let settings = self.settings;
         let intervals = self.intervals();
         // Deadlines that are too short for the goals, such as a stall limit, rise on all lines.
-        let raised = settings.raised_limits(self.reviewer.goals);
+        let raised = lines::raised_limits(settings, self.reviewer.goals);
         let timeouts_with = |interval| vec![settings.timeout_line(interval, &raised)];
         let mut others = settings.other_lines(&raised);
 
@@ -275,7 +277,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
                 groups.extend(further.iter().copied().map(timeouts_with));
             }
         }
-        groups.push(vec![settings.interval_line(&raised)]);
+        groups.push(vec![lines::interval_line(settings, &raised)]);
         groups
     }
 
@@ -298,7 +300,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
             ),
         };
         let shortest = (detection_time / MOST_HEARTBEATS).max(cheap);
-        self.settings.intervals.ladder(shortest, longest, cheap)
+        lines::interval_ladder(&self.settings.intervals, shortest, longest, cheap)
     }
 
     /// The settings of a line that could help.
@@ -345,7 +347,9 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         let mut settings = all.to_vec();
         if margin > 0.0 {
             // With a margin, only settings count that people would choose.
-            settings.retain(|one| one.is_round && !one.has_few_heartbeats(&self.current.setting));
+            settings.retain(|one| {
+                one.is_round && !lines::has_few_heartbeats(one, &self.current.setting)
+            });
         }
 
         // If all values are about equally fast, only safety can choose between them.

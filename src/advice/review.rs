@@ -15,6 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::goals::{GoalKind, Goals, SurvivalGoal};
+use super::lines;
 use super::node_fault::NodeFault;
 use super::trials::{Baseline, Detection, Effort, Takeover, Trials};
 use super::workers::Workers;
@@ -52,6 +53,7 @@ pub(crate) enum Breakdown {
 pub(crate) struct Review {
     pub setting: Setting,
     pub baseline: Baseline,
+    /// Why the cluster does not work at all with this setting; `None` if it works.
     pub breakdown: Option<Breakdown>,
     /// The slowest of the failures that the goal is about.
     pub detection: Bounds,
@@ -64,9 +66,14 @@ pub(crate) struct Review {
 }
 
 impl Review {
+    /// Whether the cluster works at all with this setting: it has no [`Breakdown`].
+    pub(crate) fn cluster_works(&self) -> bool {
+        self.breakdown.is_none()
+    }
+
     /// Whether something speaks against it, whatever the goals are.
     pub(super) fn is_inadvisable(&self) -> bool {
-        self.has_riskier_takeover || !self.setting.warnings().is_empty()
+        self.has_riskier_takeover || !lines::warnings(&self.setting).is_empty()
     }
 
     /// What is survived of all the faults that a goal names.
@@ -88,7 +95,7 @@ impl Review {
             }
             GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
         };
-        Some(if self.breakdown.is_some() { f64::INFINITY } else { factor })
+        Some(if self.cluster_works() { factor } else { f64::INFINITY })
     }
 
     /// Whether this setting improves on a goal that `other` misses, and misses no goal by more.
@@ -326,7 +333,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
 
         let scenario = match cell {
             Cell::Survives(fault, _) | Cell::LongestSurvived(fault) => {
-                self.settings.worse_case(setting, fault)?
+                lines::worse_case(self.settings, setting, fault)?
             }
             _ => self.settings.with(&setting.assignments)?,
         };

@@ -16,8 +16,9 @@ pub(crate) struct Workers<'a> {
 }
 
 impl Workers<'_> {
-    /// The results of the trials numbered from 0 to below `count`, up to the first that `is_last`.
-    /// Later trials that other threads have begun by then are dropped.
+    /// Simulates the trials `0..count`, and returns their results in that order. It stops after the
+    /// first result for which `is_last` is true, or with the first error. Other threads may have
+    /// begun later trials by then, whose results are dropped.
     pub(super) fn until<T: Send>(
         self,
         count: usize,
@@ -25,6 +26,7 @@ impl Workers<'_> {
         is_last: impl Fn(&T) -> bool + Sync,
     ) -> Result<Vec<T>, Error> {
         let next = AtomicUsize::new(0);
+        // The number of the first trial that is not needed.
         let end = AtomicUsize::new(count);
         let results = Mutex::new(BTreeMap::new());
 

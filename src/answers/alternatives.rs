@@ -88,7 +88,7 @@ impl Alternative {
         for metric in Metric::ALL.iter().copied() {
             // Totals are shown per run, because rows can have different numbers of runs.
             let runs = if metric.formula().is_total() { summary.replications } else { 1 };
-            if let Some(estimate) = summary.shown(metric) {
+            if let Some(estimate) = summary.estimate_for_display(metric) {
                 estimates.push((metric, estimate.scaled(1.0 / f64::from(runs))));
             }
         }
@@ -110,9 +110,9 @@ impl Alternative {
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone().into(),
             finding: summary.findings.first().copied(),
-            burst: summary.burst.clone(),
+            burst: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
-            note: summary.note.clone(),
+            note: summary.left_out_text.clone(),
             goals: summary.goals.clone(),
             estimates,
         }

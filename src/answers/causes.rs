@@ -10,7 +10,7 @@ pub(super) struct NamedCause {
     pub metric: Metric,
 }
 
-/// The causes of false positives, in the order of [`Cause`].
+/// The causes of false positives, in the order of [`Cause`], so that `cause as usize` is an index.
 pub(super) const CAUSES: [NamedCause; Cause::ALL.len()] = [
     NamedCause { name: "reports of others", metric: Metric::FalsePositivesRelay },
     NamedCause { name: "partitions", metric: Metric::FalsePositivesPartition },
@@ -46,4 +46,17 @@ pub(super) fn main_causes<'a>(counts: impl IntoIterator<Item = (&'a str, f64)>) 
         }
     }
     causes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_has_the_order_of_the_enum() {
+        for cause in Cause::ALL {
+            let metric = format!("false_positives_{}", cause.name().replace('-', "_"));
+            assert_eq!(CAUSES[cause as usize].metric.name(), metric);
+        }
+    }
 }

@@ -183,7 +183,7 @@ fn differences(
 
 /// The estimate of a metric, with its numerator and denominator in each run.
 fn measured(metric: Metric, records: &[RunRecord], summary: &Summary) -> Option<Measured> {
-    let mut estimate = summary.shown(metric)?;
+    let mut estimate = summary.estimate_for_display(metric)?;
     let runs = match metric.formula() {
         MetricFormula::Ratio(parts) => records.iter().map(parts).collect(),
         MetricFormula::Rate(events) => {

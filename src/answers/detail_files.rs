@@ -12,8 +12,8 @@ use hbsim_sim::scenario::Scenario;
 
 use super::summary::{setting_cells, value_cell};
 
-/// `runs.csv` always has these, too: the weight of its mean detection time, and what `hbsim why`
-/// can explain.
+/// `runs.csv` has these metrics even if the summary does not. The detected crashes are the weight
+/// of a run's mean detection time, and the wrong opinions show which runs `hbsim why` can explain.
 const RUN_METRICS: [Metric; 2] = [Metric::Detected, Metric::WrongOpinions];
 
 const CRASH_COLUMNS: [&str; 9] = [
@@ -31,6 +31,7 @@ const CRASH_COLUMNS: [&str; 9] = [
 /// The tables with a row for each run, and for each crash.
 pub(crate) struct DetailFiles {
     runs: DataWriter<'static>,
+    /// The metrics in `runs.csv`, in the order of its columns.
     metrics: Vec<Metric>,
     detections: Option<DataWriter<'static>>,
 }

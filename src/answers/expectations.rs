@@ -199,7 +199,7 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
     // An omission is something that the real system does, but hbsim does not. If it only affects
     // the recovery, it only matters for goals about clients. Any other matters for all goals.
     let is_not_simulated = summary
-        .omissions
+        .preset_omissions
         .iter()
         .any(|omission| omission.affects != Affected::Recovery || metric.is_about_clients());
     let mut result = String::new();

@@ -39,7 +39,7 @@ pub(crate) struct RunReport<'a> {
     pub records: &'a [RunRecord],
     /// Wrong opinions and messages over time.
     pub chart_data: &'a ChartData,
-    /// The metrics that the user has asked for.
+    /// The metrics that the user has asked for with `--show`.
     pub shown: &'a [Metric],
     /// The command that tries other timeouts.
     pub sweep_command: &'a str,
@@ -100,7 +100,7 @@ impl RunReport<'_> {
     fn metrics(&self) -> Vec<Block> {
         let mut rows = Vec::new();
         for metric in Metric::ALL.iter().copied() {
-            let Some(estimate) = self.summary.shown(metric) else { continue };
+            let Some(estimate) = self.summary.estimate_for_display(metric) else { continue };
             let format = if metric.is_duration() { format_seconds } else { format_number };
             let value = match estimate.value {
                 0.0 => continue,
@@ -150,8 +150,9 @@ impl RunReport<'_> {
         (self.total(Metric::SilentRegions) > 0.0).then_some(hierarchy.silent_region)
     }
 
-    /// A total time per partition or crash if nothing else can cause it, and otherwise as a share
-    /// of all time.
+    /// Puts a time into words, given its `total` over all runs in seconds. If only partitions or
+    /// only crashes can cause it, the text is like `3 s per crash`. Otherwise it is a share of all
+    /// time, or the time per run if that share is tiny.
     fn time_per_fault(&self, total: f64) -> String {
         /// A smaller share has too many zeros to be read.
         const SMALLEST_SHARE: f64 = 1e-5;
@@ -176,6 +177,7 @@ impl RunReport<'_> {
         }
     }
 
+    /// Whether there were crashes, but not a single wrong opinion.
     fn only_crashes_matter(&self) -> bool {
         self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
     }
@@ -198,8 +200,8 @@ impl RunReport<'_> {
         self.summary.estimates.total(metric)
     }
 
-    /// False positives per node-day. If nodes stay marked down, a rate would only depend on the
-    /// duration of the run.
+    /// False positives per node-day. It is `None` if nodes stay marked down, because a rate would
+    /// then only depend on the duration of the run.
     fn false_positive_rate(&self) -> Option<Estimate> {
         if self.total(Metric::StuckDown) > 0.0 {
             return None;

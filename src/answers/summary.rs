@@ -1,4 +1,8 @@
-//! The one table of results that `run`, `sweep` and `compare` write: `summary.csv`.
+//! What all runs of one scenario add up to, and how that is written as a row of `summary.csv`.
+//!
+//! A [`Summary`] has the estimates of the metrics, the results of the goals, and what a reader
+//! should be warned of. `run`, `sweep` and `compare` build their answers from summaries, and all
+//! write the same columns.
 
 use std::sync::LazyLock;
 
@@ -8,14 +12,14 @@ use hbsim_report::{DataColumn, DataTable, Presence, Remark};
 use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Affected, Omission, Scenario};
 
-use self::ResultColumn::{Goals, High, Low, Mark, Note, Replications, RunsDigest, Value};
+use self::ResultColumn::{FirstFinding, Goals, High, Low, Note, Replications, RunsDigest, Value};
 use super::expectations::{ExpectationResult, Grade, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
 use super::uncertainty::burst_sentence;
 
-/// The estimates of all metrics of a scenario.
+/// The results of all runs of a scenario: an estimate of each metric, and what qualifies them.
 #[derive(Clone, Debug)]
 pub struct Summary {
     /// Its cells in [`SETTING_COLUMNS`].
@@ -24,7 +28,8 @@ pub struct Summary {
     pub(crate) replications: u32,
     /// The estimates.
     pub(crate) estimates: Estimates,
-    /// The counts on which all runs agree, if they are too many to do so by chance.
+    /// The metrics that count the same number of events in every run. It is empty if there are so
+    /// few runs that this could be chance, or if the runs only follow a sample of the nodes.
     pub(super) constant_counts: Vec<Metric>,
     /// What the runs show of each goal of the scenario.
     pub(super) goals: Vec<ExpectationResult>,
@@ -32,12 +37,14 @@ pub struct Summary {
     pub(crate) rare_faults: Vec<RareFault>,
     /// What went wrong in the runs, besides false positives.
     pub(crate) findings: Vec<Finding>,
-    /// Why the interval of the false positives is wide, if a random fault makes it so.
-    pub(crate) burst: Option<String>,
-    /// What the real system does differently, as far as these results depend on it.
-    pub(super) omissions: Vec<Omission>,
-    /// What was left out of the scenario.
-    pub(crate) note: Option<String>,
+    /// A sentence that explains a high upper limit of the false positives, if the reason is a
+    /// random fault that can evict many nodes at once.
+    pub(crate) burst_sentence: Option<String>,
+    /// What the real system does but its preset does not simulate, as far as these results depend
+    /// on it.
+    pub(super) preset_omissions: Vec<Omission>,
+    /// Names the faults and keys of the file that no longer apply after the user's options.
+    pub(crate) left_out_text: Option<String>,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -61,19 +68,24 @@ impl Summary {
         }
 
         let estimates = Estimates::of(records);
-        // A count in a sample of the nodes stays uncertain.
-        let is_exact =
-            estimates.get(Metric::FollowedNodes).is_none() && records.len() >= ENOUGH_RUNS;
-        let is_constant =
-            |metric: &Metric| is_exact && metric.formula().counts_the_same_in(records);
+        let has_restart_loop = estimates.total(Metric::RepeatedRestarts) > 0.0;
+
+        // A count is taken as constant if enough runs agree on it. If the runs only follow a sample
+        // of the nodes, the count for the whole cluster stays uncertain even then.
+        let follows_all_nodes = estimates.get(Metric::FollowedNodes).is_none();
+        let is_constant = |metric: &Metric| {
+            follows_all_nodes
+                && records.len() >= ENOUGH_RUNS
+                && metric.formula().counts_the_same_in(records)
+        };
 
         let summary = Summary {
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
-            note: scenario.left_out_text(),
-            omissions: scenario.omissions(estimates.total(Metric::RepeatedRestarts) > 0.0),
+            left_out_text: scenario.left_out_text(),
+            preset_omissions: scenario.omissions(has_restart_loop),
             setting: setting_cells(scenario),
             findings: Finding::all_in(scenario, records, &estimates),
-            burst: burst_sentence(scenario, records, &estimates),
+            burst_sentence: burst_sentence(scenario, records, &estimates),
             replications: records.len() as u32,
             estimates,
             goals: Vec::new(),
@@ -88,7 +100,7 @@ impl Summary {
 
     /// The estimate as people read it. The interval of a count assumes that its events are random,
     /// so it is left out if all runs agree.
-    pub(crate) fn shown(&self, metric: Metric) -> Option<Estimate> {
+    pub(crate) fn estimate_for_display(&self, metric: Metric) -> Option<Estimate> {
         let mut estimate = self.estimate(metric)?;
         if self.constant_counts.contains(&metric) {
             estimate.interval = None;
@@ -99,7 +111,7 @@ impl Summary {
     /// What readers of CSV and JSON should know about its numbers.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark> {
         let mut sentences = Vec::from_iter(too_short_sentence(&self.rare_faults));
-        sentences.extend(self.burst.clone());
+        sentences.extend(self.burst_sentence.clone());
         sentences.extend(self.omission_sentences());
         few_runs_remark(self.replications)
             .into_iter()
@@ -109,8 +121,8 @@ impl Summary {
     /// What an answer says about the omissions.
     pub(super) fn omission_sentences(&self) -> Vec<String> {
         let mut sentences =
-            Vec::from_iter(self.omissions.iter().map(|one| format!("{}.", one.text)));
-        if self.omissions.iter().any(|one| one.affects == Affected::Recovery) {
+            Vec::from_iter(self.preset_omissions.iter().map(|one| format!("{}.", one.text)));
+        if self.preset_omissions.iter().any(|one| one.affects == Affected::Recovery) {
             sentences.push(
                 "So hbsim cannot tell when requests succeed again, and more may fail than it \
                  counts."
@@ -120,21 +132,21 @@ impl Summary {
         sentences
     }
 
-    /// `summary.csv` with this summary as its only row.
-    pub(crate) fn table(&self, shown: &[Metric]) -> DataTable {
-        let mut table = Summary::empty_table(&[], shown);
+    /// `summary.csv` with this summary as its only row. See [`Self::empty_table`] for `requested`.
+    pub(crate) fn table(&self, requested: &[Metric]) -> DataTable {
+        let mut table = Summary::empty_table(&[], requested);
         table.push(self.cells());
         table
     }
 
-    /// The columns of `summary.csv`, after those of the swept keys. The metrics in `shown` need no
-    /// `--all-columns`.
-    pub(crate) fn empty_table(keys: &[String], shown: &[Metric]) -> DataTable {
+    /// The columns of `summary.csv`, after those of the swept keys. `requested` are the metrics
+    /// of `--show`, whose columns appear without `--all-columns`.
+    pub(crate) fn empty_table(keys: &[String], requested: &[Metric]) -> DataTable {
         let names = keys.iter().map(String::as_str).chain(SETTING_COLUMNS);
         let mut columns = Vec::from_iter(names.map(|name| DataColumn::new(name, Presence::Always)));
         for (column, mut presence) in RESULT_COLUMNS.iter().copied() {
-            let is_shown = matches!(column, Value(metric) if shown.contains(&metric));
-            if is_shown && presence == Presence::OnRequest {
+            let is_requested = matches!(column, Value(metric) if requested.contains(&metric));
+            if is_requested && presence == Presence::OnRequest {
                 presence = Presence::WithValue;
             }
             columns.push(DataColumn::new(&column.name(), presence));
@@ -151,8 +163,8 @@ impl Summary {
             Value(metric) => value_cell(self.estimate(metric)),
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
-            Mark => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
-            Note => self.note.clone().unwrap_or_default(),
+            FirstFinding => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
+            Note => self.left_out_text.clone().unwrap_or_default(),
             Goals => Grade::of_all(&self.goals).map_or("", Grade::name).to_owned(),
             RunsDigest => self.digest(),
         }));
@@ -163,7 +175,7 @@ impl Summary {
     pub(super) fn impossible_cells(reason: &str) -> impl Iterator<Item = String> {
         RESULT_COLUMNS.iter().map(move |(column, _)| match column {
             Replications => "0".to_owned(),
-            Mark => IMPOSSIBLE.to_owned(),
+            FirstFinding => IMPOSSIBLE.to_owned(),
             Note => reason.to_owned(),
             _ => String::new(),
         })
@@ -194,8 +206,12 @@ enum ResultColumn {
     /// The ends of the 95 % interval.
     Low(Metric),
     High(Metric),
-    Mark,
+    /// The word for the first finding, such as `overload`. One is enough, because findings are
+    /// ordered so that a cause comes before its consequences.
+    FirstFinding,
+    /// What was left out of the scenario, or why a combination cannot be simulated.
     Note,
+    /// One grade for all goals of the scenario.
     Goals,
     RunsDigest,
 }
@@ -207,7 +223,7 @@ impl ResultColumn {
             Value(metric) => metric.name().to_owned(),
             Low(metric) => format!("{}_low", metric.name()),
             High(metric) => format!("{}_high", metric.name()),
-            Mark => "finding".to_owned(),
+            FirstFinding => "finding".to_owned(),
             Note => "note".to_owned(),
             Goals => "goals".to_owned(),
             RunsDigest => "digest".to_owned(),
@@ -238,7 +254,7 @@ const CORE_COLUMNS: &[ResultColumn] = &[
     Value(Metric::BytesPerSecond),
     Value(Metric::BusiestNodeMessagesPerSecond),
     Value(Metric::BusiestNodeBytesPerSecond),
-    Mark,
+    FirstFinding,
     // What the detection time and the rate of false positives leave out.
     Value(Metric::AlreadyDead),
     Value(Metric::Unnoticed),
@@ -271,7 +287,8 @@ const FURTHER_COLUMNS: &[ResultColumn] = &[
     Note,
 ];
 
-/// `--all-columns` only adds columns at the end.
+/// All result columns, each with the rule for when it is written. Those of `--all-columns` come
+/// last, so that the option moves no other column.
 static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|| {
     let mut others = Vec::new();
     for metric in Metric::ALL.iter().copied() {

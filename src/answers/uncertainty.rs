@@ -17,7 +17,9 @@ pub(super) const NOTABLE_SHARE: f64 = 0.1;
 /// An upper limit needs an explanation if bursts make it this many times as high.
 const NOTABLY_HIGHER: f64 = 2.0;
 
-/// Says so if the upper limit of the false positives mostly stands for bursts that were not seen.
+/// A sentence that explains a high upper limit of the false positives. The limit allows for bursts,
+/// in which one random fault evicts many nodes, even if no run had one. Returns `None` if that
+/// allowance does not raise the limit notably.
 pub(super) fn burst_sentence(
     scenario: &Scenario,
     runs: &[RunRecord],
@@ -46,7 +48,8 @@ pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) 
     let value = format(estimate.value);
     let Some(Interval { low, high }) = estimate.interval else { return value };
 
-    // Nothing limits a maximum from above, and it is its own lower limit.
+    // An interval from the value to infinity adds nothing. That of a maximum is such an interval,
+    // because further runs could only raise the maximum.
     let is_open = high.is_infinite() && (low == estimate.value || low.is_infinite());
     let mut ends =
         [low.max(0.0), high].map(|end| if end.is_finite() { format(end) } else { "∞".to_owned() });

@@ -48,6 +48,7 @@ pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result
     if *dry_run { options.dry_run(&job, session) } else { options.execute(&job, session) }
 }
 
+/// Compares the scenarios that `sources` name. `hbsim run` with several scenarios does the same.
 pub(super) fn side_by_side(
     sources: &[String],
     overrides: &Overrides,

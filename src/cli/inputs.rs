@@ -108,7 +108,7 @@ impl LogFiles {
 
 /// The value of `--in`.
 pub(super) fn read_conditions(name: &str) -> Result<ConditionsInput, Error> {
-    if is_readable(name) {
+    if is_file_or_stdin(name) {
         return Ok(ConditionsInput::File(InputFile::new(name, &read_text(name)?)));
     }
     Ok(ConditionsInput::BuiltIn(name.to_owned()))
@@ -135,9 +135,11 @@ fn read_logs(paths: &[String]) -> Result<Vec<InputFile>, Error> {
 
 /// At most `limit` bytes of a file, which may be gzipped.
 fn unpacked(path: &str, limit: u64) -> io::Result<Vec<u8>> {
+    const GZIP_SIGNATURE: &[u8] = b"\x1f\x8b";
+
     let mut file = BufReader::new(File::open(path)?);
     let mut bytes = Vec::new();
-    if file.fill_buf()?.starts_with(b"\x1f\x8b") {
+    if file.fill_buf()?.starts_with(GZIP_SIGNATURE) {
         MultiGzDecoder::new(file).take(limit).read_to_end(&mut bytes)?;
     } else {
         file.take(limit).read_to_end(&mut bytes)?;
@@ -149,22 +151,25 @@ fn unpacked(path: &str, limit: u64) -> io::Result<Vec<u8>> {
 pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<ScenarioInput, Error> {
     let path = Path::new(name);
     let (found, folder) = match ScenarioInput::built_in(name) {
-        // `--set` can name files in the current folder.
-        Ok(built_in) if !is_readable(name) => (built_in, None),
+        Ok(built_in) if !is_file_or_stdin(name) => (built_in, None),
+        // The name is neither built in nor on the disk. The error suggests similar names.
         Err(unknown) if name != "-" && matches!(path.try_exists(), Ok(false)) => {
             return Err(unknown);
         }
-        // Operators often have a folder with the name of their product.
+        // Operators often have a folder with the name of their product, such as `kafka`. The error
+        // lists the presets of that product.
         Err(product) if path.is_dir() && presets_of(name).next().is_some() => return Err(product),
         _ => (ScenarioInput::new(file_name(name), &read_text(name)?), path.parent()),
     };
+
+    // A built-in scenario gets the current folder, because `--set` can name files there.
     let folder = Some(folder.map(Path::to_path_buf).unwrap_or_default());
     Ok(ScenarioInput { name: found.name, text: found.text, files: found.files, folder, ..changes })
 }
 
-/// Whether a name stands for a text of the user. A folder with the name of a built-in scenario may
-/// contain its results.
-fn is_readable(name: &str) -> bool {
+/// Whether a name is `-` or an existing file, which then wins over something built in of that name.
+/// A folder does not win, because a folder named after a built-in scenario may hold its results.
+fn is_file_or_stdin(name: &str) -> bool {
     name == "-" || Path::new(name).metadata().is_ok_and(|metadata| !metadata.is_dir())
 }
 

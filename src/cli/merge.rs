@@ -23,6 +23,8 @@ pub(super) struct MergeArguments {
 pub(super) fn merge(arguments: &MergeArguments, session: &Session) -> Result<Status, Error> {
     let parts = Parts::open(&arguments.parts, session)?;
     let job = Job::prepare(parts.request(), session)?;
+
+    // Merging resumes the sweep, after the runs of all parts have been copied into its journal.
     let resources = Resources::default();
     let output = arguments.output.clone();
     let options = ExperimentOptions { resources, output, resume: true, no_fast_path: false };

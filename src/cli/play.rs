@@ -14,8 +14,10 @@ use crate::commands::{ConditionsInput, ScenarioInput};
 
 /// The page, or nothing. See `build.rs`.
 const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.html"));
-/// `packages/web/build` leaves a copy with this name in the cache, so that it is found from any folder.
+/// `packages/web/build` leaves a copy of the page under this name in the cache, so that it is found
+/// from any folder.
 const BUILT_PAGE: &str = "built.html";
+/// A file with this text is a playground, so hbsim may open it or replace it.
 const SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim playground\"";
 /// The page opens the link that follows this text.
 const START_LINK: &str = "<meta name=\"start\" content=\"";
@@ -89,8 +91,8 @@ fn no_page() -> Error {
         .with_help("in its source folder, this builds and opens it: packages/web/build --open")
 }
 
-/// The address of a link on the published page. Files can come from logs, so they never enter an
-/// address.
+/// The address of a link on the published page. `None` if no page is published, or if the link
+/// contains files: they can come from the user's logs, which must never become part of an address.
 fn published_address(page: &str, link: &str) -> Option<String> {
     (!page.is_empty() && !link.contains("&file=")).then(|| format!("{page}{link}"))
 }

@@ -109,7 +109,9 @@ fn error_screen() -> Screen {
 /// Writes a complete text.
 type WriteText = Box<dyn FnOnce(&str) -> Result<Status, Error>>;
 
-/// Prepares to write to a file, or to standard output if the path is `-`.
+/// Prepares to write to a file, or to standard output if the path is `-`. An existing file is only
+/// replaced if it has `signature` near its beginning, which shows that hbsim wrote it. Otherwise
+/// there is an error with `help`.
 pub(super) fn output_target(
     path: &Path,
     signature: &'static str,
@@ -156,9 +158,9 @@ impl Write for Stdout {
     }
 }
 
-fn ignore_closed_pipe<T>(written: io::Result<T>, ignored: T) -> io::Result<T> {
+fn ignore_closed_pipe<T>(written: io::Result<T>, if_closed: T) -> io::Result<T> {
     written.or_else(|error| match error.kind() {
-        io::ErrorKind::BrokenPipe => Ok(ignored),
+        io::ErrorKind::BrokenPipe => Ok(if_closed),
         kind => Err(io::Error::new(kind, format!("cannot write to standard output: {error}"))),
     })
 }

@@ -41,6 +41,8 @@ pub(super) fn with_programs(
     if !commands.is_empty() {
         set_on_interrupt(&is_interrupted);
     }
+
+    // An error after Ctrl-C is taken for its consequence, and reported as the interruption.
     let unless_interrupted = |error: Error| {
         let is_consequence = is_interrupted.load(Relaxed) && error.kind() != ErrorKind::Interrupted;
         if is_consequence { Error::interrupted() } else { error }

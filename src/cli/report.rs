@@ -28,7 +28,8 @@ pub(super) struct ReportArguments {
 }
 
 pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<Status, Error> {
-    with_progress(session.clone(), true, |session, _| {
+    let quiet = true;
+    with_progress(session.clone(), quiet, |session, _| {
         let shown = arguments.shown.read()?;
         let format = ReportFormat::of(&arguments.out)?;
         arguments.chart.check(std::slice::from_ref(&arguments.out), &shown)?;

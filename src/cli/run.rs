@@ -38,7 +38,8 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
     if !arguments.more.is_empty() {
         let ScenarioArguments { scenario, overrides } = &arguments.scenario;
         let sources = [std::slice::from_ref(scenario), &arguments.more].concat();
-        return side_by_side(&sources, overrides, &arguments.options, false, session);
+        let is_dry_run = false;
+        return side_by_side(&sources, overrides, &arguments.options, is_dry_run, session);
     }
 
     let scenario = arguments.scenario.read()?;

@@ -65,9 +65,10 @@ pub(super) fn with_progress<T>(
     set_on_interrupt(&is_interrupted);
 
     let display = Arc::new(ProgressDisplay::new(quiet));
-    let shown = Arc::clone(&display);
+    let callback_display = Arc::clone(&display);
     let session = session.on_progress(move |progress| {
-        let is_reader_gone = !quiet && shown.update(progress).is_err();
+        // An update fails if another program was reading the progress, and has ended.
+        let is_reader_gone = !quiet && callback_display.update(progress).is_err();
         if is_reader_gone || is_interrupted.load(Ordering::Relaxed) {
             ControlFlow::Break(())
         } else {

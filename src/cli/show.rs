@@ -73,6 +73,7 @@ fn scenario_text(
         return Err(Error::invalid("show prints the original file")
             .with_help("add --resolved to apply options such as --set, --nodes and --ping"));
     }
+    // Only a valid scenario or sweep is printed.
     input.read_first_cell()?;
     Ok(input.text)
 }

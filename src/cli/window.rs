@@ -14,7 +14,8 @@ use terminal_size::{Height, Width, terminal_size_of};
 
 use super::printing::screen;
 
-/// With the cursor in the very first cell, some terminals would save the screen before erasing it.
+/// Erases the line of the cursor and all below it. The space moves the cursor out of the first
+/// column, because some terminals save the screen if it is erased from its very first cell.
 const ERASE_BELOW: &str = "\r\x1b[K \x1b[J\r";
 const LINE_UP: &str = "\x1b[A";
 const CUT_LONG_LINES: &str = "\x1b[?7l";
@@ -90,7 +91,8 @@ fn size() -> (Width, Height) {
     terminal_size_of(io::stderr()).unwrap_or(USUAL_SIZE)
 }
 
-/// The beginning of the table, and the bar. A line that had scrolled away could not be erased.
+/// As much of the table as fits above the bar, and then the bar. The drawing must not be higher
+/// than the terminal, because a line that has scrolled away cannot be erased.
 fn lines_that_fit(table: &str, bar: &str, height: usize) -> Vec<String> {
     let mut lines = Vec::from_iter(table.lines().map(str::to_owned));
     let room = height.saturating_sub(1);

@@ -85,7 +85,12 @@ pub(super) fn command_about(command: &str, scenario: &ScenarioInput) -> String {
     line_of(command, std::slice::from_ref(scenario), &[], &[]).expect("there is one scenario")
 }
 
-/// If there are `sources`, they take the place of the names of the scenarios.
+/// Joins a command, its scenarios and its options. Returns `None` if there is no scenario, or if
+/// the scenarios have different changes, because one line can only give the same options to all.
+///
+/// `sources` are what the user has typed after `compare`. One of them can stand for many scenarios,
+/// such as a folder or the group `systems`, so the line repeats the sources instead of naming each
+/// scenario. For other commands, `sources` is empty.
 fn line_of(
     command: &str,
     scenarios: &[ScenarioInput],

@@ -10,11 +10,13 @@ use crate::answers::{Summary, comparison_report};
 
 pub(super) struct CompareCommand {
     scenarios: Vec<Scenario>,
-    /// What sentences call each: `after.toml` is easier to read there than `after`.
+    /// What sentences call each scenario. Where possible, that is the name of its file, because
+    /// `after.toml` is easier to recognise in a sentence than `after`.
     names: Vec<String>,
 }
 
 impl CompareCommand {
+    /// Reads the scenarios, and fills the `files` of each input with the files that it names.
     pub(super) fn prepare(inputs: &mut [ScenarioInput]) -> Result<CompareCommand, Error> {
         if inputs.is_empty() {
             return Err(Error::invalid("there is nothing to compare")
@@ -29,9 +31,9 @@ impl CompareCommand {
         }
 
         // Only the name tells the rows apart, so scenarios with the same name get a number.
-        let names = Vec::from_iter(scenarios.iter().map(|one| one.name.clone()));
+        let original_names = Vec::from_iter(scenarios.iter().map(|one| one.name.clone()));
         for (number, scenario) in (1..).zip(&mut scenarios) {
-            if names.iter().filter(|name| **name == scenario.name).count() > 1 {
+            if original_names.iter().filter(|name| **name == scenario.name).count() > 1 {
                 scenario.name += &format!(" #{number}");
             }
         }

@@ -15,6 +15,7 @@ use serde::Serialize;
 
 use super::{ScenarioInput, Session};
 
+/// The JSON object that answers `Request::Describe`.
 #[derive(Serialize)]
 struct Description<'a> {
     engine: u32,
@@ -58,7 +59,9 @@ pub(super) fn describe(
         let sweep = Sweep::extract(&mut document, axes, &[])?;
         Plan::of_sweep(document, input.input_files(), sweep)?
     };
-    session.threads_for(&plan, true)?;
+    // This only refuses runs that need too much time or memory.
+    let keeps_runs = true;
+    session.threads_for(&plan, keeps_runs)?;
 
     let scenario = &plan.scenario(0)?;
     let resolved = &scenario.to_resolved_toml()?;

@@ -30,6 +30,7 @@ pub struct Experiment {
     pub(crate) request: Request,
 }
 
+/// Whether `word` occurs in `text`, and not only as a part of a longer word.
 fn has_word(text: &str, word: &str) -> bool {
     text.match_indices(word).any(|(start, _)| {
         let before = &text[..start];
@@ -55,7 +56,8 @@ impl Experiment {
         }
     }
 
-    /// Returns an error unless the session has the same versions of its protocols.
+    /// Checks that the session has the experiment's protocols in the same versions. The error
+    /// completes a sentence such as "the file was made by …".
     pub(crate) fn check_protocols(&self, session: &Session) -> Result<(), String> {
         for (name, there) in &self.protocols {
             let here = session.protocols.0.iter().find(|kind| kind.name == name);
@@ -77,7 +79,8 @@ impl Experiment {
         command_line(&self.request).unwrap_or_default()
     }
 
-    /// Everything except the texts, with the names that users know.
+    /// All that two experiments must have in common, apart from the texts of their files. Each fact
+    /// has the name that users know. The order is fixed, because facts are compared by position.
     fn facts(&self) -> Vec<CommandOption> {
         let (command, options) = command_and_options(&self.request).unwrap_or_default();
         let scenarios = self.request.scenarios();
@@ -105,12 +108,12 @@ impl JournalHeader for Experiment {
             }
         }
         let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
-        scenarios.find_map(|(here, there)| difference_in_texts(here, there))
+        scenarios.find_map(|(here, there)| difference_in_texts(there, here))
     }
 }
 
-/// Describes the first difference in the texts.
-fn difference_in_texts(here: &ScenarioInput, there: &ScenarioInput) -> Option<String> {
+/// Describes the first difference in the texts of the scenario, its conditions and its files.
+fn difference_in_texts(there: &ScenarioInput, here: &ScenarioInput) -> Option<String> {
     let names = |scenario: &ScenarioInput| {
         scenario.files.iter().map(|file| file.name.clone()).collect::<Vec<_>>()
     };
@@ -131,26 +134,31 @@ fn difference_in_texts(here: &ScenarioInput, there: &ScenarioInput) -> Option<St
 /// Describes the first difference between two lists.
 fn difference_in(what: &str, there: &[String], here: &[String]) -> Option<String> {
     let position = first_difference(there, here)?;
-    let shown = |list: &[String]| match list.get(position).map(String::as_str) {
+    let describe = |list: &[String]| match list.get(position).map(String::as_str) {
         None => "not given".to_owned(),
         // An option without a value.
         Some("") => "given".to_owned(),
         Some(item) => printable(item),
     };
-    Some(format!("{what} {} there, {} here", shown(there), shown(here)))
+    Some(format!("{what} {} there, {} here", describe(there), describe(here)))
 }
 
 /// Describes the first line in which two texts differ.
 fn difference_in_lines(what: &str, there: &str, here: &str) -> Option<String> {
     let [there, here] = [there, here].map(|text| text.split('\n').collect::<Vec<_>>());
     let position = first_difference(&there, &here)?;
-    let shown = |lines: &[&str]| match lines.get(position) {
+    let describe = |lines: &[&str]| match lines.get(position) {
         None => "nothing".to_owned(),
         Some(&"") => "empty".to_owned(),
         // Show carriage returns, because they can be the only difference.
         Some(line) => printable(&line.replace('\r', "\\r")),
     };
-    Some(format!("line {} of {what}: {} there, {} here", position + 1, shown(&there), shown(&here)))
+    Some(format!(
+        "line {} of {what}: {} there, {} here",
+        position + 1,
+        describe(&there),
+        describe(&here)
+    ))
 }
 
 /// The first position at which two lists differ.

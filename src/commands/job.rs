@@ -35,7 +35,8 @@ enum Command {
 }
 
 impl Job {
-    /// Reads all scenarios, and reports their errors.
+    /// Reads all scenarios, and reports their errors. Each command adds the files that its
+    /// scenarios name to the request, which the experiment then stores.
     pub(crate) fn prepare(request: Request, session: &Session) -> Result<Job, Error> {
         let mut request = session.with_protocols_in(request);
         let command = match &mut request {

@@ -17,21 +17,26 @@ use super::command_line::{command_about, command_line};
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
-/// A run is only simulated again for its timeline if it has fewer messages and needs less memory than
-/// this.
+/// A run is only simulated again for its timeline if its messages and its memory are within these
+/// limits.
 const MAX_MESSAGES_TO_REPEAT: f64 = 1e7;
 const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 
 pub(super) struct RunCommand {
     scenario: Scenario,
+    /// The values that the request has set, including the number of nodes.
     assignments: Vec<Assignment>,
+    /// Whether the request has changed what is simulated.
     is_changed: bool,
+    /// Whether messages are counted for each simulated second, as `--traffic` asks.
     counts_by_second: bool,
+    /// Command lines about the same scenario, which the answer can suggest as next steps.
     sweep_command: String,
     why_command: String,
 }
 
 impl RunCommand {
+    /// Reads the scenario, and fills `input.files` with the files that it names.
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         counts_by_second: bool,
@@ -168,9 +173,9 @@ fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error>
     }
 }
 
-/// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose
-/// nodes, and to record their events. Returns `None` if that would take too long, and an error if the
-/// run goes differently this time.
+/// The timeline of one run, preferably one with wrong opinions and crashes. That run is simulated
+/// twice more: first to choose the nodes to draw, and then to record their events. Returns `None`
+/// if that would take too long, and an error if the run goes differently this time.
 pub(crate) fn timeline<'a>(
     scenario: &'a Scenario,
     records: &[RunRecord],

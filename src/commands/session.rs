@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use hbsim_base::config::AddedKind;
 use hbsim_base::error::{Error, ErrorKind};
+use hbsim_report::Report;
 use hbsim_sim::model::{Own, TopologyConfig};
 use hbsim_sim::own::Node;
 use hbsim_sim::runner::{Plan, Progress, ProgressCallback, RunControl, available_memory};
@@ -13,7 +14,7 @@ use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Request, ScenarioInput};
+use super::{Request, ScenarioInput, dispatch};
 
 /// Answers requests. Threads, memory and progress never change a result.
 #[derive(Clone, Default)]
@@ -29,6 +30,13 @@ impl Session {
     /// Uses as many threads as the cores and the free memory allow.
     pub fn new() -> Session {
         Session::default()
+    }
+
+    /// Answers a request. Each kind of [`Request`] has an example.
+    ///
+    /// A goal that is not met is no error: [`Report::missed_goal`] shows it.
+    pub fn answer(&self, request: &Request) -> Result<Report, Error> {
+        dispatch(self.with_protocols_in(request.clone()), self)
     }
 
     /// Simulates on this many threads. With one, all runs are simulated on the calling thread.

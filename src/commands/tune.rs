@@ -4,6 +4,7 @@ use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
 use hbsim_report::Report;
 use hbsim_sim::cell::CellResult;
+use hbsim_sim::model::FaultConfig;
 use hbsim_sim::runner::{Plan, RunId, Runner};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
@@ -13,16 +14,25 @@ use super::command_line::command_line;
 use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
 pub(super) use crate::advice::Goals;
 pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
-use crate::advice::{LongerCount, Question, Steps, Workers};
+use crate::advice::{FollowUpSweep, Question, Steps, Workers};
+
+/// The built-in conditions without packet loss and faults, in which any timeout looks safe.
+const PERFECT_CONDITIONS: &str = "quiet";
+/// The built-in conditions that `tune` assumes if the user states none: a zone of a cloud.
+const DEFAULT_CONDITIONS: &str = "zone";
 
 pub(super) struct TuneCommand {
-    /// The scenario in the conditions in which it is judged.
-    input: ScenarioInput,
+    /// The user's input, plus the changes that `tune` makes itself: the default conditions, or the
+    /// packet loss of the file. The follow-up sweep starts from it, so that it has them too.
+    effective_input: ScenarioInput,
     question: Question,
+    /// Whether the request asks for the chart of the trade-off.
     with_curves: bool,
 }
 
 impl TuneCommand {
+    /// Reads the scenario and checks the goals. It also fills `input.files` with the files that the
+    /// scenario names, so that the stored request no longer needs the originals.
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         goals: Goals,
@@ -30,20 +40,21 @@ impl TuneCommand {
         over: &[Assignment],
         with_curves: bool,
     ) -> Result<TuneCommand, Error> {
-        let mut judged = with_own_packet_loss(input)?;
-        let scenario = judged.read()?;
-        if !has_own_conditions(input, &scenario) {
-            // On a perfect network, any timeout looks safe. Unlike with --in, the latency that the
-            // scenario states itself stays.
-            judged = judged.set("conditions", "zone");
+        let mut effective_input = with_own_packet_loss(input)?;
+        let users_scenario = effective_input.read()?;
+        if !has_own_conditions(input, &users_scenario) {
+            // Setting the key, unlike --in, keeps a latency that the scenario states itself.
+            effective_input = effective_input.set("conditions", DEFAULT_CONDITIONS);
         }
-        input.files = scenario.files;
+        input.files = users_scenario.files;
 
-        let document = judged.document()?;
-        let judged = judged.with_full_paths(&document);
-        let question =
-            Question::new(document, judged.input_files(), &judged.set, goals, keep, over)?;
-        Ok(TuneCommand { input: judged, question, with_curves })
+        // The search compares keys by their full paths, such as `topology.interval` for `interval`.
+        let document = effective_input.document()?;
+        effective_input = effective_input.with_full_paths(&document);
+
+        let files = effective_input.input_files();
+        let question = Question::new(document, files, &effective_input.set, goals, keep, over)?;
+        Ok(TuneCommand { effective_input, question, with_curves })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -59,19 +70,20 @@ impl TuneCommand {
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         // The scenario's own number of runs is chosen for `run`, and can take long.
-        let runs = self.input.replications.unwrap_or(1);
-        let mut steps = NumberedSteps { workspace, count: 0 };
-        let mut advice = self.question.answer(
-            &mut steps,
-            |steps, scenario| steps.runs(Scenario { replications: runs, ..scenario.clone() }),
-            |count| self.command_for(count),
-        )?;
+        let replications = self.effective_input.replications.unwrap_or(1);
+        let mut steps = NumberedSteps { workspace, count: 0, replications };
+        let sweep_command = |sweep| self.command_for(sweep);
+        let mut advice =
+            self.question.answer(&mut steps, NumberedSteps::plain_runs, sweep_command)?;
 
         // The charts take longer than the review, so only a report that shows them gets them.
         let has_all_charts = workspace.detail == Detail::Charts;
-        if (has_all_charts || self.with_curves) && advice.tuning.chosen.breakdown.is_none() {
+        if (has_all_charts || self.with_curves) && advice.tuning.chosen.cluster_works() {
             let threads = workspace.session.threads_for_trials(self.question.scenario())?;
             let workers = Workers { control: &workspace.control, threads };
+
+            // After Ctrl-C, the trials fail too. The workspace is checked before their result,
+            // because its error also says where the finished runs are stored.
             let others = self.question.other_timeouts(&advice, workers);
             advice.other_timeouts = workspace.check_interrupted().and(others)?;
             if has_all_charts {
@@ -87,8 +99,10 @@ impl TuneCommand {
         Ok(report)
     }
 
-    fn command_for(&self, LongerCount { set, axis, runs }: LongerCount) -> String {
-        let mut scenario = ScenarioInput { replications: Some(runs), ..self.input.clone() };
+    /// The command line that the answer prints for the follow-up sweep.
+    fn command_for(&self, FollowUpSweep { set, axis, runs }: FollowUpSweep) -> String {
+        let mut scenario =
+            ScenarioInput { replications: Some(runs), ..self.effective_input.clone() };
         for change in set {
             scenario.overwrite(change);
         }
@@ -100,15 +114,22 @@ impl TuneCommand {
 
 /// Whether the user has said in which conditions the cluster runs.
 fn has_own_conditions(input: &ScenarioInput, scenario: &Scenario) -> bool {
+    // Recurring pauses or partitions describe the conditions. Crashes are what is to be detected.
+    let is_recurring_disturbance =
+        |fault: &FaultConfig| !fault.stops_nodes() && fault.period().is_some();
+
     input.conditions.is_some()
         || input.set.iter().any(|set| set.key == "conditions")
-        || scenario.conditions.as_ref().is_some_and(|conditions| conditions.name != "quiet")
-        || scenario.faults.iter().any(|fault| !fault.stops_nodes() && fault.period().is_some())
+        || scenario.conditions.as_ref().is_some_and(|own| own.name != PERFECT_CONDITIONS)
+        || scenario.faults.iter().any(is_recurring_disturbance)
 }
 
-/// Conditions usually replace the packet loss of a file. But then a timeout would seem safe that is
-/// too short for the user's network. Only pings know better, because they have measured it.
-/// Conditions that lose more packets than the file still replace its loss.
+/// Returns a copy of `input` in which the packet loss of the scenario file survives `--in`.
+///
+/// In other commands, conditions replace the packet loss of the file. Here, that could make a
+/// timeout seem safe that is too short for the user's network. The conditions still win in two
+/// cases: if they lose more packets than the file, and if they come from pings, which have measured
+/// the real loss.
 fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
     let mut kept = input.clone();
     match &input.conditions {
@@ -133,11 +154,16 @@ fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
 /// The steps of a search. They are stored under their numbers, so that the search can be resumed.
 struct NumberedSteps<'a> {
     workspace: &'a mut Workspace,
+    /// The number of steps so far, and so the number of the next one.
     count: u32,
+    /// How many runs [`Self::plain_runs`] simulates.
+    replications: u32,
 }
 
 impl NumberedSteps<'_> {
-    fn runs(&mut self, scenario: Scenario) -> Result<CellResult, Error> {
+    /// The step that simulates ordinary runs instead of trials, to count false positives.
+    fn plain_runs(&mut self, scenario: &Scenario) -> Result<CellResult, Error> {
+        let scenario = Scenario { replications: self.replications, ..scenario.clone() };
         let plan = Plan::of_step(self.count, vec![scenario]);
         self.count += 1;
         self.workspace.finish_runs(Runner::new(&plan), &mut [])?;

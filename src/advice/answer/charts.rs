@@ -8,13 +8,14 @@ use crate::advice::node_fault::NodeFault;
 use crate::analysis::settings::Setting;
 use crate::answers::charts::{number_axis, round_for_chart, time_axis};
 
-/// Lengths of a fault, each with the share of the trials that did harm.
+/// How the harm that a fault does grows with its length.
 pub(crate) struct HarmCurve {
     pub fault: NodeFault,
+    /// Each is a length in seconds, and the share of the trials in which that length did harm.
     pub points: Vec<[f64; 2]>,
 }
 
-/// What a setting gains and loses, in seconds.
+/// A shorter or longer timeout than the chosen one, with what it detects and survives, in seconds.
 pub(crate) struct OtherTimeout {
     pub setting: Setting,
     /// The detection time of a dead machine.
@@ -24,7 +25,8 @@ pub(crate) struct OtherTimeout {
 }
 
 impl OtherTimeout {
-    /// Stalls and starts often have limits of their own, which no timeout changes.
+    /// The faults in the chart. Stalls and starts are left out, because they often have limits of
+    /// their own, which no timeout changes.
     pub(crate) const FAULTS: [NodeFault; 2] = [NodeFault::Pause, NodeFault::Outage];
 }
 

@@ -14,12 +14,14 @@ use crate::advice::node_fault::NodeFault;
 use crate::advice::recommendation::Tuning;
 use crate::advice::review::Review;
 
+/// The JSON object of `tune`.
 #[derive(Serialize)]
-struct Answer<'a> {
+struct JsonAnswer<'a> {
     answer: String,
     scenario: &'a str,
     nodes: u32,
     conditions: String,
+    /// Whether the current setting meets the goals, and so stays.
     kept: bool,
     #[serde(flatten)]
     settings: BTreeMap<&'a str, Option<JsonSetting<'a>>>,
@@ -34,9 +36,11 @@ struct Answer<'a> {
 struct JsonSetting<'a> {
     interval: String,
     timeout: String,
+    /// The lines to paste into the user's configuration.
     settings: Vec<String>,
+    /// The changes as arguments of `--set`.
     set: &'a [String],
-    detection: Goal,
+    detection: JsonDetection,
     #[serde(flatten)]
     figures: BTreeMap<&'a str, Number>,
     misses: Vec<GoalKind>,
@@ -44,8 +48,9 @@ struct JsonSetting<'a> {
     warnings: Vec<String>,
 }
 
+/// The detection time in seconds with its interval, and the goal for it.
 #[derive(Serialize)]
-struct Goal {
+struct JsonDetection {
     goal: Option<String>,
     met: Option<bool>,
     value: Number,
@@ -85,6 +90,8 @@ fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16
     ]
 }
 
+/// The settings of the answer, under their names in CSV and JSON. The chosen one is either the
+/// `recommendation`, or only the `best` if it misses a goal or is in doubt.
 fn named_settings(advice: &Advice) -> [(&'static str, Option<&Review>); 6] {
     let Tuning { chosen, current, faster, slower, excluded, .. } = &advice.tuning;
     let meets_goals = advice.tuning.meets_goals && !advice.is_in_doubt();
@@ -102,7 +109,7 @@ pub(super) fn object(advice: &Advice) -> impl Serialize {
     let scenario = &advice.scenario;
     let settings = named_settings(advice)
         .map(|(name, review)| (name, review.map(|review| json_setting(advice, review))));
-    Answer {
+    JsonAnswer {
         answer: advice.answer(),
         scenario: &scenario.name,
         nodes: scenario.cluster().members,
@@ -135,7 +142,7 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
         timeout: in_one_unit(timeout_of_system(&setting.scenario)),
         settings: advice.lines_to_paste(review),
         set: &setting.assignments,
-        detection: Goal {
+        detection: JsonDetection {
             goal: goals.detection.map(|goal| goal.to_string()),
             met: review
                 .shortfall(GoalKind::Detection, goals)

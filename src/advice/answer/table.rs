@@ -36,7 +36,7 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     for goal in goals.to_survive() {
         let subject = if advice.scenario.is_unmeasured_preset() { "the model " } else { "" };
         let label = format!("{subject}survives {} of", goal.fault.map_or("a silence", noun));
-        let is_missed = chosen.breakdown.is_some() || chosen.excess_of(goal) > 1.0;
+        let is_missed = !chosen.cluster_works() || chosen.excess_of(goal) > 1.0;
         rows.push([
             label,
             length_text(chosen.survival(goal)),

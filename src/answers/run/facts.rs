@@ -90,7 +90,7 @@ fn detection_fact(report: &RunReport<'_>) -> String {
 
 fn false_positive_fact(report: &RunReport<'_>) -> String {
     let rate = report.false_positive_rate();
-    let per_run = match report.summary.shown(Metric::FalsePositivesPerRun) {
+    let per_run = match report.summary.estimate_for_display(Metric::FalsePositivesPerRun) {
         Some(per_run) if report.total(Metric::FalsePositives) > 0.0 => per_run,
         _ => {
             // There were none, so give the upper limit of their rate if it is known.

@@ -39,7 +39,7 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
         // The false positives, and what they leave out.
         Some(false_positive_sentence(report)),
         too_short_sentence(&report.summary.rare_faults),
-        report.summary.burst.clone(),
+        report.summary.burst_sentence.clone(),
     ];
     sentences.extend(others.into_iter().flatten());
     sentences.join(" ")

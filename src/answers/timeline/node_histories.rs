@@ -30,6 +30,7 @@ impl<X> Lasting<X> {
 pub(in crate::answers) struct NodeProblem {
     pub node: NodeId,
     pub condition: NodeCondition,
+    /// The problem in words, such as `the process is paused`.
     pub note: String,
     /// Whether an action of the cluster has caused it, such as a restart after a verdict.
     pub by_action: bool,
@@ -173,6 +174,7 @@ fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> 
         |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
     let is_affected = |node: &NodeId| match &fault.effect {
         FaultEffect::Degradation(degradation) => match &degradation.links {
+            // An empty list stands for the node that the fault is about.
             DegradedLinks::ToAndFrom(ranges) if ranges.is_empty() => fault.node == Some(*node),
             DegradedLinks::ToAndFrom(ranges) => contains(ranges, *node),
             DegradedLinks::Between(from, to) => contains(from, *node) || contains(to, *node),

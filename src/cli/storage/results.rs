@@ -53,16 +53,16 @@ impl StoredResults {
     /// Like [`Self::report`], but with these metrics instead of the usual ones.
     pub(crate) fn report_with(
         self,
-        shown: Vec<Metric>,
+        metrics: Vec<Metric>,
         session: &Session,
     ) -> Result<Report, Error> {
-        report_of_runs(self.request, self.journal, shown, session)
+        report_of_runs(self.request, self.journal, metrics, session)
     }
 
     /// Compares the results of several `hbsim run`.
     pub(crate) fn compare(
         all: &mut [StoredResults],
-        shown: Vec<Metric>,
+        metrics: Vec<Metric>,
         session: &Session,
     ) -> Result<Report, Error> {
         let mut journal = Journal::in_memory();
@@ -73,7 +73,7 @@ impl StoredResults {
         let scenarios = all.iter().map(StoredResults::scenario).collect::<Result<_, _>>()?;
         let sources =
             all.iter().map(|results| results.folder.to_string_lossy().into_owned()).collect();
-        report_of_runs(Request::Compare { scenarios, sources }, journal, shown, session)
+        report_of_runs(Request::Compare { scenarios, sources }, journal, metrics, session)
     }
 
     /// The scenario, if these are results of `hbsim run`.
@@ -98,23 +98,25 @@ impl StoredResults {
     }
 }
 
+/// Answers a request from the finished runs in `journal`. `metrics` are those of `--show`.
 fn report_of_runs(
     request: Request,
     journal: Journal,
-    shown: Vec<Metric>,
+    metrics: Vec<Metric>,
     session: &Session,
 ) -> Result<Report, Error> {
     let mut workspace = Workspace {
         journal,
         is_read_only: true,
-        shown,
+        shown: metrics,
         detail: Detail::Charts,
         ..Workspace::new(session)
     };
     Job::prepare(request, session)?.execute(&mut workspace)
 }
 
-/// Returns an error if another engine has simulated the runs in a file.
+/// Returns an error if the runs in a file come from another revision of the engine, or from another
+/// version of the user's own protocol.
 pub(super) fn check_revision(
     experiment: &Experiment,
     path: &Path,
