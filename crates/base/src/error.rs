@@ -21,7 +21,8 @@ pub use diagnostic::{
 pub struct Error {
     kind: ErrorKind,
     diagnostics: Vec<Diagnostic>,
-    /// The name of the document, if these are all of its errors.
+    /// The name of the document, if the diagnostics are all of its errors. Otherwise there is only
+    /// one diagnostic.
     document: Option<String>,
     /// Lines that are printed after all diagnostics.
     context: Option<String>,
@@ -62,7 +63,9 @@ impl Error {
     /// The same error with only the diagnostics about the misfit at this path.
     pub fn about_key(&self, path: &str) -> Error {
         let mut error = self.clone();
-        error.diagnostics.retain(|one| one.misfit.as_ref().is_some_and(|key| key.path == path));
+        error.diagnostics.retain(|diagnostic| {
+            diagnostic.misfit.as_ref().is_some_and(|misfit| misfit.path == path)
+        });
         error
     }
 
@@ -109,13 +112,13 @@ impl Error {
         error
     }
 
-    /// Adds what to write instead.
+    /// Adds what to write instead to the first diagnostic.
     pub fn with_help(mut self, help: impl Into<String>) -> Error {
         self.diagnostics[0].help = Some(help.into());
         self
     }
 
-    /// What follows `error: `.
+    /// The whole message, without the `error: ` that the command line prints before it.
     pub fn to_text(&self, has_colour: bool) -> String {
         let renderer = if has_colour { Renderer::styled() } else { Renderer::plain() };
         let text = match &self.document {

@@ -35,7 +35,8 @@ use timestamp::Timestamp;
 
 /// Logs whose periods overlap by this much are taken to come from different machines.
 const MAX_OVERLAP_SECONDS: f64 = 60.0;
-/// A median time between pings up to this only shows that their time stamps are too coarse.
+/// If the median time between pings is at most this, it is not taken for their interval. It only
+/// shows that their time stamps are too coarse.
 const MIN_INTERVAL_SECONDS: f64 = 0.005;
 
 /// The entries of a log.
@@ -45,7 +46,7 @@ pub struct Log<T> {
     files: Vec<String>,
     /// The entries in the order of their times.
     pub entries: Vec<T>,
-    /// How much time it covers.
+    /// How many seconds it covers.
     pub(crate) duration: f64,
     /// When it starts and ends; `None` unless it describes one machine by the wall clock.
     pub(crate) period: Option<TimeRange<Timestamp>>,
@@ -62,13 +63,13 @@ pub trait LogEntry {
 /// Where an entry is in its log.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Position {
-    /// The time that the log covers before it.
+    /// The seconds from the start of the log. Gaps between joined files do not count.
     pub(crate) at: f64,
-    /// Its time by the wall clock.
+    /// Its time by the wall clock, if the log has dates.
     pub(crate) time: Option<Timestamp>,
     /// Its line, counted from 1.
     pub(crate) line: Option<usize>,
-    /// Which of the files of its log has this line.
+    /// The index of the file with this line, among the files of the log.
     pub file: usize,
 }
 
@@ -166,9 +167,7 @@ impl<T> Log<T> {
             Some(time) => format!("at {} {}", time.time_of_day(), time.zone()),
             // A histogram has no times.
             None if start.line.is_none() => "at some time".to_owned(),
-            None => {
-                format!("at {} into the log", short_duration(start.at))
-            }
+            None => format!("at {} into the log", short_duration(start.at)),
         };
         let line = start.line.map_or(String::new(), |line| format!(" line {line}"));
         LogEvent {
@@ -183,8 +182,8 @@ impl<T> Log<T> {
 }
 
 impl<T: LogEntry> Log<T> {
-    /// Lets the logs of several files follow each other, in the order of their dates. `None` if
-    /// there is none.
+    /// Joins the logs of several files into one, in the order of their dates. Logs without dates
+    /// come last. `None` if `parts` is empty.
     pub fn join(mut parts: Vec<Log<T>>) -> Option<Log<T>> {
         if parts.len() < 2 {
             return parts.pop();
@@ -249,7 +248,7 @@ fn leading_number(text: &str) -> Option<(f64, &str)> {
     (number < 1e20).then_some((number, &text[digits.len()..]))
 }
 
-/// The duration at the start of a text: `3.4ms`, `0.12 secs`, `129562 ns`.
+/// The duration at the start of a text, in seconds: `3.4ms`, `0.12 secs`, `129562 ns`.
 fn leading_duration(text: &str) -> Option<f64> {
     let (number, rest) = leading_number(text)?;
     let per_second = match rest.trim_start().split(|c: char| !c.is_alphabetic()).next()? {
@@ -273,6 +272,7 @@ fn sorted(values: impl Iterator<Item = f64>) -> Vec<f64> {
     values
 }
 
+/// The middle value, or the lower of the two in the middle.
 fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
     let values = sorted(values);
     values.get(values.len().saturating_sub(1) / 2).copied()

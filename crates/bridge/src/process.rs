@@ -140,11 +140,13 @@ impl Process {
         for _ in ticks_in(TIME_TO_ANSWER) {
             let Some(input) = &mut self.input else { return Ok(()) };
             match input.write_within(rest, TICK) {
+                // Only a part was written, because the pipe is full.
                 Ok(length) if length < rest.len() && !self.is_interrupted.load(Relaxed) => {
                     rest = &rest[length..];
                     self.drain_stderr(Duration::ZERO);
                 }
-                // After Ctrl-C or the end of the process, the wait for the answer reports that.
+                // Usually the whole line is written now. Otherwise the user has pressed Ctrl-C or
+                // the pipe is closed, and the wait for the answer will report an error.
                 _ => return Ok(()),
             }
         }

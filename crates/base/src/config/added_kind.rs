@@ -10,10 +10,11 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::TableReader;
+use super::{TableReader, Value};
 
-/// Checks the values of all keys. Only the family knows the type of its result.
-type Build = dyn Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync;
+/// Builds the member of the family from the values of all keys, or says what is wrong with them.
+/// Only the family knows the type of the result.
+type Builder = dyn Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync;
 
 /// A kind that [`family!`](crate::family) does not list.
 #[derive(Clone)]
@@ -28,7 +29,7 @@ pub struct AddedKind {
     pub command: Option<String>,
     /// The default values of its keys, or why they cannot be written as a TOML table.
     defaults: Result<toml::Table, String>,
-    build: Arc<Build>,
+    builder: Arc<Builder>,
 }
 
 impl AddedKind {
@@ -37,21 +38,23 @@ impl AddedKind {
         name: &'static str,
         version: &'static str,
         defaults: &impl Serialize,
-        build: impl Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync + 'static,
+        builder: impl Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync + 'static,
     ) -> AddedKind {
-        // TOML would leave out the fields that are `None`.
+        // The keys are taken from JSON, because TOML leaves out the fields that are `None`. An
+        // error can be ignored here: the conversion to TOML below then fails too, and `read`
+        // reports that.
         let json = serde_json::to_value(defaults).unwrap_or_default();
         let fields = json.as_object().into_iter().flat_map(|fields| fields.keys());
         // The names are leaked, because a `TableReader` needs them to be `'static`.
         let keys = fields.map(|key| &*key.clone().leak()).collect();
+
         let defaults = toml::Table::try_from(defaults).map_err(|error| error.to_string());
-        AddedKind { name, version, keys, command: None, defaults, build: Arc::new(build) }
+        AddedKind { name, version, keys, command: None, defaults, builder: Arc::new(builder) }
     }
 
-    /// Builds the member of the family from the values of all keys, or says what is wrong with
-    /// them.
+    /// Calls the builder, and converts its result to `T`. Panics if the builder makes another type.
     pub fn build<T: 'static>(&self, values: toml::Table) -> Result<T, String> {
-        Ok(*(self.build)(values)?.downcast().expect("it is of this family"))
+        Ok(*(self.builder)(values)?.downcast().expect("it is of this family"))
     }
 
     /// Reads its keys. Returns all values with their defaults, and what was built from them.
@@ -66,29 +69,34 @@ impl AddedKind {
         };
 
         let mut values = defaults.clone();
-        let mut errors = Vec::new();
+        let mut given = Vec::new();
         for &key in &self.keys {
-            let Some(entry) = table.entry(key) else { continue };
-            // Serde stops at its first error, and does not say where that is. So each key is tried
-            // alone, too.
-            let text = entry.value.kind.to_string();
-            let value = text.parse().unwrap_or(toml::Value::String(text));
-            let mut alone = defaults.clone();
-            alone.insert(key.to_owned(), value.clone());
-            if let Err(reason) = (self.build)(alone) {
-                errors.push((key, reason));
+            if let Some(entry) = table.entry(key) {
+                let value = to_toml(&entry.value);
+                values.insert(key.to_owned(), value.clone());
+                given.push((key, value));
             }
-            values.insert(key.to_owned(), value);
         }
-
         let reason = match self.build(values.clone()) {
             Ok(built) => return Some((values, built)),
             Err(reason) => reason,
         };
-        // Each key is valid alone, so their combination is wrong. That is reported at `kind`.
+
+        // Serde stops at its first error, and does not say where that is. To find the wrong keys,
+        // each given value is tried alone, with the defaults of all other keys.
+        let mut errors = Vec::new();
+        for (key, value) in given {
+            let mut alone = defaults.clone();
+            alone.insert(key.to_owned(), value);
+            if let Err(reason) = self.build::<T>(alone) {
+                errors.push((key, reason));
+            }
+        }
+        // If each value is valid alone, their combination is wrong. That is reported at `kind`.
         if errors.is_empty() {
             errors.push(("kind", reason));
         }
+
         for (key, reason) in errors {
             let help = match defaults.get(key) {
                 Some(default) => format!("write a value such as its default: {key} = {default}"),
@@ -98,6 +106,13 @@ impl AddedKind {
         }
         None
     }
+}
+
+/// Converts a value of a document by writing it as TOML and parsing that text. A date or a number
+/// with too many digits is not written as valid TOML, so it becomes a string.
+fn to_toml(value: &Value) -> toml::Value {
+    let text = value.kind.to_string();
+    text.parse().unwrap_or(toml::Value::String(text))
 }
 
 impl fmt::Debug for AddedKind {

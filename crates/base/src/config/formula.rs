@@ -97,6 +97,12 @@ impl PathLookup for toml::Value {
 }
 
 impl Formula {
+    /// Parses the formula `text`, which is the content of `value`.
+    pub fn parse(value: &Value, text: &str) -> Result<Formula, FormulaError> {
+        let (expression, paths) = parser::parse(text)?;
+        Ok(Formula { source: value.clone(), paths, expression })
+    }
+
     /// Whether the condition is true; `None` if that depends on missing paths.
     pub fn matches(&self, context: &dyn PathLookup) -> Result<Option<bool>, FormulaError> {
         self.evaluate_bool(&self.expression, context)

@@ -64,18 +64,18 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
     let mut properties = properties_of(table);
     let kinds = table.all_kinds();
     if !kinds.is_empty() {
-        let words: Vec<&str> = kinds.iter().map(|(kind, _)| *kind).collect();
+        let names: Vec<&str> = kinds.iter().map(|(kind, _)| *kind).collect();
         let about: Vec<String> =
-            kinds.iter().map(|(kind, keys)| format!("- `{kind}`: {}", keys.about)).collect();
+            kinds.iter().map(|(kind, table)| format!("- `{kind}`: {}", table.about)).collect();
         properties
-            .insert("kind".to_owned(), json!({ "enum": words, "description": about.join("\n") }));
+            .insert("kind".to_owned(), json!({ "enum": names, "description": about.join("\n") }));
     }
 
     // Each kind allows the common keys and its own.
     let mut conditions = Vec::new();
     let common: Vec<String> = properties.keys().cloned().collect();
-    for (kind, keys) in kinds {
-        let own = properties_of(keys);
+    for (kind, declaration) in kinds {
+        let own = properties_of(declaration);
         for (name, property) in &own {
             // Several kinds can have a key of this name, so its description has a line for each.
             let shared = properties.entry(name).or_insert(json!({}));
@@ -102,11 +102,12 @@ fn properties_of(table: &TableDeclaration) -> Map<String, Value> {
 
 /// The type and the description of a key.
 fn property(key: &KeyDeclaration) -> Value {
-    let mut value_type = key.value_type.to_string();
-    let initial = value_type.remove(0).to_uppercase();
+    // The type begins a sentence, so "a duration" becomes "A duration".
+    let mut type_name = key.value_type.to_string();
+    let initial = type_name.remove(0).to_uppercase();
     let example =
         if matches!(key.value_type, ValueType::Duration(_)) { ", such as `\"250ms\"`" } else { "" };
-    let mut text = format!("{}\n\n{initial}{value_type}{example}.", key.about);
+    let mut text = format!("{}\n\n{initial}{type_name}{example}.", key.about);
 
     let mut schema = type_schema(&key.value_type);
     match &key.default {
@@ -130,7 +131,7 @@ pub fn required_keys(table: &TableDeclaration) -> Value {
     let mut schema = requirements(table);
     let kinds = table.all_kinds();
     if !kinds.is_empty() {
-        let of_kinds = kinds.iter().map(|(kind, keys)| (*kind, requirements(keys))).collect();
+        let of_kinds = kinds.iter().map(|(kind, table)| (*kind, requirements(table))).collect();
         let needs_kind = json!({ "required": ["kind"], "additionalProperties": true });
         schema = json!({ "allOf": [schema, needs_kind, conditional_on_kind(of_kinds)] });
     }
@@ -163,6 +164,7 @@ fn requirements(table: &TableDeclaration) -> Value {
         "allOf": alternatives,
         "additionalProperties": true,
     });
+    // Leave out the keywords that require nothing.
     if let Value::Object(parts) = &mut schema {
         parts.retain(|_, part| *part != json!([]) && *part != json!({}));
     }
@@ -188,7 +190,7 @@ fn conditional_on_kind(schemas: Vec<(&str, Value)>) -> Value {
     chain
 }
 
-/// Whether a table has one of these kinds.
+/// A schema that matches the tables with one of these kinds.
 pub fn has_kind(kinds: &[&str]) -> Value {
     json!({
         "properties": { "kind": { "enum": kinds } },
@@ -260,13 +262,14 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
     }
 }
 
-/// Adds bounds under these names.
+/// Adds bounds to a schema. `min` and `max` are the keywords for inclusive bounds, such as
+/// `minItems` and `maxItems`. Only numbers can have exclusive bounds.
 fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Value {
     for (bound, name, exclusive) in
         [(low, min, "exclusiveMinimum"), (high, max, "exclusiveMaximum")]
     {
         match bound {
-            // Whole numbers are written without a decimal point, because `minItems` must be one.
+            // Whole numbers are written without a decimal point, because `minItems` requires that.
             Bound::Included(limit) if limit.fract() == 0.0 => schema[name] = json!(limit as i64),
             Bound::Included(limit) => schema[name] = json!(limit),
             Bound::Excluded(limit) => schema[exclusive] = json!(limit),
@@ -276,7 +279,8 @@ fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Val
     schema
 }
 
-/// A pattern for durations. It also accepts durations that are too long or too precise.
+/// A pattern for durations such as `1m 30s`. With `positive`, at least one of the numbers must not
+/// be zero. The pattern also accepts durations that are too long or too precise.
 pub fn duration_pattern(positive: bool) -> String {
     let any = format!(r"{NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*");
     if positive {

@@ -22,7 +22,8 @@ pub fn closest_match<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -
     Some(closest)
 }
 
-/// Ignores case and the difference between `-` and `_`.
+/// The word in lower case, with `_` for `-`. Only its first 64 characters are kept, because long
+/// words are slow to compare.
 fn normalized(word: &str) -> String {
     word.chars().take(64).map(|c| if c == '-' { '_' } else { c.to_ascii_lowercase() }).collect()
 }

@@ -69,22 +69,23 @@ impl ValueType {
         ValueType::List(Box::new(self), (Bound::Included(f64::from(min)), Bound::Unbounded))
     }
 
-    /// This type with stricter bounds for its numbers, or for the length of its list.
+    /// This type with other bounds for its numbers, or for the length of its list. An end that
+    /// `new` leaves unbounded keeps its old bound.
     pub fn with_bounds(self, new: Bounds) -> ValueType {
         let (low, high) = new;
-        let stricter = |(own_low, own_high): Bounds| {
+        let merged = |(own_low, own_high): Bounds| {
             let low = if low == Bound::Unbounded { own_low } else { low };
             let high = if high == Bound::Unbounded { own_high } else { high };
             (low, high)
         };
         match self {
-            ValueType::Duration(bounds) => ValueType::Duration(stricter(bounds)),
-            ValueType::Number(bounds) => ValueType::Number(stricter(bounds)),
-            ValueType::Integer(bounds) => ValueType::Integer(stricter(bounds)),
+            ValueType::Duration(bounds) => ValueType::Duration(merged(bounds)),
+            ValueType::Number(bounds) => ValueType::Number(merged(bounds)),
+            ValueType::Integer(bounds) => ValueType::Integer(merged(bounds)),
             ValueType::Pair(item) => ValueType::Pair(Box::new(item.with_bounds(new))),
-            ValueType::List(item, bounds) => ValueType::List(item, stricter(bounds)),
+            ValueType::List(item, bounds) => ValueType::List(item, merged(bounds)),
             ValueType::Map { pattern, item, size } => {
-                ValueType::Map { pattern, item, size: stricter(size) }
+                ValueType::Map { pattern, item, size: merged(size) }
             }
             ValueType::AnyOf(types) => {
                 ValueType::AnyOf(types.into_iter().map(|each| each.with_bounds(new)).collect())
@@ -158,6 +159,7 @@ impl ValueType {
     }
 }
 
+/// The first of these numbers that is within the bounds, or the very first if none is.
 fn first_within(bounds: &Bounds, numbers: &[f64]) -> f64 {
     numbers.iter().copied().find(|number| bounds.contains(number)).unwrap_or(numbers[0])
 }

@@ -65,7 +65,7 @@ impl<C> FromValue<C> for Frequency {
         match &value.kind {
             ValueKind::Text(text) => match printable(text).parse() {
                 Ok(frequency) => Some(frequency),
-                Err(error) => position.report(value, error.to_string()),
+                Err(reason) => position.report(value, reason),
             },
             _ => position.mismatch(value, ValueType::Rate),
         }

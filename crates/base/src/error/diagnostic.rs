@@ -50,12 +50,12 @@ pub struct Diagnostic {
     pub reason: String,
     /// What to write instead.
     pub help: Option<String>,
-    /// `None` if the value itself is wrong.
+    /// The key that does not fit the rest of the scenario; `None` if the value itself is wrong.
     pub misfit: Option<Misfit>,
 }
 
-/// A key that does not fit the rest of its scenario. Sweeps and changes of a kind can often go on
-/// without it.
+/// A key that does not fit the rest of its scenario. If a sweep or a change of `kind` has caused
+/// that, hbsim can often go on without the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misfit {
     /// Such as `topology.quorum`.
@@ -81,9 +81,9 @@ pub struct Diagnostics {
     found: RefCell<Vec<Diagnostic>>,
 }
 
-/// Further errors are only counted.
-const MAX_SHOWN: usize = 20;
-/// Further errors are ignored.
+/// So many errors are printed. Further ones are only counted.
+const MAX_PRINTED: usize = 20;
+/// So many errors are kept. Further ones are ignored.
 const MAX_COUNTED: usize = 1000;
 /// Longer messages are truncated.
 const MAX_MESSAGE_CHARS: usize = 1000;
@@ -92,9 +92,9 @@ const MAX_QUOTED_CHARS: usize = 100;
 
 impl Diagnostics {
     /// Adds an error.
-    pub fn add(&self, origin: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
+    pub fn add(&self, location: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
         self.push(Diagnostic {
-            location: origin.clone(),
+            location: location.clone(),
             reason: reason.into(),
             help,
             misfit: None,
@@ -104,13 +104,13 @@ impl Diagnostics {
     /// Adds an error about a key that does not fit.
     pub fn add_misfit(
         &self,
-        origin: &SourceLocation,
+        location: &SourceLocation,
         reason: impl Into<String>,
         help: impl Into<String>,
         misfit: Misfit,
     ) {
         self.push(Diagnostic {
-            location: origin.clone(),
+            location: location.clone(),
             reason: reason.into(),
             help: Some(help.into()),
             misfit: Some(misfit),
@@ -158,13 +158,13 @@ impl SourceLocation {
 pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Renderer) -> String {
     let name = truncated(name, MAX_MESSAGE_CHARS);
     let mut text = String::new();
-    for diagnostic in diagnostics.iter().take(MAX_SHOWN) {
+    for diagnostic in diagnostics.iter().take(MAX_PRINTED) {
         let level = if text.is_empty() { Level::ERROR.no_name() } else { Level::ERROR };
         text += &diagnostic.render(level, &name, renderer);
         text += "\n\n";
     }
-    if diagnostics.len() > MAX_SHOWN {
-        text += &format!("… and {} more errors\n\n", diagnostics.len() - MAX_SHOWN);
+    if diagnostics.len() > MAX_PRINTED {
+        text += &format!("… and {} more errors\n\n", diagnostics.len() - MAX_PRINTED);
     }
 
     let count = match diagnostics.len() {
@@ -229,6 +229,7 @@ impl Diagnostic {
         let title = level.primary_title(truncated(&self.reason, MAX_MESSAGE_CHARS));
         let group = match &self.location {
             SourceLocation::File { file, start, end } => {
+                // Move back to the beginning of a character.
                 let start =
                     (0..=*start).rev().find(|at| file.text.is_char_boundary(*at)).unwrap_or(0);
                 // Only the first line is marked.
@@ -268,11 +269,11 @@ pub fn printable(text: &str) -> String {
 
 /// The first `max_chars` characters of a text, made safe to print.
 pub fn truncated(text: &str, max_chars: usize) -> String {
-    let mut shown: String = text.chars().take(max_chars).map(replace_control_char).collect();
+    let mut safe: String = text.chars().take(max_chars).map(replace_control_char).collect();
     if text.chars().nth(max_chars).is_some() {
-        shown.push('…');
+        safe.push('…');
     }
-    shown
+    safe
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! The conditions that logs are added to. A log is too short to show rare faults, so those of the
-//! base remain.
+//! The *base* is the conditions file that the measurements of logs are added to. A log is too short
+//! to show rare faults, so the faults of the base are kept.
 
 use serde::Deserialize;
 use toml::{Table, Value};
@@ -12,6 +12,7 @@ use crate::error::Error;
 #[serde(default, deny_unknown_fields)]
 pub struct BaseConditions {
     pub(super) name: String,
+    /// The key is allowed, but its value is not used.
     #[serde(rename = "about")]
     _about: String,
     pub(super) notes: Vec<String>,

@@ -1,11 +1,12 @@
 //! The pauses of a process.
 
-use super::{Log, LogEntry, LogEvent, Position, file_error, go, histogram, jvm, prometheus};
+use super::{
+    Log, LogEntry, LogEvent, Position, ReplayKind, file_error, go, histogram, jvm, prometheus,
+};
 use crate::config::FileError;
-use crate::logs::ReplayKind;
 use crate::units::numbers::{short_duration, sort_by_number};
 
-/// At least one pause.
+/// A log of pauses. [`PauseLog::read`] refuses a file that has none.
 pub type PauseLog = Log<LoggedPause>;
 
 /// One pause.
@@ -13,7 +14,7 @@ pub type PauseLog = Log<LoggedPause>;
 pub struct LoggedPause {
     /// When it started.
     pub(crate) start: Position,
-    /// How long it lasted.
+    /// How many seconds it lasted.
     pub length: f64,
     /// What the log calls it: `Pause Full`, `ThreadDump`.
     pub(crate) cause: String,

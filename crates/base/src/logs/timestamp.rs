@@ -26,10 +26,12 @@ impl Timestamp {
     /// The time at the start of a text, and the rest: `2024-05-17T03:02:10.123+0200`,
     /// `2024-05-17 03:02`, or a Unix time. A time without a zone is in UTC.
     pub(crate) fn leading(text: &str) -> Option<(Timestamp, &str)> {
+        // The first number is either a whole Unix time or the year of a date.
         let (year, rest) = leading_number(text)?;
         if let Some(time) = Timestamp::from_unix(year) {
             return Some((time, rest));
         }
+
         let (month, rest) = leading_number(rest.strip_prefix('-')?)?;
         let (day, rest) = leading_number(rest.strip_prefix('-')?)?;
         let (hour, rest) = leading_number(rest.strip_prefix(['T', ' '])?)?;
@@ -40,6 +42,7 @@ impl Timestamp {
             return None;
         }
 
+        // `humantime` checks the date and converts it. The seconds and the zone are added after.
         let [year, month, day, hour, minute] = [year, month, day, hour, minute].map(f64::trunc);
         let local = format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:00Z");
         let since_1970 = humantime::parse_rfc3339(&local).ok()?.duration_since(UNIX_EPOCH).ok()?;
@@ -52,7 +55,8 @@ impl Timestamp {
         Timestamp { unix: self.unix + seconds, ..self }
     }
 
-    /// The date and the time in its own zone: `2024-05-17T03:02:10Z`.
+    /// The date and the time in its own zone: `2024-05-17T03:02:10Z`. The text always ends in `Z`,
+    /// even if that zone is not UTC.
     fn local(self) -> String {
         /// Later dates cannot be written in this form.
         const END_OF_9999: f64 = 253_402_300_799.0;

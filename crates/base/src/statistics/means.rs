@@ -3,19 +3,19 @@
 use super::special::student_quantile;
 use super::{Estimate, Interval, TAIL};
 
-/// The mean over runs and its 95 % Student interval with `R - 1` degrees of freedom (A. M. Law,
-/// "Simulation Modeling and Analysis").
+/// The mean over runs and its 95 % Student interval with `R - 1` degrees of freedom for `R` runs
+/// (A. M. Law, "Simulation Modeling and Analysis").
 ///
 /// `None` without values. A single value has no interval; equal values have an interval of zero
 /// width.
 #[must_use]
 pub fn mean(values: &[f64]) -> Option<Estimate> {
     let first = *values.first()?;
-    let size = values.len() as f64;
+    let runs = values.len() as f64;
     // Adding the differences from the first value makes the mean of equal values exact.
-    let value = first + sum(values.iter().map(|v| v - first)) / size;
+    let value = first + sum(values.iter().map(|v| v - first)) / runs;
     let squares = sum(values.iter().map(|v| (v - value) * (v - value)));
-    let variance = squares / (size * (size - 1.0));
+    let variance = squares / (runs * (runs - 1.0));
     Some(Estimate { value, interval: student_interval(value, variance, values.len()) })
 }
 
@@ -42,10 +42,10 @@ pub fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
 /// the mean `n` (W. G. Cochran, "Sampling Techniques", on ratio estimators). Not finite for fewer
 /// than two runs.
 pub(super) fn ratio_variance(pairs: &[(f64, f64)], ratio: f64) -> f64 {
-    let size = pairs.len() as f64;
-    let mean_units = sum(pairs.iter().map(|&(_, n)| n)) / size;
+    let runs = pairs.len() as f64;
+    let mean_units = sum(pairs.iter().map(|&(_, n)| n)) / runs;
     let residuals = pairs.iter().map(|&(x, n)| (x - ratio * n) / mean_units);
-    sum(residuals.map(|residual| residual * residual)) / (size * (size - 1.0))
+    sum(residuals.map(|residual| residual * residual)) / (runs * (runs - 1.0))
 }
 
 /// The interval of `value`, whose variance was estimated from this many runs. `None` if there are

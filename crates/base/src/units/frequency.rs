@@ -13,12 +13,18 @@ pub struct Frequency {
     unit: usize,
 }
 
-/// The name, the aliases and the length of each unit.
-const UNITS: [(&str, &[&str], Span); 4] = [
-    ("s", &["second"], Span::SECOND),
-    ("m", &["min", "minute"], Span::from_secs(60)),
-    ("h", &["hour"], Span::from_secs(3_600)),
-    ("d", &["day"], Span::from_secs(86_400)),
+/// A unit of time, as it is written after the slash.
+struct Unit {
+    name: &'static str,
+    aliases: &'static [&'static str],
+    length: Span,
+}
+
+const UNITS: [Unit; 4] = [
+    Unit { name: "s", aliases: &["second"], length: Span::SECOND },
+    Unit { name: "m", aliases: &["min", "minute"], length: Span::from_secs(60) },
+    Unit { name: "h", aliases: &["hour"], length: Span::from_secs(3_600) },
+    Unit { name: "d", aliases: &["day"], length: Span::from_secs(86_400) },
 ];
 
 impl Frequency {
@@ -27,19 +33,19 @@ impl Frequency {
 
     /// The events per second.
     pub fn per_second(self) -> f64 {
-        self.count / UNITS[self.unit].2.seconds()
+        self.count / UNITS[self.unit].length.seconds()
     }
 
     /// The time between two events, rounded to the nearest nanosecond. `None` if the rate is zero.
     pub fn interval(self) -> Option<Span> {
-        let (_, _, unit) = UNITS[self.unit];
+        let unit = UNITS[self.unit].length;
         (self.count > 0.0).then(|| Span::from_seconds(unit.seconds() / self.count))
     }
 }
 
 impl fmt::Display for Frequency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.count, UNITS[self.unit].0)
+        write!(f, "{}/{}", self.count, UNITS[self.unit].name)
     }
 }
 
@@ -49,50 +55,16 @@ impl serde::Serialize for Frequency {
     }
 }
 
-/// Why a text is not a valid rate. The message says what to write instead.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ParseFrequencyError {
-    /// The text is not a number, a slash and a unit.
-    InvalidFormat(String),
-    /// The unit is not one of s, m, h, d.
-    UnknownUnit(String),
-    /// The rate is above one per nanosecond, or below one in ten years but not zero.
-    OutOfRange(String),
-}
-
-impl fmt::Display for ParseFrequencyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ParseFrequencyError::InvalidFormat(text) => {
-                write!(
-                    f,
-                    "`{text}` is not a rate; write a number, a slash and a unit, such as \"6/m\""
-                )
-            }
-            ParseFrequencyError::UnknownUnit(unit) => {
-                write!(
-                    f,
-                    "`{unit}` is not a unit of time for a rate; use s, m (or min), h (or hour) or \
-                     d (or day)"
-                )
-            }
-            ParseFrequencyError::OutOfRange(text) => {
-                write!(
-                    f,
-                    "`{text}` is out of range; use a rate from one in ten years to one per \
-                     nanosecond"
-                )
-            }
-        }
-    }
-}
-
 impl FromStr for Frequency {
-    type Err = ParseFrequencyError;
+    /// Why the text is not a valid rate, and what to write instead.
+    type Err = String;
 
     /// Parses `6/m`, `0.1/s` or `36/hour`.
-    fn from_str(text: &str) -> Result<Frequency, ParseFrequencyError> {
-        let invalid_format = || ParseFrequencyError::InvalidFormat(text.trim().to_owned());
+    fn from_str(text: &str) -> Result<Frequency, String> {
+        let text = text.trim();
+        let invalid_format = || {
+            format!("`{text}` is not a rate; write a number, a slash and a unit, such as \"6/m\"")
+        };
         let (number, unit) = text.split_once('/').ok_or_else(invalid_format)?;
         let number = number.trim();
         if !number.chars().all(|c| c.is_ascii_digit() || c == '.') {
@@ -100,17 +72,23 @@ impl FromStr for Frequency {
         }
         let count: f64 = number.parse().map_err(|_| invalid_format())?;
 
-        let unit = unit.trim();
-        let unit = UNITS
-            .iter()
-            .position(|(name, aliases, _)| *name == unit || aliases.contains(&unit))
-            .ok_or_else(|| ParseFrequencyError::UnknownUnit(unit.to_owned()))?;
+        let name = unit.trim();
+        let Some(unit) =
+            UNITS.iter().position(|unit| unit.name == name || unit.aliases.contains(&name))
+        else {
+            return Err(format!(
+                "`{name}` is not a unit of time for a rate; use s, m (or min), h (or hour) or \
+                 d (or day)"
+            ));
+        };
 
-        let interval = UNITS[unit].2.seconds() / count;
+        let interval = UNITS[unit].length.seconds() / count;
         if count > 0.0
             && !(Span::NANOSECOND.seconds()..=Span::LONGEST.seconds()).contains(&interval)
         {
-            return Err(ParseFrequencyError::OutOfRange(text.trim().to_owned()));
+            return Err(format!(
+                "`{text}` is out of range; use a rate from one in ten years to one per nanosecond"
+            ));
         }
         Ok(Frequency { count, unit })
     }
@@ -153,7 +131,7 @@ mod tests {
             ("10000000000/s", "is out of range"),
             ("0.0001/d", "is out of range"),
         ] {
-            let error = text.parse::<Frequency>().expect_err(text).to_string();
+            let error = text.parse::<Frequency>().expect_err(text);
             assert!(error.contains(expected), "{text}: {error}");
         }
     }

@@ -7,8 +7,8 @@ const DAYS_PER_YEAR: f64 = 365.25;
 
 /// Sorts items by a number, lowest first. Equal items keep their order.
 pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
-    // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only
-    // once.
+    // Each number becomes an integer key, with the same order as `f64::total_cmp`. Because all
+    // callers then sort the same type of key, the sort is compiled only once.
     items.sort_by_cached_key(|item| match number(item) {
         negative if negative.is_sign_negative() => !negative.to_bits(),
         positive => positive.to_bits() | 1 << 63,
@@ -88,13 +88,14 @@ pub fn how_often_at_most(per_day: f64) -> String {
     format!("less than {}", rate_text(per_day, times, periods))
 }
 
-/// Rounds a number to significant digits, in the direction of `round`.
+/// Rounds a number to significant digits. `round` decides the direction, for example `f64::ceil`.
 pub fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 {
     if !value.is_normal() {
         return value;
     }
     let step = libm::exp10(libm::log10(value.abs()).floor() + 1.0 - f64::from(digits));
-    // Without the errors of floating-point arithmetic, 0.3 stays 0.3 in both directions.
+    // Rounding to ten digits removes the errors of floating-point arithmetic. Otherwise 0.3 / 0.1
+    // would be slightly less than 3, and 0.3 would be rounded down to 0.2.
     let exact = |number: f64| format!("{number:.9e}").parse().unwrap_or(number);
     exact(round(exact(value / step)) * step)
 }

@@ -15,8 +15,8 @@ use std::ops::Range;
 
 use super::tokens::{Token, tokenize};
 use super::value::FormulaValue;
-use super::{Expression, ExpressionKind, FUNCTIONS, Formula, FormulaError, FormulaPath};
-use crate::config::{Value, parse_path};
+use super::{Expression, ExpressionKind, FUNCTIONS, FormulaError, FormulaPath};
+use crate::config::parse_path;
 use crate::error::printable;
 
 /// The maximum depth of nested parentheses and `not`s.
@@ -24,25 +24,23 @@ const MAX_DEPTH: usize = 64;
 
 const COMPARISONS: [&str; 6] = ["<", "<=", ">", ">=", "==", "!="];
 
-impl Formula {
-    /// Parses the condition `text`, which is the content of `value`.
-    pub fn parse(value: &Value, text: &str) -> Result<Formula, FormulaError> {
-        let tokens = tokenize(text)?;
-        let mut parser = Parser { tokens: &tokens, end: text.len(), paths: Vec::new(), depth: 0 };
-        let expression = parser.disjunction()?;
-        if let Some((token, span)) = parser.tokens.first() {
-            let reason =
-                format!("unexpected `{}` after the condition", printable(&text[span.clone()]));
-            let error = FormulaError::new(span.clone(), reason);
-            return Err(match token {
-                Token::Operator(operator) if COMPARISONS.contains(operator) => {
-                    error.with_help("combine two comparisons: a < b and b < c")
-                }
-                _ => error.with_help("write and, or, or a comparison before it"),
-            });
-        }
-        Ok(Formula { source: value.clone(), paths: parser.paths, expression })
+/// Parses a whole formula. Returns its expression, and the paths that the expression refers to.
+pub(super) fn parse(text: &str) -> Result<(Expression, Vec<FormulaPath>), FormulaError> {
+    let tokens = tokenize(text)?;
+    let mut parser = Parser { tokens: &tokens, end: text.len(), paths: Vec::new(), depth: 0 };
+    let expression = parser.disjunction()?;
+
+    if let Some((token, span)) = parser.tokens.first() {
+        let reason = format!("unexpected `{}` after the condition", printable(&text[span.clone()]));
+        let help = match token {
+            Token::Operator(operator) if COMPARISONS.contains(operator) => {
+                "combine two comparisons: a < b and b < c"
+            }
+            _ => "write and, or, or a comparison before it",
+        };
+        return Err(FormulaError::new(span.clone(), reason).with_help(help));
     }
+    Ok((expression, parser.paths))
 }
 
 struct Parser<'a> {

@@ -4,7 +4,7 @@ use crate::config::ValueKind;
 use crate::error::printable;
 use crate::units::Span;
 
-/// A value in a condition.
+/// A value in a formula.
 #[derive(Clone, Debug, PartialEq)]
 pub enum FormulaValue {
     /// A number without a unit.
@@ -15,7 +15,8 @@ pub enum FormulaValue {
     Text(String),
     /// The result of a comparison.
     Bool(bool),
-    /// A list, a table or another value that cannot be written in a condition.
+    /// A list, a table or another value that cannot be written in a formula. Only its description
+    /// for error messages is kept, such as "a table".
     Compound(&'static str),
 }
 
@@ -103,7 +104,8 @@ impl FormulaValue {
         }
     }
 
-    /// The result of a function, or why there is none.
+    /// The result of `function(self, other)`, or why there is none. The function must be one of
+    /// [`FUNCTIONS`](super::FUNCTIONS).
     pub(super) fn call(
         &self,
         function: &str,
@@ -123,13 +125,13 @@ impl FormulaValue {
         }
     }
 
-    /// A number or a duration as the value of a key.
+    /// A number, a duration or a text as the value of a key, or why it cannot be one.
     pub fn into_toml(self) -> Result<ValueKind, String> {
         match self {
             FormulaValue::Number(number) if number.fract() == 0.0 => {
                 Ok(ValueKind::Integer(Some(number as i64)))
             }
-            // Otherwise 1 - 0.85 would not be 0.15.
+            // Round to 15 significant digits, so that 1 - 0.85 gives exactly 0.15.
             FormulaValue::Number(number) => {
                 Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
             }
@@ -152,6 +154,7 @@ impl FormulaValue {
             (Text(a), Text(b)) if matches!(operator, "==" | "!=") => Some(a.cmp(b)),
             (Bool(a), Bool(b)) if matches!(operator, "==" | "!=") => Some(a.cmp(b)),
             // Some keys can be a text or a table: `check = "timer"`, `check = { every = "1s" }`.
+            // So it is no error to test a table for equality. It differs from every value.
             (Compound(_), _) | (_, Compound(_)) if matches!(operator, "==" | "!=") => {
                 return Ok(operator == "!=");
             }

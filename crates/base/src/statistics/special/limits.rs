@@ -53,7 +53,7 @@ pub(crate) fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
 fn rank_reached(trials: f64, level: f64, probability: f64) -> f64 {
     let mut low = 0.0;
     let mut high = trials + 1.0;
-    // Ranks are rounded to whole numbers later.
+    // This precision is enough, because ranks are rounded to whole numbers later.
     while high - low > 1e-4 {
         let rank = f64::midpoint(low, high);
         if regularised_beta(rank, trials + 1.0 - rank, level) > probability {

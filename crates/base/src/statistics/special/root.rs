@@ -3,14 +3,14 @@
 /// The root of an increasing function inside `bracket`: Newton's method, with bisection as a
 /// fallback.
 ///
-/// `excess_and_slope` returns the value of the function (negative left of the root) and its
+/// `value_and_slope` returns the value of the function (negative left of the root) and its
 /// derivative. A Newton step is used only if it stays inside the bracket and is at most half the
 /// previous step, so the search always terminates (`rtsafe` in Press et al., "Numerical Recipes",
 /// section 9.4).
 pub(crate) fn rising_root(
     bracket: (f64, f64),
     start: f64,
-    excess_and_slope: impl Fn(f64) -> (f64, f64),
+    value_and_slope: impl Fn(f64) -> (f64, f64),
 ) -> f64 {
     const MAX_STEPS: u32 = 200;
     const TOLERANCE: f64 = 1e-14;
@@ -20,17 +20,17 @@ pub(crate) fn rising_root(
     let mut at = if inside { start } else { f64::midpoint(low, high) };
     let mut last_step = high - low;
     for _ in 0..MAX_STEPS {
-        let (excess, slope) = excess_and_slope(at);
-        if excess == 0.0 || excess.is_nan() {
+        let (value, slope) = value_and_slope(at);
+        if value == 0.0 || value.is_nan() {
             break;
         }
-        if excess < 0.0 {
+        if value < 0.0 {
             low = at;
         } else {
             high = at;
         }
 
-        let newton = at - excess / slope;
+        let newton = at - value / slope;
         let shrinks = (newton - at).abs() <= 0.5 * last_step;
         let next = if newton > low && newton < high && shrinks {
             newton
