@@ -188,7 +188,7 @@ impl FaultConfig {
     /// When the fault disturbs living nodes or their messages; `None` for a crash.
     pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
         match self {
-            FaultConfig::Pause(pause) => Some(pause.schedule().timing()),
+            FaultConfig::Pause(pause) => Some(pause.schedule.timing()),
             FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
             FaultConfig::ClockDrift(drift) => Some(drift.schedule.timing()),
             FaultConfig::Partition(partition) => Some(&partition.timing),

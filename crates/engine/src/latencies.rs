@@ -103,6 +103,6 @@ distributions! {
 
 /// The part of a capped mean that comes from latencies above `limit`. Zero if there are none, even
 /// if the limit is infinite.
-fn capped_share(limit: f64, share_above: f64) -> f64 {
+fn mean_part_above(limit: f64, share_above: f64) -> f64 {
     if share_above > 0.0 { limit * share_above } else { 0.0 }
 }

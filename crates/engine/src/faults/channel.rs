@@ -1,4 +1,4 @@
-//! The one of several redundant networks that a fault hits.
+//! The key `channel` of a fault, which limits the fault to one of several redundant networks.
 
 use hbsim_base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType};
 use hbsim_base::error::{MisfitCause, printable};
@@ -11,6 +11,7 @@ use super::FaultReadContext;
 #[serde(transparent)]
 pub(super) struct Channel {
     name: String,
+    /// Its index among the channels.
     #[serde(skip)]
     pub(super) number: u8,
 }

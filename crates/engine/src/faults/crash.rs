@@ -32,6 +32,7 @@ enum AfterCrash {
 impl Keyword for AfterCrash {}
 
 impl Crash {
+    /// A crash of the whole machine, so that connections to it time out.
     pub(super) fn of_machine(schedule: FaultSchedule) -> Crash {
         Crash { schedule, connections: AfterCrash::TimeOut }
     }
@@ -64,7 +65,8 @@ pub struct CrashProfile {
     pub is_random: bool,
     /// Whether it affects only the leader.
     pub leader_only: bool,
-    /// The time window in which it starts at a random moment.
+    /// The length of the time window in which it starts at a random moment. It is zero for fixed
+    /// or staggered starts, and `Span::LONGEST` if it can start at any time.
     pub start_window: Span,
     /// Whether the host answers "connection refused".
     pub refuses_connections: bool,

@@ -53,6 +53,7 @@ impl Degrade {
         self.timing.check_nodes(self.nodes.as_ref(), table, context);
     }
 
+    /// The sets of nodes that `nodes` and `links` name. There are none if only `channel` is given.
     fn targets(&self) -> Vec<&Target> {
         let mut targets = Vec::from_iter(&self.nodes);
         if let Some(links) = &self.links {

@@ -1,5 +1,5 @@
-//! The occurrences of a fault that differ from run to run. One of them can evict many nodes, so the
-//! intervals must allow for it even if no run contained it.
+//! The occurrences of a fault that differ from run to run. A single one can get many living nodes
+//! declared dead, so the 95 % intervals must allow for such an incident even if no run had one.
 
 use std::ops::Range;
 
@@ -22,6 +22,40 @@ pub struct Incidents {
 }
 
 impl Incidents {
+    /// The incidents of a fault in runs of this duration.
+    ///
+    /// There are none if the fault occurs equally often and equally long in every run. A fault that
+    /// only delays messages has none either, because its length does not tell what it does.
+    pub fn of(fault: &FaultConfig, cluster: Cluster, duration: Span) -> Vec<Incidents> {
+        let loss = match fault {
+            FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
+            FaultConfig::Degrade(degrade) => degrade.loss,
+            FaultConfig::Crash(_) | FaultConfig::Pause(_) | FaultConfig::Partition(_) => 1.0,
+            _ => return Vec::new(),
+        };
+
+        let Some(timing) = fault.disturbance_timing().or(fault.failure_timing()) else {
+            return Vec::new();
+        };
+        let length = timing.duration().unwrap_or(LatencyDistribution::constant(duration));
+        let has_fixed_length = length.quantile(0.0) == length.quantile(1.0);
+        if !timing.is_random() && has_fixed_length {
+            return Vec::new();
+        }
+
+        let period = timing.period().unwrap_or(duration);
+        let nodes = match (fault, fault.target()) {
+            (_, Some(target)) if !fault.hits_all_at_once() => {
+                return by_role(target, cluster, period, loss, &length);
+            }
+            (_, Some(target)) => target.candidates(cluster),
+            (FaultConfig::Degrade(Degrade { links: Some(links), .. }), None) => links.from.ranges(),
+            // Each group of a partition can lose the others.
+            (_, None) => std::iter::once(0..cluster.nodes()).collect(),
+        };
+        vec![Incidents { nodes, per_s: 1.0 / period.seconds(), loss, length }]
+    }
+
     /// The share of the incidents that last longer than so many seconds.
     pub fn share_longer_than(&self, seconds: f64) -> f64 {
         self.length.tail(seconds)
@@ -31,41 +65,6 @@ impl Incidents {
     pub fn mean_excess(&self, seconds: f64, duration: Span) -> f64 {
         let excess = self.length.capped_mean(duration.seconds()) - self.length.capped_mean(seconds);
         (excess / self.share_longer_than(seconds)).clamp(0.0, duration.seconds())
-    }
-}
-
-impl FaultConfig {
-    /// The incidents of this fault in runs of this duration.
-    ///
-    /// There are none if the fault occurs equally often and equally long in every run. A fault that
-    /// only delays messages has none either, because its length does not tell what it does.
-    pub fn random_incidents(&self, cluster: Cluster, duration: Span) -> Vec<Incidents> {
-        let loss = match self {
-            FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
-            FaultConfig::Degrade(degrade) => degrade.loss,
-            FaultConfig::Crash(_) | FaultConfig::Pause(_) | FaultConfig::Partition(_) => 1.0,
-            _ => return Vec::new(),
-        };
-
-        let Some(timing) = self.disturbance_timing().or(self.failure_timing()) else {
-            return Vec::new();
-        };
-        let length = timing.duration().unwrap_or(LatencyDistribution::constant(duration));
-        if !timing.is_random() && length.quantile(0.0) == length.quantile(1.0) {
-            return Vec::new();
-        }
-
-        let period = timing.period().unwrap_or(duration);
-        let nodes = match (self, self.target()) {
-            (_, Some(target)) if !self.hits_all_at_once() => {
-                return by_role(target, cluster, period, loss, &length);
-            }
-            (_, Some(target)) => target.candidates(cluster),
-            (FaultConfig::Degrade(Degrade { links: Some(links), .. }), None) => links.from.ranges(),
-            // Each group of a partition can lose the others.
-            (_, None) => std::iter::once(0..cluster.nodes()).collect(),
-        };
-        vec![Incidents { nodes, per_s: 1.0 / period.seconds(), loss, length }]
     }
 }
 
@@ -87,7 +86,8 @@ fn incidents_in_log(log: &Replay, cluster: Cluster) -> Vec<Incidents> {
     incidents
 }
 
-/// The incidents of a fault that hits each of its nodes on its own, once in each period.
+/// The incidents of a fault that hits each of its nodes on its own, once in each period. There is
+/// one entry for each role that has such nodes.
 fn by_role(
     target: &Target,
     cluster: Cluster,

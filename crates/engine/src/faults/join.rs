@@ -1,7 +1,7 @@
 //! A node becomes a member during the run, as when a cluster grows.
 //!
-//! The number of nodes is fixed, so it is one of them. It is away until it joins, and all others
-//! know that.
+//! A simulation has a fixed number of nodes, so the new member exists from the start. It is away
+//! until it joins, and all other nodes know that.
 
 use hbsim_base::config::{TableReader, optional, required};
 use hbsim_base::units::{Span, Time};
@@ -39,8 +39,8 @@ impl Fault for Join {
         let endless = FaultContext { end: Time::AFTER_ANY_RUN, ..*context };
         let mut absences = self.timing.occurrences(&self.nodes, &endless);
 
-        // The fault is the absence before the join. No node joins at the very start, because it
-        // would not announce that.
+        // The fault is the absence from the start of the run until the join. A join at time zero is
+        // moved to just after it, because otherwise the node would not announce that it joins.
         for absence in &mut absences {
             absence.end = Some(absence.start.max(Time::ZERO.just_after()));
             absence.start = Time::ZERO;

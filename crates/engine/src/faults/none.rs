@@ -1,5 +1,5 @@
-//! A fault that is left out. It keeps its place, because the place of a fault selects its random
-//! numbers.
+//! A placeholder for a fault that is left out. The position of a fault in `[[faults]]` selects its
+//! random numbers, so deleting one would change when the later faults occur.
 
 use hbsim_base::units::{Span, Time};
 

@@ -65,41 +65,40 @@ impl ReplayEvent {
         }
     }
 
-    /// What it does if this node experiences it.
+    /// The target and the effect of the fault that replays this event for one node.
     pub(crate) fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
+        let degradation = |links, loss, added_latency| {
+            FaultEffect::Degradation(Arc::new(Degradation {
+                links,
+                loss,
+                latency_factor: 1.0,
+                added_latency,
+                channel: None,
+            }))
+        };
+
         match self.kind {
             ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
             ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
-                let degradation = Degradation {
-                    links: DegradedLinks::ToAndFrom(Vec::new()),
-                    loss: self.loss.unwrap_or_default(),
-                    latency_factor: 1.0,
-                    added_latency: Span::ZERO,
-                    channel: None,
-                };
-                (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
+                // The list of nodes is empty, because the target already names the node.
+                let links = DegradedLinks::ToAndFrom(Vec::new());
+                let loss = self.loss.unwrap_or_default();
+                (FaultTarget::Node(node), degradation(links, loss, Span::ZERO))
             }
             ReplayKind::Latency => {
                 let sender = node.0..node.0 + 1;
                 let receivers = 0..cluster.nodes();
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
-                let added_latency = self.latency.unwrap_or_default();
-                let degradation = Degradation {
-                    links,
-                    loss: 0.0,
-                    latency_factor: 1.0,
-                    added_latency,
-                    channel: None,
-                };
-                (FaultTarget::Network, FaultEffect::Degradation(Arc::new(degradation)))
+                (FaultTarget::Network, degradation(links, 0.0, self.latency.unwrap_or_default()))
             }
         }
     }
 }
 
 impl Replay {
-    /// How often per second one event of the log occurs in the whole cluster, if there is any.
+    /// How often per second each event of the log occurs in the whole cluster; `None` if the log
+    /// has no events.
     pub fn rate_of_each_event(&self, cluster: &Cluster) -> Option<f64> {
         let nodes = f64::from(self.nodes.size(cluster));
         (!self.events.is_empty()).then(|| nodes / self.period.seconds())

@@ -32,7 +32,7 @@ impl FaultSchedule {
         fault_events(self.timing.occurrences(&self.nodes, context), effect)
     }
 
-    /// About how many events there are.
+    /// About how many events the plan has for a run of this duration.
     pub(crate) fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
         EVENTS_PER_OCCURRENCE
             * f64::from(self.nodes.size(cluster))

@@ -48,26 +48,28 @@ impl LatencyDistribution {
     /// The mean in seconds, if latencies above `limit` count as `limit`.
     pub(crate) fn capped_mean(&self, limit: f64) -> f64 {
         let floor = self.floor.seconds();
-        let limit = limit.min(self.limit());
+        let limit = limit.min(self.cap_seconds());
         if limit <= floor { limit } else { floor + self.distribution.capped_mean(limit - floor) }
     }
 
-    /// The latency without `floor`.
+    /// Subtracts `floor` from a latency. The result is negative for a latency below `floor`.
     fn above_floor(&self, seconds: f64) -> f64 {
         if self.floor == Span::ZERO {
             return seconds;
         }
-        // If the distribution jumps at x, the jump must be found at floor + x in spite of rounding.
+        // With rounding errors, (floor + x) - floor can be slightly less than x. The `cdf` of a
+        // constant latency x would then be 0 instead of 1, so a tiny margin is added.
         seconds + seconds.abs() * (2.0 * f64::EPSILON) - self.floor.seconds()
     }
 
-    /// The highest latency in seconds; infinite without `cap`.
-    fn limit(&self) -> f64 {
+    /// `cap` in seconds; infinite if there is none.
+    fn cap_seconds(&self) -> f64 {
         self.cap.map_or(f64::INFINITY, Span::seconds)
     }
 
-    /// The distribution as a trait object. The crate that casts compiles the inline methods of the
-    /// trait, and only this crate is fully optimised.
+    /// The distribution as a trait object. Other crates call this instead of casting, because the
+    /// inline methods of a trait are compiled by the crate that casts, and only this crate is fully
+    /// optimised.
     #[inline(never)]
     pub fn for_engine(&self) -> &dyn Latency {
         self
@@ -81,8 +83,11 @@ impl Latency for LatencyDistribution {
     }
 
     fn sampler(&self) -> &dyn Sampler {
+        // The samplers of the single distributions know nothing of `floor` and `cap`.
+        if self.floor > Span::ZERO || self.cap.is_some() {
+            return self;
+        }
         match &self.distribution {
-            _ if self.floor > Span::ZERO || self.cap.is_some() => self,
             DistributionKind::Constant(constant) => constant,
             DistributionKind::LogNormal(log_normal) => log_normal,
             _ => self,
@@ -90,7 +95,7 @@ impl Latency for LatencyDistribution {
     }
 
     fn cdf(&self, seconds: f64) -> f64 {
-        if seconds >= self.limit() {
+        if seconds >= self.cap_seconds() {
             return 1.0;
         }
         let above = self.above_floor(seconds);
@@ -98,7 +103,7 @@ impl Latency for LatencyDistribution {
     }
 
     fn tail(&self, seconds: f64) -> f64 {
-        if seconds >= self.limit() {
+        if seconds >= self.cap_seconds() {
             return 0.0;
         }
         let above = self.above_floor(seconds);
@@ -108,7 +113,7 @@ impl Latency for LatencyDistribution {
     fn quantile(&self, level: f64) -> f64 {
         // NaN counts as 0.
         let level = if level > 0.0 { level.min(1.0) } else { 0.0 };
-        (self.floor.seconds() + self.distribution.quantile(level)).min(self.limit())
+        (self.floor.seconds() + self.distribution.quantile(level)).min(self.cap_seconds())
     }
 
     fn mean(&self) -> f64 {

@@ -87,6 +87,17 @@ enum Unit {
     S,
 }
 
+impl Unit {
+    fn seconds(self) -> f64 {
+        match self {
+            Unit::Ns => 1e-9,
+            Unit::Us => 1e-6,
+            Unit::Ms => 1e-3,
+            Unit::S => 1.0,
+        }
+    }
+}
+
 impl Keyword for Format {}
 impl Keyword for Unit {}
 
@@ -98,12 +109,12 @@ impl Empirical {
             return;
         }
 
-        let text = loader.load(&self.file).map_err(DurationFileError::from);
-        let read = |text: Arc<str>| {
-            self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit)
+        let loaded = match loader.load(&self.file) {
+            Ok(text) => self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit),
+            Err(error) => Err(error.into()),
         };
-        let mut values = match text.and_then(read) {
-            Ok(durations) => durations,
+        let mut values = match loaded {
+            Ok(values) => values,
             Err(DurationFileError { key, reason, help }) => return table.report(key, reason, help),
         };
 
@@ -214,8 +225,8 @@ impl<C> FromValue<C> for Column {
 
 impl DurationDistribution for Empirical {
     fn draw(&self, stream: &mut Random) -> Span {
-        // The high half of the product: uniform over all values, except for one part in 2⁶⁴ /
-        // count.
+        // The 64 random bits are a fraction of 2⁶⁴, and the index is that fraction of the count.
+        // All values are equally likely, up to a relative error of count / 2⁶⁴.
         let index = (u128::from(stream.bits()) * self.durations.len() as u128) >> 64;
         self.durations[index as usize]
     }
@@ -226,7 +237,8 @@ impl DurationDistribution for Empirical {
     }
 
     fn quantile(&self, level: f64) -> f64 {
-        // The fewest values whose share, computed as in `cdf`, reaches the level.
+        // Count the fewest values whose share reaches the level. The share is computed as in `cdf`,
+        // so that the two functions agree in spite of rounding.
         let count = self.durations.len();
         let mut count_up_to = ((level * count as f64) as usize).clamp(1, count);
         if (count_up_to as f64 / (count as f64)) < level {

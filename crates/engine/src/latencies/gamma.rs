@@ -12,7 +12,7 @@ use hbsim_base::statistics::special::{
 use hbsim_base::units::Span;
 use rand_distr::Distribution;
 
-use super::{DurationDistribution, capped_share};
+use super::{DurationDistribution, mean_part_above};
 use crate::protocol::Random;
 
 hbsim_base::table! {
@@ -51,7 +51,7 @@ impl DurationDistribution for Gamma {
     fn capped_mean(&self, limit: f64) -> f64 {
         // Weighting each latency by itself gives a gamma distribution with shape + 1.
         let below = self.mean.seconds() * regularised_gamma(self.shape + 1.0, limit / self.scale);
-        below + capped_share(limit, 1.0 - self.cdf(limit))
+        below + mean_part_above(limit, 1.0 - self.cdf(limit))
     }
 }
 

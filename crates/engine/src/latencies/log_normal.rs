@@ -16,7 +16,7 @@ use hbsim_base::statistics::special::{normal_cdf, normal_quantile};
 use hbsim_base::units::{Span, Time};
 use rand_distr::{Distribution, StandardNormal};
 
-use super::{DurationDistribution, capped_share};
+use super::{DurationDistribution, mean_part_above};
 use crate::protocol::rng::RandomByTime;
 use crate::protocol::{Random, Sampler};
 
@@ -29,7 +29,7 @@ hbsim_base::table! {
         /// The 99th percentile. Must exceed `median`.
         p99: Option<Span> = optional().above(0).such_as("40ms"),
         /// The standard deviation of the logarithm: 0.1 in a quiet network, 1 in a bad one.
-        sigma: Option<f64> = optional().between(MIN_SPREAD, MAX_SPREAD).such_as("0.4"),
+        sigma: Option<f64> = optional().between(MIN_SIGMA, MAX_SIGMA).such_as("0.4"),
         /// The mean.
         mean: Option<Span> = optional().above(0).such_as("5ms"),
         /// The standard deviation. `stddev` means the same.
@@ -58,9 +58,9 @@ struct Logarithm {
 }
 
 /// Below this standard deviation of the logarithm, latencies are practically constant.
-const MIN_SPREAD: f64 = 1e-6;
+const MIN_SIGMA: f64 = 1e-6;
 /// Above it, they are practically infinite.
-const MAX_SPREAD: f64 = 20.0;
+const MAX_SIGMA: f64 = 20.0;
 
 fn with_median(median: Span, p99: Option<Span>, sigma: Option<f64>) -> Logarithm {
     let mu = libm::log(median.seconds());
@@ -83,9 +83,10 @@ impl LogNormal {
     }
 
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        let spread = self.logarithm.sigma;
+        let sigma = self.logarithm.sigma;
         let help = "for a constant latency write kind = \"constant\"";
-        if let (Some(median), Some(p99)) = (self.median, self.p99)
+        if let Some(median) = self.median
+            && let Some(p99) = self.p99
             && p99 <= median
         {
             table.report(
@@ -93,11 +94,11 @@ impl LogNormal {
                 format!("p99 {p99} must exceed median {median}"),
                 format!("raise p99; {help}"),
             );
-        } else if !(MIN_SPREAD..=MAX_SPREAD).contains(&spread) {
+        } else if !(MIN_SIGMA..=MAX_SIGMA).contains(&sigma) {
             let key = if self.p99.is_some() { "p99" } else { "deviation" };
             let reason = format!(
-                "this {key} implies a sigma of {spread:e}; it must lie between {MIN_SPREAD} and \
-                 {MAX_SPREAD}"
+                "this {key} implies a sigma of {sigma:e}; it must lie between {MIN_SIGMA} and \
+                 {MAX_SIGMA}"
             );
             table.report(key, reason, help);
         }
@@ -130,7 +131,7 @@ impl DurationDistribution for LogNormal {
         let Logarithm { mu, sigma } = self.logarithm;
         let z = (libm::log(limit) - mu) / sigma;
         let mean = libm::exp(mu + 0.5 * sigma * sigma);
-        mean * normal_cdf(z - sigma) + capped_share(limit, normal_cdf(-z))
+        mean * normal_cdf(z - sigma) + mean_part_above(limit, normal_cdf(-z))
     }
 }
 
@@ -142,10 +143,12 @@ impl Sampler for LogNormal {
 
     /// Adds the same upper bound for 98 % of the latencies, which saves the exponential function.
     fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
+        // 98 % of the values of a standard normal distribution are below this.
         const USUAL_Z: f64 = 2.05;
         const ROUNDING_MARGIN: f64 = 0.001;
         let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);
-        // The bound must not move an arrival into the next second.
+        // The bound must not move an arrival into the next second. So messages that are sent later
+        // in their second than this get their exact latency.
         let latest_in_second = Span::SECOND.nanos().saturating_sub(bound.nanos());
 
         for time in times {

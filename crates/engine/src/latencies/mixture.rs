@@ -51,8 +51,9 @@ fn with_shares(mut parts: Vec<Part>) -> Vec<Part> {
 }
 
 impl Mixture {
-    fn average(&self, of: impl Fn(&LatencyDistribution) -> f64) -> f64 {
-        self.parts.iter().map(|part| part.share * of(&part.distribution)).sum()
+    /// The mean of a figure over all parts, weighted by their shares.
+    fn average(&self, figure: impl Fn(&LatencyDistribution) -> f64) -> f64 {
+        self.parts.iter().map(|part| part.share * figure(&part.distribution)).sum()
     }
 }
 

@@ -61,10 +61,13 @@ impl DurationDistribution for Pareto {
 
         // The mean is `scale` plus the integral of the tail from `scale` to the limit.
         let logarithm = libm::log(limit / self.scale_seconds);
-        let excess = self.shape - 1.0;
-        let tail =
-            if excess == 0.0 { logarithm } else { -libm::expm1(-excess * logarithm) / excess };
-        self.scale_seconds * (1.0 + tail)
+        let exponent = self.shape - 1.0;
+        let integral = if exponent == 0.0 {
+            logarithm
+        } else {
+            -libm::expm1(-exponent * logarithm) / exponent
+        };
+        self.scale_seconds * (1.0 + integral)
     }
 }
 

@@ -11,7 +11,7 @@ use hbsim_base::statistics::special::regularised_gamma;
 use hbsim_base::units::Span;
 use rand_distr::{Distribution, Exp1};
 
-use super::{DurationDistribution, capped_share};
+use super::{DurationDistribution, mean_part_above};
 use crate::protocol::Random;
 
 hbsim_base::table! {
@@ -55,10 +55,11 @@ impl DurationDistribution for Weibull {
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
+        // The part of the mean from latencies below the limit is an incomplete gamma function.
         let power = 1.0 + self.power;
         let wait = self.exponential_wait(limit);
         let below = self.scale_seconds * libm::tgamma(power) * regularised_gamma(power, wait);
-        below + capped_share(limit, libm::exp(-wait))
+        below + mean_part_above(limit, libm::exp(-wait))
     }
 }
 

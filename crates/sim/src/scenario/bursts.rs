@@ -53,7 +53,7 @@ fn evictions(scenario: &Scenario) -> Vec<Evictions> {
         if fault.stops_nodes() && !declares_silent_regions_dead(scenario) {
             continue;
         }
-        let mut all_incidents = fault.random_incidents(scenario.cluster(), scenario.duration);
+        let mut all_incidents = Incidents::of(fault, scenario.cluster(), scenario.duration);
         if fault.stops_nodes() {
             // A crash only evicts living nodes if it makes their region silent.
             all_incidents.retain(|incidents| {

@@ -43,17 +43,6 @@ pub(super) fn quoted(text: &str) -> String {
     format!("`{quoted_text}`")
 }
 
-impl Unit {
-    fn seconds(self) -> f64 {
-        match self {
-            Unit::Ns => 1e-9,
-            Unit::Us => 1e-6,
-            Unit::Ms => 1e-3,
-            Unit::S => 1.0,
-        }
-    }
-}
-
 /// Parses a duration, or a number if `unit` is given. An error has a reason and a suggestion.
 /// `item` is `line` or `cell`, for error messages.
 pub(super) fn parse_duration(

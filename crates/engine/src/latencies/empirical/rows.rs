@@ -52,7 +52,8 @@ pub(super) fn read_column(
     let mut row = StringRecord::new();
     // Reading cannot fail: the text is valid UTF-8 and in memory.
     while rows.read_record(&mut row).unwrap_or(false) {
-        if row.iter().all(str::is_empty) && row.len() == 1 {
+        let is_blank_line = row.len() == 1 && row[0].is_empty();
+        if is_blank_line {
             continue;
         }
         let Some(position) = position else {
@@ -79,7 +80,7 @@ pub(super) fn read_column(
     Ok(durations)
 }
 
-/// The index of the named column in `heading`.
+/// The index of a column in `heading`. It is only called for a column with a name.
 fn column_index(
     file: &str,
     heading: &StringRecord,
@@ -89,9 +90,8 @@ fn column_index(
     let file_name = file.escape_debug();
     let error =
         |reason: String, help: String| Err(DurationFileError { key: "column", reason, help });
-    let mut places =
-        heading.iter().enumerate().filter(|(_, cell)| cell == name).map(|(position, _)| position);
-    match (places.next(), places.next()) {
+    let mut positions = (0..heading.len()).filter(|&position| heading[position] == *name);
+    match (positions.next(), positions.next()) {
         (Some(position), None) => Ok(position),
         (Some(_), Some(_)) => {
             let help = "put # before the heading and write the number of the column: column = 3";
