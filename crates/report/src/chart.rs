@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::svg;
+
 /// A chart of a [`Report`](super::Report).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Chart {
@@ -37,9 +39,20 @@ impl Chart {
         }
     }
 
-    /// What stands in place of a chart that would be empty.
+    /// A placeholder for a chart that would be empty. The title says why there is nothing to draw.
     pub fn sentence(name: &str, title: String) -> Chart {
         Chart::new(name, title, "", Drawing::Nothing)
+    }
+
+    /// A file with the title, the legend and the drawing, in light colours on a white background.
+    pub fn to_svg(&self) -> String {
+        svg::to_file(&[self])
+    }
+
+    /// The legend and the drawing as an element of a page that has the style sheet of reports, so
+    /// that it follows the page between light and dark. No other element may have the same `id`.
+    pub fn to_inline_svg(&self, width: f64, id: &str) -> String {
+        svg::to_page_element(&self.drawing, width, id)
     }
 
     pub(crate) fn has_drawing(&self) -> bool {
@@ -125,13 +138,19 @@ impl NumberAxis {
     pub fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
         /// Below this share of the largest value, a point touches the line of zero.
         const NEARLY_ZERO: f64 = 1.0 / 30.0;
-        /// A straight rise from zero has a few such points, too.
+        /// The axis is logarithmic if more than this share of the points are nearly zero. A
+        /// straight rise from zero has a few such points, too.
         const MANY: f64 = 0.25;
 
         let positive = Vec::from_iter(values.filter(|value| *value > 0.0));
         let largest = positive.iter().copied().fold(0.0, f64::max);
-        let pressed = positive.iter().filter(|value| **value < NEARLY_ZERO * largest).count();
-        NumberAxis { logarithmic: pressed as f64 > MANY * positive.len() as f64, ..self }
+        let near_zero = positive.iter().filter(|value| **value < NEARLY_ZERO * largest).count();
+        NumberAxis { logarithmic: near_zero as f64 > MANY * positive.len() as f64, ..self }
+    }
+
+    /// Whether a value has a place on this axis.
+    pub(crate) fn can_show(&self, value: f64) -> bool {
+        value.is_finite() && (value > 0.0 || !self.logarithmic)
     }
 }
 
@@ -162,7 +181,8 @@ pub struct Curve {
     pub band: Vec<[f64; 3]>,
     /// More about each point, if they stand for settings.
     pub marks: Vec<Mark>,
-    /// The name of a colour in the style sheet. Usually it is empty, and the position decides.
+    /// The name of a colour in the style sheet. Usually it is empty, and the colour then follows
+    /// from the order of the curves.
     pub colour: String,
     /// The title of its panel, if the chart has several. They have the same axes.
     pub panel: String,
@@ -231,7 +251,7 @@ pub struct Lane {
 }
 
 impl Lane {
-    /// Makes all its times relative to this one.
+    /// Subtracts `origin` from all its times.
     pub fn count_time_from(&mut self, origin: f64) {
         let mut times = Vec::from_iter(&mut self.heartbeats);
         times.extend(self.states.iter_mut().flat_map(|one| [&mut one.from, &mut one.until]));
@@ -259,7 +279,7 @@ pub struct Arrow {
     pub fate: Fate,
     /// A word or two, which stand beside the arrow if there is room.
     pub label: String,
-    /// All about it, for a tooltip.
+    /// Details for the tooltip.
     pub note: String,
 }
 

@@ -16,7 +16,8 @@ const CONTENT_SECURITY_POLICY: &str =
 /// chart is drawn for these two widths, and the style sheet shows the one that fits.
 const CHART_WIDTHS: [(&str, f64); 2] = [("wide", 860.0), ("narrow", 368.0)];
 
-/// A wider table is for looking things up. Aligning its points would make the page a fifth larger.
+/// Decimal points are only aligned in tables with at most so many columns. A wider table is for
+/// looking things up, and aligning its numbers would make the page a fifth larger.
 const MAX_ALIGNED_COLUMNS: usize = 20;
 
 /// A table with more rows than this, and at most so many columns, is printed in two halves side by
@@ -26,19 +27,18 @@ const NARROW_TABLE_COLUMNS: usize = 4;
 
 /// Formats a report as HTML.
 pub(crate) fn to_html(report: &Report) -> String {
-    let mut out = String::new();
-    out.push_str("<!doctype html>\n<html lang=\"en\">\n");
+    let mut out = String::from("<!doctype html>\n<html lang=\"en\">\n");
     write_head(&mut out, report);
     out.push_str("<body>\n<div class=\"sheet\">\n");
     write_header(&mut out, report);
     out.push_str("<main>\n");
 
-    // The chart comes first, so that a small screen shows it together with the answer.
+    // The first chart moves to the top, so that a small screen shows it together with the answer.
     let mut overview: Vec<&Block> = report.overview.iter().collect();
-    if let Some(chart) =
-        overview.iter().position(|block| block.as_chart().is_some_and(Chart::has_drawing))
-    {
-        overview[..=chart].rotate_right(1);
+    let first_chart =
+        overview.iter().position(|block| block.as_chart().is_some_and(Chart::has_drawing));
+    if let Some(position) = first_chart {
+        overview[..=position].rotate_right(1);
     }
     let mut numbers = 1..;
     for (block, number) in overview.into_iter().zip(&mut numbers) {
@@ -46,7 +46,7 @@ pub(crate) fn to_html(report: &Report) -> String {
     }
 
     for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
-        // Tables and texts are folded, so that the page stays short.
+        // A section without a chart is folded, so that the page stays short.
         let has_chart = section.blocks.iter().any(|block| block.as_chart().is_some());
         let title = escaped(&section.title);
         if has_chart {
@@ -66,9 +66,7 @@ pub(crate) fn to_html(report: &Report) -> String {
         write_paragraph(&mut out, "", line);
     }
     write_paragraph(&mut out, "", concat!("hbsim ", env!("CARGO_PKG_VERSION")));
-    out.push_str("</footer>\n</div>\n");
-    out.push_str("</body>\n</html>\n");
-    out
+    out + "</footer>\n</div>\n</body>\n</html>\n"
 }
 
 fn write_head(out: &mut String, report: &Report) {
@@ -107,7 +105,7 @@ fn with_attached_units(text: &str) -> String {
     text.lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
-/// Writes a block. Each chart of a page has another `number`.
+/// Writes a block. The ids in a chart are made from `number`, so it must differ for each chart.
 fn write_block(out: &mut String, block: &Block, number: usize) {
     match block {
         Block::Paragraph(text) => write_paragraph(out, "", text),
@@ -226,11 +224,6 @@ fn write_paragraph(out: &mut String, class: &str, text: &str) {
 
 /// Writes an element with a text. `name` and `class` must be constants of this file.
 fn write_element(out: &mut String, name: &str, class: &str, content: &str) {
-    if class.is_empty() {
-        out.push_str(&format!("<{name}>"));
-    } else {
-        out.push_str(&format!("<{name} class=\"{class}\">"));
-    }
-    out.push_str(&escaped(content));
-    out.push_str(&format!("</{name}>"));
+    let attribute = if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") };
+    out.push_str(&format!("<{name}{attribute}>{}</{name}>", escaped(content)));
 }

@@ -32,8 +32,7 @@ use chart::Chart;
 /// The style of reports. It also defines the colours of charts.
 const STYLE_SHEET: &str = include_str!("page.css");
 
-/// Every page has this text near its beginning. Only such a file may be
-/// replaced by a new one.
+/// Every page has this text near its beginning. Only such a file may be replaced by a new one.
 pub const HTML_SIGNATURE: &str = r#"<meta name="generator" content="hbsim">"#;
 /// Every picture begins with this text. A drawing program reformats it when it saves the picture,
 /// so an edited picture is not replaced.
@@ -43,7 +42,7 @@ pub const SVG_SIGNATURE: &str = r#"<svg data-generator="hbsim""#;
 pub const MET: &str = "✓";
 /// The mark of a goal that is missed.
 pub const MISSED: &str = "✗";
-/// The mark of a goal that the runs show to be neither met nor missed.
+/// The mark of a goal for which the runs cannot tell whether it is met.
 pub const NOT_SHOWN: &str = "?";
 
 /// The answer to a request.
@@ -81,7 +80,7 @@ pub struct Report {
     /// The numbers for other programs: the content of JSON and CSV.
     #[doc(hidden)]
     pub data: DataTable,
-    /// The content of JSON instead of `data`, where the result is more than a table.
+    /// The JSON output, if the result is more than a table. It then takes the place of `data`.
     #[doc(hidden)]
     pub object: Option<Box<RawValue>>,
     /// What is doubtful about the scenarios. This is known before they are simulated.
@@ -139,10 +138,10 @@ impl Report {
         if let Some(title) = title
             && let Some(first) = charts.first_mut()
         {
-            let own = std::mem::replace(&mut first.title, title.to_owned());
+            let old_title = std::mem::replace(&mut first.title, title.to_owned());
             // Without a drawing, the old title is the whole content, so it must stay visible.
             if !first.has_drawing() {
-                first.subtitle = format!("{own} {}", first.subtitle);
+                first.subtitle = format!("{old_title} {}", first.subtitle);
             }
         }
         Some(svg::to_file(&Vec::from_iter(&charts)))
@@ -192,7 +191,7 @@ impl Report {
         }
     }
 
-    /// The same report with this content of JSON.
+    /// The same report, whose JSON output is this object instead of the table in `data`.
     pub fn with_object(self, object: &impl Serialize) -> Report {
         let json = serde_json::to_string_pretty(object).and_then(RawValue::from_string);
         Report { object: Some(json.expect("all keys are texts")), ..self }
@@ -275,8 +274,8 @@ impl Block {
     }
 }
 
-/// A text that contains no markup. Characters that are invalid in HTML or XML are replaced by
-/// visible symbols.
+/// Escapes a text for HTML and XML. Characters that are invalid there are replaced by visible
+/// symbols.
 fn escaped(text: &str) -> String {
     let mut out = String::new();
     for c in text.chars() {

@@ -33,19 +33,11 @@ const MIN_WIDTH: f64 = 240.0;
 /// The space between two charts of a file.
 const CHART_DISTANCE: f64 = 24.0;
 
-impl Chart {
-    /// A file with the title, the legend and the drawing, in light colours on a white background.
-    pub fn to_svg(&self) -> String {
-        to_file(&[self])
-    }
-
-    /// The legend and the drawing as an element of a page that has the style sheet of reports, so
-    /// that it follows the page between light and dark. No other element may have the same `id`.
-    pub fn to_inline_svg(&self, width: f64, id: &str) -> String {
-        let mut canvas = Canvas::new(width.max(MIN_WIDTH), Destination::Page { id });
-        draw(&mut canvas, &self.drawing);
-        canvas.finish()
-    }
+/// A drawing with its legend, as an element of a page.
+pub(crate) fn to_page_element(drawing: &Drawing, width: f64, id: &str) -> String {
+    let mut canvas = Canvas::new(width.max(MIN_WIDTH), Destination::Page { id });
+    draw(&mut canvas, drawing);
+    canvas.finish()
 }
 
 /// A file with these charts, one below the other.

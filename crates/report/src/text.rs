@@ -23,10 +23,10 @@ pub(crate) fn to_text(report: &Report, all: bool, screen: Screen) -> String {
         }
     }
 
-    // A command in the footer must stay in one line.
+    // The footer is not wrapped, because a command in it must stay in one line.
     parts.push(report.footer.iter().map(|line| screen.paint(FAINT, line) + "\n").collect());
     parts.retain(|part| !part.is_empty());
-    // `join` would copy the first part, which can be a table of 100,000 cells.
+    // Append to the first part. `join` would copy it, and it can be a table of 100,000 cells.
     parts.into_iter().reduce(|text, part| text + "\n" + &part).unwrap_or_default()
 }
 

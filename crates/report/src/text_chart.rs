@@ -40,9 +40,10 @@ pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
     screen.paint(STRONG, &text) + &picture
 }
 
-/// The bar for a share of the height of a line. Only zero looks empty, and only one looks full.
+/// The bar for a share of the height of a line. Only a share of zero or less looks empty, and only
+/// one of 1 or more looks full.
 fn bar(share: f64) -> char {
-    let eighths = (share * 8.0).ceil() as usize;
+    let eighths = (share.max(0.0) * 8.0).ceil() as usize;
     let highest = if share < 1.0 { 7 } else { 8 };
     BARS[eighths.min(highest)]
 }
@@ -84,7 +85,8 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
         for lines_below in (0..height).rev() {
             let mut line = String::new();
             for StackedBar { heights, .. } in bars {
-                // How much of this line the bar fills: 1 or more if it reaches the next line.
+                // How much of this line the bar fills: negative if the bar ends below this line,
+                // and 1 or more if it reaches the next line.
                 let share = heights[category] / highest * height as f64 - lines_below as f64;
                 line.extend(std::iter::repeat_n(bar(share), bar_width));
             }

@@ -21,9 +21,10 @@ const BASELINE_OFFSET: f64 = 0.35;
 
 /// Where the picture will be shown.
 pub(super) enum Destination<'a> {
-    /// Colours are variables of the page. `id` keeps its patterns apart from those of other charts.
+    /// Inside an HTML page, whose CSS variables give the colours. `id` keeps the patterns of this
+    /// chart apart from those of other charts.
     Page { id: &'a str },
-    /// Programs for slides know no variables, so colours are written out.
+    /// A file of its own. Programs for slides know no CSS variables, so colours are written out.
     File { title: &'a str, description: &'a str },
 }
 
@@ -88,7 +89,7 @@ impl Text {
 pub(super) struct Canvas<'a> {
     destination: Destination<'a>,
     pub width: f64,
-    /// How much of the height is used so far.
+    /// Where the free space begins, which is also the height that is used so far.
     pub top: f64,
     elements: String,
     /// The fills with a pattern. Each needs a definition.
@@ -128,7 +129,7 @@ impl<'a> Canvas<'a> {
         let baseline = pixels(y + BASELINE_OFFSET * style.size);
         let x = pixels(x);
         let mut tag =
-            format!(r#"<text x="{x}" y="{baseline}" fill="{}""#, self.paint(style.colour));
+            format!(r#"<text x="{x}" y="{baseline}" fill="{}""#, self.colour_value(style.colour));
         tag += match style.anchor {
             Anchor::Start => "",
             Anchor::Middle => r#" text-anchor="middle""#,
@@ -141,7 +142,7 @@ impl<'a> Canvas<'a> {
             tag += r#" font-weight="600""#;
         }
         if style.has_halo {
-            tag += &format!(r#" stroke="{}" stroke-width="3""#, self.paint(PAPER));
+            tag += &format!(r#" stroke="{}" stroke-width="3""#, self.colour_value(PAPER));
         }
         self.elements += &format!("{tag}>{}</text>", escaped(text));
     }
@@ -168,7 +169,7 @@ impl<'a> Canvas<'a> {
         if path.is_empty() {
             return;
         }
-        let colour = self.paint(colour);
+        let colour = self.colour_value(colour);
         let width = pixels(width);
         let kind = match kind {
             LineKind::Solid => "",
@@ -180,12 +181,12 @@ impl<'a> Canvas<'a> {
     }
 
     pub(super) fn area(&mut self, corners: &[Point], fill: Fill) {
-        let fill = self.fill(fill);
+        let fill = self.fill_attributes(fill);
         self.elements += &format!(r#"<path d="{}Z"{fill}/>"#, path_through(corners));
     }
 
     pub(super) fn rect(&mut self, rect: Rect, fill: Fill) {
-        let fill = self.fill(fill);
+        let fill = self.fill_attributes(fill);
         self.elements += &format!(r#"<path d="{}"{fill}/>"#, path_around(rect));
     }
 
@@ -199,13 +200,14 @@ impl<'a> Canvas<'a> {
             }
             Symbol::Star { rays, turn } => polygon(at, rays, turn, &[1.6 * radius, 0.7 * radius]),
         };
-        let colour = self.paint(colour);
-        let paper = self.paint(PAPER);
+        let colour = self.colour_value(colour);
+        let paper = self.colour_value(PAPER);
         self.elements += &format!(r#"<{shape} fill="{colour}" stroke="{paper}"/>"#);
     }
 
     pub(super) fn ring(&mut self, at: Point, radius: f64) {
-        self.elements += &format!(r#"<{} stroke="{}"/>"#, circle(at, radius), self.paint(INK));
+        self.elements +=
+            &format!(r#"<{} stroke="{}"/>"#, circle(at, radius), self.colour_value(INK));
     }
 
     /// Shows a text while the pointer is in this rectangle. It must be drawn after the marks there.
@@ -218,8 +220,8 @@ impl<'a> Canvas<'a> {
     pub(super) fn finish(self) -> String {
         let mut definitions = String::new();
         for (number, fill) in self.patterns.iter().enumerate() {
-            let colour = self.paint(fill.colour);
-            let paper = self.paint(PAPER);
+            let colour = self.colour_value(fill.colour);
+            let paper = self.colour_value(PAPER);
             let id = self.pattern_id(number);
             let lines = fill.pattern.unwrap_or_default();
             definitions += &format!(
@@ -243,7 +245,7 @@ impl<'a> Canvas<'a> {
                  height=\"100%\" fill=\"{}\"/>",
                 escaped(title),
                 escaped(description),
-                self.paint(PAPER),
+                self.colour_value(PAPER),
             );
         }
 
@@ -262,7 +264,8 @@ impl<'a> Canvas<'a> {
         )
     }
 
-    fn paint(&self, colour: Colour) -> String {
+    /// A colour as the value of an attribute.
+    fn colour_value(&self, colour: Colour) -> String {
         match self.destination {
             Destination::Page { .. } => format!("var(--{})", colour.0),
             // A slide or a paper is pure white.
@@ -271,9 +274,9 @@ impl<'a> Canvas<'a> {
         }
     }
 
-    /// The attributes for a fill.
-    fn fill(&mut self, fill: Fill) -> String {
-        let mut paint = self.paint(fill.colour);
+    /// The attributes for a fill. A new pattern is remembered, so that `finish` can define it.
+    fn fill_attributes(&mut self, fill: Fill) -> String {
+        let mut paint = self.colour_value(fill.colour);
         if fill.pattern.is_some() {
             let known = self.patterns.iter().position(|other| *other == fill);
             paint = format!("url(#{})", self.pattern_id(known.unwrap_or(self.patterns.len())));
@@ -315,11 +318,13 @@ fn path_around(Rect { left, top, right, bottom }: Rect) -> String {
     format!("M{left} {top}H{right}V{bottom}H{left}Z")
 }
 
+/// The name and the attributes of an element for a circle, without its angle brackets.
 fn circle([x, y]: Point, radius: f64) -> String {
     format!(r#"circle cx="{}" cy="{}" r="{}""#, pixels(x), pixels(y), pixels(radius))
 }
 
-/// A shape whose corners have these distances from its centre, repeated `count` times.
+/// Like [`circle`], for a polygon or a star. The corners have the distances `radii` from the
+/// centre, repeated `count` times. `turn` rotates the shape by this share of one repetition.
 fn polygon([x, y]: Point, count: u8, turn: f64, radii: &[f64]) -> String {
     let corners = usize::from(count) * radii.len();
     let corner = |number: usize| {

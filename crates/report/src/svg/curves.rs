@@ -15,7 +15,7 @@ use super::frame::{Frame, GAP, name_below, panels};
 use super::labels::{FreeSpace, shorten};
 use super::legend;
 use super::legend::Sample;
-use super::scale::Domain;
+use super::scale::{Domain, format_value};
 use super::style::{Colour, Fill, Group, LineKind, Stroke, distinct};
 use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
 
@@ -253,8 +253,8 @@ impl<'a> StyledCurve<'a> {
         }
         if self.marks.is_empty() {
             for &point in thinned(&self.points, MAX_TOOLTIPS) {
-                let x = frame.x.domain.axis.format(point[0]);
-                let y = frame.y.domain.axis.format(point[1]);
+                let x = format_value(frame.x.domain.axis, point[0]);
+                let y = format_value(frame.y.domain.axis, point[1]);
                 canvas.tooltip(reach(point), &format!("{}\n{x}: {y}", self.group.name));
             }
         }

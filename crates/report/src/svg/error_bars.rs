@@ -7,7 +7,7 @@ use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below, panels};
 use super::labels::{shorten, widest};
 use super::legend;
 use super::legend::Sample;
-use super::scale::{Domain, Scale};
+use super::scale::{Domain, Scale, format_value};
 use super::style::{Fill, Group, Stroke};
 use crate::chart::{ErrorBar, NumberAxis};
 
@@ -32,8 +32,8 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, axis: &NumberAxis, bars: &[ErrorBar]
     legend::draw(canvas, &entries);
 
     panels(canvas, bars.iter().map(|bar| bar.panel.as_str()), |canvas, panel| {
-        let shown = Vec::from_iter(bars.iter().filter(|bar| bar.panel == panel.title));
-        draw_panel(canvas, panel, domain, &shown, &groups);
+        let panel_bars = Vec::from_iter(bars.iter().filter(|bar| bar.panel == panel.title));
+        draw_panel(canvas, panel, domain, &panel_bars, &groups);
     });
     name_below(canvas, &axis.label);
     Some(())
@@ -47,19 +47,24 @@ fn draw_panel(
     groups: &[Group<'_>],
 ) {
     let Panel { left, right, .. } = panel;
-    let values = Vec::from_iter(
-        bars.iter().map(|bar| domain.axis.format(round_with(bar.value, 3, f64::round))),
+    let value_texts = Vec::from_iter(
+        bars.iter().map(|bar| format_value(domain.axis, round_with(bar.value, 3, f64::round))),
     );
+
+    // The names stand to the left of the bars or above them, and the values to their right.
     let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
     let has_names_above = names_width > MAX_SHARE_OF_NAMES * (right - left);
     let indent = if has_names_above { GAP } else { names_width };
     let step = if has_names_above { STEP + ROW_HEIGHT } else { STEP };
-    let scale =
-        Scale { domain, from: left + indent, to: right - widest(&values, Text::MUTED) - 2.0 * GAP };
+    let scale = Scale {
+        domain,
+        from: left + indent,
+        to: right - widest(&value_texts, Text::MUTED) - 2.0 * GAP,
+    };
 
     let top = canvas.advance(bars.len() as f64 * step);
     horizontal_axis(canvas, scale, panel, top);
-    for (number, (bar, value)) in bars.iter().zip(values).enumerate() {
+    for (number, (bar, value)) in bars.iter().zip(value_texts).enumerate() {
         let bottom = top + (number + 1) as f64 * step;
         let y = bottom - STEP / 2.0;
         if has_names_above {
@@ -71,16 +76,15 @@ fn draw_panel(
         draw_bar(canvas, scale, y, bar, groups[Group::position(groups, &bar.group)]);
         canvas.text([scale.to + GAP, y], &value, Text::MUTED);
 
-        let interval = match (bar.low, bar.high) {
-            (Some(low), Some(high)) => {
-                format!("\n95 %: {} to {}", domain.axis.format(low), domain.axis.format(high))
-            }
-            _ => String::new(),
-        };
-        canvas.tooltip(
-            Rect { left, top: bottom - step, right, bottom },
-            &format!("{}\n{value}{interval}", bar.name),
-        );
+        let mut tooltip = format!("{}\n{value}", bar.name);
+        if let Some(low) = bar.low
+            && let Some(high) = bar.high
+        {
+            let low = format_value(domain.axis, low);
+            let high = format_value(domain.axis, high);
+            tooltip += &format!("\n95 %: {low} to {high}");
+        }
+        canvas.tooltip(Rect { left, top: bottom - step, right, bottom }, &tooltip);
     }
 }
 
@@ -95,7 +99,9 @@ fn draw_bar(canvas: &mut Canvas<'_>, scale: Scale<'_>, y: f64, bar: &ErrorBar, g
         let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, THICKNESS) };
         canvas.rect(rect, Fill::faint(colour, 0.4));
     }
-    if let (Some(low), Some(high)) = (bar.low, bar.high) {
+    if let Some(low) = bar.low
+        && let Some(high) = bar.high
+    {
         canvas.line(&[at(low), at(high)], Stroke::solid(colour, 2.2));
     }
     canvas.symbol(at(bar.value), group.symbol, 4.0, colour);

@@ -16,7 +16,7 @@ use hbsim_base::units::sort_by_number;
 
 use super::canvas::{Anchor, Canvas, Point, Rect, Text};
 use super::labels::{shorten, widest, width_of};
-use super::scale::{Domain, Scale, Tick};
+use super::scale::{Domain, Scale, Tick, format_value};
 use super::style::{Fill, GRID, INK, Stroke, distinct};
 use crate::chart::VerticalLine;
 
@@ -221,7 +221,7 @@ fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
             }
         }
 
-        let tooltip = format!("{}\n{}", line.label, axis.format(line.at));
+        let tooltip = format!("{}\n{}", line.label, format_value(axis, line.at));
         canvas.tooltip(Rect { left, top, right, bottom: top + ROW_HEIGHT }, &tooltip);
         line_tops.push([pixel, top + GAP / 2.0]);
     }

@@ -44,16 +44,16 @@ pub(super) fn draw(
     canvas.paragraph(&y.label, Text::MUTED);
 
     let left = widest(&y.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
-    let width = (canvas.width - left) / x.categories.len() as f64;
-    let height = (0.6 * width).clamp(ROW_HEIGHT, MAX_CELL_HEIGHT);
-    let top = canvas.advance(height * y.categories.len() as f64);
+    let cell_width = (canvas.width - left) / x.categories.len() as f64;
+    let cell_height = (0.6 * cell_width).clamp(ROW_HEIGHT, MAX_CELL_HEIGHT);
+    let top = canvas.advance(cell_height * y.categories.len() as f64);
     let centre = |column: usize, row: usize| {
-        [left + (column as f64 + 0.5) * width, top + (row as f64 + 0.5) * height]
+        [left + (column as f64 + 0.5) * cell_width, top + (row as f64 + 0.5) * cell_height]
     };
 
     for cell in cells {
-        let rect = Rect::around(centre(cell.column, cell.row), width - 1.0, height - 1.0);
-        let colour = match domain {
+        let rect = Rect::around(centre(cell.column, cell.row), cell_width - 1.0, cell_height - 1.0);
+        let text_colour = match domain {
             Some(domain) if cell.value != 0.0 => draw_heat(canvas, rect, domain.share(cell.value)),
             _ => {
                 canvas.rect(rect, HATCHED);
@@ -63,7 +63,7 @@ pub(super) fn draw(
         // A text that is too wide for its cell shrinks.
         let size = Text::PLAIN.size * (rect.width() / width_of(&cell.text, Text::PLAIN)).min(1.0);
         if size >= SMALLEST_TEXT {
-            let style = Text { size, colour, ..Text::PLAIN.at(Anchor::Middle) };
+            let style = Text { size, colour: text_colour, ..Text::PLAIN.at(Anchor::Middle) };
             canvas.text(rect.centre(), &cell.text, style);
         }
         canvas.tooltip(rect, &cell.tooltip);
@@ -76,10 +76,10 @@ pub(super) fn draw(
 
     // Where the names of the columns do not fit, only every second or third is shown.
     let needed = widest(&x.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width);
-    let step = ((needed + GAP) / width).ceil();
+    let step = ((needed + GAP) / cell_width).ceil();
     let middle = canvas.advance(ROW_HEIGHT + GAP / 2.0) + GAP / 2.0 + ROW_HEIGHT / 2.0;
     for (column, name) in x.categories.iter().enumerate().step_by(step as usize) {
-        let name = shorten(name, step * width - GAP, Text::MUTED);
+        let name = shorten(name, step * cell_width - GAP, Text::MUTED);
         let [x, _] = centre(column, 0);
         let half = width_of(&name, Text::MUTED) / 2.0;
         if x >= half && x + half <= canvas.width {
@@ -92,13 +92,15 @@ pub(super) fn draw(
 
 /// Fills a rectangle with the colour for a share of the scale. Returns the colour for a text on it.
 fn draw_heat(canvas: &mut Canvas<'_>, rect: Rect, share: f64) -> Colour {
-    // One colour shines through the next. So the page can change both between light and dark.
+    // Two neighbouring colours are mixed by painting the second one partly transparent over the
+    // first. A calculated mixture could not follow the page between its light and dark styles.
     let lower = if share < 0.5 { 0 } else { 1 };
     let mix = 2.0 * share - lower as f64;
     canvas.rect(rect, Fill::solid(HEAT[lower]));
     canvas.rect(rect, Fill::faint(HEAT[lower + 1], mix));
 
-    // The middle colour takes a dark text in both styles, and that is readable only close to it.
+    // Text on the middle colour is dark in both styles. Dark text is only readable close to that
+    // colour, so the low and the high end have text colours of their own.
     match share {
         ..0.39 => Colour("heat-text-0"),
         0.39..0.61 => Colour("heat-text-1"),

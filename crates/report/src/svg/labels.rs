@@ -53,8 +53,8 @@ pub(super) fn wrap(text: &str, width: f64, style: Text) -> Vec<String> {
     lines
 }
 
-/// Where a label can be, in pixels from its point, with the end of it that lies there. The best
-/// place comes first.
+/// The places for a label, the best one first. Each has an offset in pixels from the labelled
+/// point, and the part of the label that lies at this offset.
 const PLACES: [(Point, Anchor); 8] = [
     ([7.0, -11.0], Anchor::Start),
     ([-7.0, 12.0], Anchor::End),
@@ -74,15 +74,15 @@ pub(super) struct FreeSpace {
 }
 
 impl FreeSpace {
-    /// Writes a label beside a point, where it covers nothing and touches none of `lines`. Returns
-    /// false if there is no such place.
+    /// Writes a label beside a point, where it covers nothing: no symbol, no other label, and none
+    /// of the points along the lines. Returns false if there is no such place.
     pub(super) fn place(
         &mut self,
         canvas: &mut Canvas<'_>,
         at: Point,
         text: &str,
         style: Text,
-        lines: &[Point],
+        line_points: &[Point],
     ) -> bool {
         let width = width_of(text, style);
         for ([right, down], anchor) in PLACES {
@@ -98,7 +98,7 @@ impl FreeSpace {
             let corners = [[label.left, label.top], [label.right, label.bottom]];
             if corners.iter().all(|corner| contains(self.area, *corner))
                 && !self.occupied.iter().any(|other| overlap(label, *other))
-                && !lines.iter().any(|point| contains(label, *point))
+                && !line_points.iter().any(|point| contains(label, *point))
             {
                 self.occupied.push(label);
                 canvas.text([x, y], text, style.at(anchor));

@@ -56,22 +56,15 @@ pub(super) struct Domain<'a> {
     pub zero_gap: f64,
 }
 
-impl NumberAxis {
-    /// Whether a value has a place on this axis.
-    pub(super) fn can_show(&self, value: f64) -> bool {
-        value.is_finite() && (value > 0.0 || !self.logarithmic)
-    }
-
-    /// A value with its unit.
-    pub(super) fn format(&self, value: f64) -> String {
-        match (self.unit, value.abs()) {
-            (AxisUnit::Share, _) => format!("{} %", format_number(value * 100.0)),
-            (_, 0.0) => "0".to_owned(),
-            (AxisUnit::Seconds, _) => format_duration(value),
-            (AxisUnit::Number, 1e6..1e9) => format!("{} million", format_number(value / 1e6)),
-            (AxisUnit::Number, 1e9..1e12) => format!("{} billion", format_number(value / 1e9)),
-            (AxisUnit::Number, _) => format_number(value).replace(".00e", "e"),
-        }
+/// A value with the unit of its axis.
+pub(super) fn format_value(axis: &NumberAxis, value: f64) -> String {
+    match (axis.unit, value.abs()) {
+        (AxisUnit::Share, _) => format!("{} %", format_number(value * 100.0)),
+        (_, 0.0) => "0".to_owned(),
+        (AxisUnit::Seconds, _) => format_duration(value),
+        (AxisUnit::Number, 1e6..1e9) => format!("{} million", format_number(value / 1e6)),
+        (AxisUnit::Number, 1e9..1e12) => format!("{} billion", format_number(value / 1e9)),
+        (AxisUnit::Number, _) => format_number(value).replace(".00e", "e"),
     }
 }
 
@@ -261,7 +254,8 @@ impl Scale<'_> {
     /// Ticks that are at least about `distance` pixels apart.
     pub(super) fn ticks(self, distance: f64) -> Vec<Tick> {
         let most = (((self.to - self.from).abs() / distance) as usize).max(2);
-        let tick = |value| Tick { pixel: self.pixel(value), text: self.domain.axis.format(value) };
+        let tick =
+            |value| Tick { pixel: self.pixel(value), text: format_value(self.domain.axis, value) };
         let mut ticks = Vec::from_iter(self.domain.ticks(most).into_iter().map(tick));
         if self.domain.zero_gap > 0.0 {
             ticks.insert(0, tick(0.0));

@@ -4,7 +4,7 @@ use super::canvas::{Canvas, Rect, Text};
 use super::frame::{Frame, Panel, name_below};
 use super::legend;
 use super::legend::Sample;
-use super::scale::Domain;
+use super::scale::{Domain, format_value};
 use super::style::{Fill, MUTED, Stroke};
 use crate::chart::{NumberAxis, StackedBar, VerticalLine};
 
@@ -70,19 +70,19 @@ fn draw_bar(canvas: &mut Canvas<'_>, frame: &Frame<'_>, bar: &StackedBar, catego
             let top = frame.y.pixel(sum + height);
             canvas
                 .rect(Rect { left: left + gap, top, right: right - gap, bottom }, Fill::at(number));
-            tooltip_lines.insert(0, format!("{} {name}", y.format(*height)));
+            tooltip_lines.insert(0, format!("{} {name}", format_value(y, *height)));
             sum += height;
         }
     }
 
     if tooltip_lines.len() > 1 {
-        tooltip_lines.push(format!("{} in total", y.format(sum)));
+        tooltip_lines.push(format!("{} in total", format_value(y, sum)));
     }
     if !tooltip_lines.is_empty() {
         let text = format!(
             "{} to {}\n{}",
-            x.format(bar.from),
-            x.format(bar.until),
+            format_value(x, bar.from),
+            format_value(x, bar.until),
             tooltip_lines.join("\n")
         );
         canvas.tooltip(Rect { left, top: frame.y.to, right, bottom: frame.y.from }, &text);
