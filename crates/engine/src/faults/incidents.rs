@@ -24,8 +24,8 @@ pub struct Incidents {
 impl Incidents {
     /// The incidents of a fault in runs of this duration.
     ///
-    /// There are none if the fault occurs equally often and equally long in every run. A fault that
-    /// only delays messages has none either, because its length does not tell what it does.
+    /// There are none if the fault occurs equally often and equally long in every run. Faults such
+    /// as `slow` and `surge` have none either, because their length does not tell what they do.
     pub fn of(fault: &FaultConfig, cluster: Cluster, duration: Span) -> Vec<Incidents> {
         let loss = match fault {
             FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
