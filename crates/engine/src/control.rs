@@ -84,8 +84,12 @@ impl RunControl {
         RunControl { run: Some(run), ..self }
     }
 
-    /// The first of the runs that have failed.
+    /// The first of the runs that have failed. `None` after [`stop`](Self::stop), because an
+    /// earlier run might still have failed.
     pub fn failed_run(&self) -> Option<RunOfCell> {
+        if self.is_stopped.load(Relaxed) {
+            return None;
+        }
         self.failure().as_ref()?.run
     }
 
@@ -109,7 +113,7 @@ impl RunControl {
     /// Stops the other runs because this one has failed.
     ///
     /// The runs before it in the plan go on, because one of them may fail, too. Its error then
-    /// replaces this one. So the user gets the same error with any number of threads.
+    /// replaces this one. So the same failure is reported with any number of threads.
     pub fn fail(&self, error: Error) {
         let mut failure = self.failure();
         if failure.as_ref().is_none_or(|other| self.precedes(other)) {
@@ -119,7 +123,10 @@ impl RunControl {
 
     /// Why the runs were stopped.
     pub fn reason_to_stop(&self) -> Error {
-        self.failure().as_ref().map_or_else(Error::interrupted, |failure| failure.error.clone())
+        match &*self.failure() {
+            Some(failure) if !self.is_stopped.load(Relaxed) => failure.error.clone(),
+            _ => Error::interrupted(),
+        }
     }
 
     /// Reports the progress, and returns whether the runs must stop.
@@ -194,5 +201,8 @@ mod tests {
         first.fail(Error::invalid("first"));
         third.fail(Error::invalid("third"));
         assert_eq!(all.reason_to_stop(), Error::invalid("first"));
+
+        all.stop();
+        assert_eq!(all.reason_to_stop(), Error::interrupted());
     }
 }

@@ -89,10 +89,11 @@ impl Runner<'_> {
 
         let state = Mutex::new(state);
         on_threads(self.threads, || self.simulate_units(&state, control));
-        if control.failed_run().is_some() {
-            return Err(control.reason_to_stop());
+        match lock(&state).error.take() {
+            Some(error) => Err(error),
+            None if control.failed_run().is_some() => Err(control.reason_to_stop()),
+            None => Ok(()),
         }
-        lock(&state).error.take().map_or(Ok(()), Err)
     }
 
     /// Passes the finished runs to the sinks, without simulating any.
@@ -147,7 +148,8 @@ impl Runner<'_> {
             let Some((position, (unit, scenarios))) = lock(state).units.next() else { return };
             let simulated = self.simulate_unit(unit, position, &scenarios, control);
             if simulated.is_err() && control.failed_run().is_some() {
-                // The control stops the later runs, and lets the earlier ones finish.
+                // A protocol has failed. The control stops the later runs, and lets the earlier
+                // ones finish.
                 return;
             }
 
