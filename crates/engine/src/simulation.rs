@@ -118,12 +118,12 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
 
 /// The nodes and the world in which they live.
 ///
-/// Its methods are in seven blocks. The first block handles the events of healthy nodes, and is
-/// all that you need to follow a heartbeat. Read one of the others when you need its subject:
+/// Its methods are in seven blocks. The first block has the loop itself, and shows how a healthy
+/// node handles a timer or a message. Read one of the others when you need its subject:
 ///
 /// - finding the next event
-/// - timers at a node that is crashed, paused or busy
-/// - messages to such a node
+/// - periodic timers, and timers at a node that is crashed, paused or busy
+/// - messages to a node in one of these states
 /// - the start and the end of a fault
 /// - resuming after a pause, and stalls
 /// - planned leaves and joins

@@ -1,7 +1,7 @@
 //! Random numbers that depend only on the seed, the run, the purpose, the entity and an index.
 //!
 //! The *entity* is what the numbers are drawn for, such as a node or a link. The *index* tells its
-//! draws apart, and is often a time. [`RandomPurpose`] lists both for each purpose.
+//! draws apart, and is often a time. [`RandomPurpose`] says what they are for most purposes.
 //!
 //! The numbers do not depend on the order of events. For example, the crash times of node 7 are the
 //! same for every topology and detector. So two scenarios that differ in one setting differ only by

@@ -1,7 +1,8 @@
 //! Plans an experiment: its cells, and the groups of cells that share their traffic.
 //!
-//! A *cell* is one scenario with its runs, such as one row of a sweep. Cells that differ only in
-//! failure detection send the same messages, so they form a *group* and are simulated together.
+//! A *cell* is one scenario with its runs, such as one row of a sweep. Cells that are sure to
+//! send the same messages form a *group* and are simulated together. They differ only in failure
+//! detection, and nothing in them reacts to an opinion.
 //! A *unit* is one run of one group. Cells, groups and runs are numbered from 0.
 
 use std::collections::{BTreeMap, BTreeSet};
