@@ -19,8 +19,8 @@ use crate::config::FileError;
 use crate::error::printable;
 use crate::units::numbers::{counted, short_duration, sort_by_number};
 
-/// The histograms that are chosen if there are several.
-const KNOWN: [&str; 4] = [
+/// The histograms that are chosen if there are several, the best first.
+const PREFERRED: [&str; 4] = [
     "etcd_disk_wal_fsync_duration_seconds",
     "jvm_gc_pause_seconds",
     "go_sched_pauses_total_gc_seconds",
@@ -47,6 +47,25 @@ struct Bucket {
     count: f64,
 }
 
+/// A line such as `name{label="a",le="0.5"} 12`, or `name 12`.
+struct ScrapeLine<'a> {
+    name: &'a str,
+    /// The label `le` without its quotes; empty if there is none.
+    limit: &'a str,
+    value: Option<f64>,
+}
+
+impl ScrapeLine<'_> {
+    fn parse(line: &str) -> ScrapeLine<'_> {
+        let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
+        let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
+        let limit =
+            labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
+        let value = values.split_whitespace().next().and_then(|value| value.parse().ok());
+        ScrapeLine { name, limit: limit.unwrap_or_default().trim_end_matches('"'), value }
+    }
+}
+
 /// Whether a text is what an endpoint `/metrics` returns.
 pub(super) fn is_scrape(text: &str) -> bool {
     text.lines().any(|line| line.contains("_bucket{") && line.contains("le=\""))
@@ -56,15 +75,9 @@ pub(super) fn is_scrape(text: &str) -> bool {
 pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut histograms = Histograms::default();
     for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#')) {
-        // A line is `name{label="a",le="0.5"} 12`, or `name 12`.
-        let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
-        let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
-        let limit =
-            labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
-        let value = values.split_whitespace().next().and_then(|value| value.parse::<f64>().ok());
-
+        let ScrapeLine { name, limit, value } = ScrapeLine::parse(line);
         if let Some(value @ 0.0..1e18) = value {
-            histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value);
+            histograms.add(name, limit, value);
         } else if name.ends_with("_bucket") {
             let reason = format!("has no count in line {number}");
             return Err(file_error(file, &reason, "save /metrics again"));
@@ -86,20 +99,22 @@ impl Histograms {
         *self.totals.entry((name.to_owned(), limit.to_owned())).or_default() += value;
     }
 
+    /// The value of a series that is no bucket, and so has no label `le`.
     fn total(&self, name: &str) -> Option<f64> {
         self.totals.get(&(name.to_owned(), String::new())).copied()
     }
 
+    /// The seconds since the start of the process.
     fn uptime(&self) -> Option<f64> {
         if let Some(uptime) = self.total("process_uptime_seconds") {
             return Some(uptime);
         }
-        // A Go program collects garbage at least every two minutes.
+        // A Go program collects garbage at least every two minutes, so it last did so about now.
         let about_now = self.total("go_memstats_last_gc_time_seconds")?;
         Some(about_now - self.total("process_start_time_seconds")?)
     }
 
-    /// The longest pauses of a known histogram, or of the only one.
+    /// The longest pauses of a preferred histogram, or of the only one.
     pub(super) fn to_pauses(&self, file: &str) -> Result<PauseLog, FileError> {
         let name =
             self.choose().map_err(|help| file_error(file, "has no histogram of pauses", &help))?;
@@ -132,10 +147,11 @@ impl Histograms {
 
             // One more pause is kept than is replayed, to show that some are left out.
             let count = (bucket.count.ceil() as usize).min(MAX_EVENTS + 1 - log.entries.len());
-            // Each bucket has its own phase, so that their first pauses do not coincide.
-            let phase = position as f64 / buckets.len() as f64;
+            // The pauses of a bucket are evenly spaced. Each bucket is shifted by its own share of
+            // that space, so that the first pauses of the buckets do not coincide.
+            let shift = position as f64 / buckets.len() as f64;
             for number in 0..count {
-                let at = self.seconds * (number as f64 + phase) / count as f64;
+                let at = self.seconds * (number as f64 + shift) / count as f64;
                 let start = Position { at, ..Position::default() };
                 log.entries.push(LoggedPause { start, length, cause: printable(name) });
             }
@@ -144,15 +160,21 @@ impl Histograms {
         Ok(log)
     }
 
-    /// The name of a known histogram, or of the only one. The error says what to do instead.
+    /// The name of a preferred histogram, or of the only one. The error says what to do instead.
     fn choose(&self) -> Result<&str, String> {
         let mut names: Vec<&str> =
             self.totals.keys().filter_map(|(name, _)| name.strip_suffix("_bucket")).collect();
         names.dedup();
         names.retain(|name| name.ends_with("_seconds"));
-        match (KNOWN.into_iter().find(|known| names.contains(known)), &names[..]) {
-            (Some(name), _) | (None, &[name]) => Ok(name),
-            _ => Err(format!("keep only one histogram in seconds, such as {}_bucket", KNOWN[0])),
+
+        if let Some(name) = PREFERRED.into_iter().find(|name| names.contains(name)) {
+            return Ok(name);
+        }
+        match names[..] {
+            [only] => Ok(only),
+            _ => {
+                Err(format!("keep only one histogram in seconds, such as {}_bucket", PREFERRED[0]))
+            }
         }
     }
 

@@ -27,13 +27,9 @@ use crate::units::range::TimeRange;
 
 /// The time between two pauses, if the log has no times at all.
 const ASSUMED_GAP_SECONDS: f64 = 10.0;
-/// Times are rounded to milliseconds.
-const TOLERANCE_SECONDS: f64 = 0.001;
-/// Long pauses with less time between them count as one.
-const MIN_GAP_SECONDS: f64 = 0.002;
-const LONG_PAUSE_SECONDS: f64 = 0.1;
 /// The process has restarted if its uptime falls by half, or by this much.
 const RESTART_JUMP_SECONDS: f64 = 600.0;
+/// The uptime does not show how long a restart has taken, so this is assumed.
 const ASSUMED_RESTART_SECONDS: f64 = 1.0;
 /// A collection of Java 8 that starts this soon after an open one is a part of it.
 const NESTED_WITHIN_SECONDS: f64 = 0.1;
@@ -93,6 +89,7 @@ impl Reader {
         // A container or syslog may have written something before the decorations.
         for (decoration, _) in rest.split('[').skip(1).filter_map(|part| part.split_once(']')) {
             let decoration = decoration.trim();
+            // A decoration with a time is `2024-05-17T10:00:00.126+0000`, `12.345s` or `12345ms`.
             if decoration.contains('T')
                 && let Some((date, _)) = Timestamp::leading(decoration)
             {
@@ -158,28 +155,32 @@ impl Reader {
 
     /// Reads `GC(7) Pause Young (Normal) 24M->4M(256M) 3.456ms`. ZGC writes a generation before
     /// `Pause`.
-    fn read_collection(&mut self, message: &str) -> Option<()> {
-        let rest = after(after(message, "GC(")?, ") ")?;
+    fn read_collection(&mut self, message: &str) {
+        let Some(rest) = after(message, "GC(").and_then(|rest| after(rest, ") ")) else { return };
         let rest = ["Y: ", "y: ", "O: "]
             .iter()
-            .find_map(|prefix| rest.strip_prefix(prefix))
+            .find_map(|generation| rest.strip_prefix(generation))
             .unwrap_or(rest);
-        // The line that announces a pause does not end in a number.
-        let mut words = rest.strip_prefix("Pause ")?.rsplit(' ');
-        let last = words.next().filter(|word| leading_number(word).is_some())?;
-        let pause = self.ended_pause(leading_duration(last), name_of(rest))?;
-        self.collections.push(pause);
-        Some(())
+
+        // An earlier line announces the same pause, but does not end in a number.
+        let last_word = rest.rsplit(' ').next().unwrap_or_default();
+        if rest.starts_with("Pause ") && leading_number(last_word).is_some() {
+            let pause = self.ended_pause(leading_duration(last_word), name_of(rest));
+            self.collections.extend(pause);
+        }
     }
 
     /// Reads `Allocation Stall (worker-1) 120.123ms`. ZGC stops only one thread, but next time that
     /// may be the thread that sends the heartbeats.
-    fn read_stall(&mut self, message: &str) -> Option<()> {
-        let stall = |cause| Some((cause, after(message, cause)?.strip_prefix(" (")?));
-        let (cause, rest) = stall("Allocation Stall").or_else(|| stall("Relocation Stall"))?;
-        let pause = self.ended_pause(rest.rsplit(") ").next().and_then(leading_duration), cause)?;
-        self.stalls.push(pause);
-        Some(())
+    fn read_stall(&mut self, message: &str) {
+        for cause in ["Allocation Stall", "Relocation Stall"] {
+            if let Some(rest) = after(message, cause).and_then(|rest| rest.strip_prefix(" (")) {
+                let length = rest.rsplit(") ").next().and_then(leading_duration);
+                let pause = self.ended_pause(length, cause);
+                self.stalls.extend(pause);
+                return;
+            }
+        }
     }
 
     /// Reads `[Full GC (Ergonomics) [PSYoungGen: …], 1.25 secs]`, which can take several lines.
@@ -187,8 +188,8 @@ impl Reader {
     /// The collection is *open* until its first bracket is closed, so the depth of brackets is
     /// counted across lines. Its length stands right before the closing bracket.
     fn read_java_8_collection(&mut self, message: &str) {
-        // A collection can begin with another one. If that starts much later, the first one is
-        // incomplete.
+        // If a line starts a collection while one is open, the new one is either a part of the open
+        // one, or the open one was cut off. Only the time since its start tells which.
         let is_nested = self.open_collection.as_ref().is_some_and(|(open, _)| {
             self.uptimes.last().is_some() && self.now.at - open.start.at < NESTED_WITHIN_SECONDS
         });
@@ -241,6 +242,7 @@ impl Reader {
             log.notes.push(format!(
                 "It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."
             ));
+            // A collection also appears as a safepoint, and without times the two cannot be merged.
             log.entries =
                 if self.safepoints.is_empty() { self.collections } else { self.safepoints };
             log.entries.extend(self.stalls);
@@ -265,11 +267,10 @@ impl Reader {
         }
 
         // A pause can start before the first line, or end after the last. The log must cover it.
-        let limits =
-            pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
-        let limits = sorted(limits.chain([0.0, last_line_at]));
-        let start = limits[0];
-        let end = limits[limits.len() - 1];
+        let times = pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
+        let times = sorted(times.chain([0.0, last_line_at]));
+        let start = times[0];
+        let end = times[times.len() - 1];
         for pause in &mut pauses {
             pause.start.at -= start;
         }
@@ -277,7 +278,7 @@ impl Reader {
             *period = TimeRange { from: period.from.plus(start), until: period.from.plus(end) };
         }
 
-        log.entries = without_duplicates(pauses);
+        log.entries = with_long_pauses_joined(without_duplicates(pauses));
         log.duration = end - start;
         log
     }
@@ -306,6 +307,9 @@ fn name_of(text: &str) -> &str {
 
 /// Keeps the longer one of pauses that mostly overlap, such as a collection and its safepoint.
 fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
+    /// Times are rounded to milliseconds.
+    const TOLERANCE_SECONDS: f64 = 0.001;
+
     sort_by_number(&mut pauses, |pause| pause.start.at);
     // Returning true drops `next`, so what is worth keeping is first moved into `kept`.
     pauses.dedup_by(|next, kept| {
@@ -321,9 +325,15 @@ fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
         }
         true
     });
+    pauses
+}
 
-    // A thread may not get to send a heartbeat between two long pauses that follow each other at
-    // once.
+/// Joins long pauses that follow each other at once, because a thread may not get to send a
+/// heartbeat between them. The pauses must be in the order of their starts.
+fn with_long_pauses_joined(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
+    const LONG_PAUSE_SECONDS: f64 = 0.1;
+    const MIN_GAP_SECONDS: f64 = 0.002;
+
     pauses.dedup_by(|next, kept| {
         let gap = next.start.at - kept.start.at - kept.length;
         let joins = gap < MIN_GAP_SECONDS && kept.length.min(next.length) > LONG_PAUSE_SECONDS;

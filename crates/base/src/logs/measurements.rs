@@ -14,8 +14,9 @@ use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 /// longest ones are kept.
 const MAX_OUTAGES: usize = 5000;
 pub(super) const MAX_EVENTS: usize = 2000;
-/// How many events say where they are in their log. So many pauses are kept even if they are short.
+/// How many events of each kind say where they are in their log.
 const DESCRIBED_EVENTS: usize = 100;
+/// Pauses up to this length are only replayed if they are among the `DESCRIBED_EVENTS` longest.
 const SHORT_PAUSE_SECONDS: f64 = 0.05;
 /// Two logs are replayed together if each covers this share of their common period.
 const MIN_OVERLAP: f64 = 0.9;
@@ -68,13 +69,21 @@ impl Measurements {
                 notes.push(format!("Only pauses above {length} are replayed."));
             }
         }
+        notes.push(self.blind_spots(base));
+        notes
+    }
+
+    /// Says what the logs cannot show.
+    fn blind_spots(&self, base: &BaseConditions) -> String {
+        /// With pings this far apart, the outages that can hide between them are worth a mention.
+        const COARSE_SECONDS: f64 = 2.0;
 
         // With a probability of 95 %, a log contains an event that is expected three times in it.
         let rarest = short_duration(self.duration() / 3.0);
         let mut missing = vec![format!("events that occur less than once in {rarest}")];
         match self.pings.as_ref().map(PingLog::interval) {
             None => missing.push("the network (add --ping)".to_owned()),
-            Some(interval @ 2.0..) => {
+            Some(interval) if interval >= COARSE_SECONDS => {
                 missing.push(format!("outages below {}", short_duration(2.0 * interval)))
             }
             Some(_) => {}
@@ -83,16 +92,15 @@ impl Measurements {
             if self.pauses.is_some() { "a frozen machine" } else { "pauses (add --gc)" }.to_owned(),
         );
 
-        let mut limits =
+        let mut note =
             format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
         if base.has_faults() {
-            limits += &format!(
+            note += &format!(
                 " So the rare faults of {} are added. --in quiet leaves them out.",
                 base.name
             );
         }
-        notes.push(limits);
-        notes
+        note
     }
 
     /// The text of the conditions file. The logs replace what they can measure, and the rest of
@@ -105,7 +113,8 @@ impl Measurements {
 
         if let Some(log) = &self.pings {
             let (outages, mut single_losses) = log.outages(MAX_OUTAGES);
-            let (slow, latencies) = log.slow_replies(MAX_EVENTS);
+            let slow_threshold = log.slow_threshold(MAX_EVENTS);
+            let slow = log.slow_replies(slow_threshold);
             let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
             let mut lossy = Vec::new();
             for period in log.lossy_periods().into_iter().take(MAX_EVENTS) {
@@ -117,7 +126,8 @@ impl Measurements {
 
             // One more loss is counted, so that no result relies on every single heartbeat.
             let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
-            text += &format!("latency = {}\n", distribution(&latencies));
+            text +=
+                &format!("latency = {}\n", distribution(&log.one_way_latencies(slow_threshold)));
             text += &format!("loss = {loss}\nsingle_losses = {single_losses}\n");
         } else {
             text += &base.network();
@@ -162,7 +172,7 @@ fn describe<T>(log: &Log<T>, summary: &str) -> String {
     format!("{}: {summary} {}", log.name(), log.notes.join(" ")).trim_end().to_owned()
 }
 
-/// Keeps the sources only of the worst events.
+/// Sorts the worst events first, and clears the `source` of all but `DESCRIBED_EVENTS` of them.
 fn with_few_sources(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
     sort_by_number(&mut events, |event| -event.severity());
     for event in events.iter_mut().skip(DESCRIBED_EVENTS) {

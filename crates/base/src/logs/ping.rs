@@ -33,12 +33,59 @@ pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
     Ok(log)
 }
 
+/// What a line of the log says.
+enum LineKind {
+    /// `PING db (192.0.2.1) 56(84) bytes of data.`
+    Heading,
+    /// `3 packets transmitted, 2 received, 33% packet loss, time 2003ms`
+    Statistics,
+    /// `ping: sendmsg: Network is unreachable`, after which the command goes on.
+    NotSent,
+    /// `ping: connect: Network is unreachable`, after which the command exits.
+    FatalError,
+    /// A reply whose time was cut off: `64 bytes from 192.0.2.1: icmp_seq=3 ttl=57 ti`. It has its
+    /// sequence number only if that is certainly complete.
+    DamagedReply(Option<i64>),
+    /// The usual case: a reply, or a loss such as `Request timeout for icmp_seq 2`.
+    Numbered(i64),
+    /// `Reply from 192.0.2.1: bytes=32 time=12ms TTL=57`, or `Request timed out.`
+    WindowsPing,
+    /// Anything else, such as `--- db ping statistics ---`.
+    Other,
+}
+
+/// The first kind that fits a line. `is_numbered` says whether the log has sequence numbers.
+fn classify(line: &str, is_numbered: bool) -> LineKind {
+    let sequence = sequence_number(line);
+    let has_time = round_trip(line).is_some();
+
+    if (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(") {
+        LineKind::Heading
+    } else if line.contains(" packets transmitted") {
+        LineKind::Statistics
+    } else if line.contains("ping: send") {
+        LineKind::NotSent
+    } else if sequence.is_none() && is_fatal_error(line) {
+        LineKind::FatalError
+    } else if !has_time && is_reply(line) {
+        // Only the next field shows that `icmp_seq=3` is not the start of `icmp_seq=31`.
+        LineKind::DamagedReply(if line.contains(" ttl") { sequence } else { None })
+    } else if let Some(sequence) = sequence {
+        LineKind::Numbered(sequence)
+    } else if !is_numbered && (has_time || is_windows_error(line)) {
+        LineKind::WindowsPing
+    } else {
+        LineKind::Other
+    }
+}
+
 #[derive(Default)]
 struct Reader {
     /// Whether the log has sequence numbers. Otherwise it comes from Windows.
     is_numbered: bool,
-    /// The output of the current `ping` command, and the address from which its replies come.
+    /// The output of the current `ping` command.
     command: PingSeries,
+    /// The address from which the replies of the current command come.
     address: Option<IpAddr>,
     finished: Vec<PingSeries>,
     finished_pings: usize,
@@ -48,68 +95,72 @@ struct Reader {
 
 impl Reader {
     fn read_line(&mut self, line: &str, number: usize) -> Result<(), Refusal> {
+        // `DUP!` marks a further reply to the same ping.
         if line.starts_with('#') || line.contains("DUP!") {
             return Ok(());
         }
-        if line.matches("seq=").count().max(line.matches("TTL=").count()) > 1 {
+        let pings_in_line = line.matches("seq=").count().max(line.matches("TTL=").count());
+        if pings_in_line > 1 {
             return Err(Refusal::SharedLine);
         }
-        // On Windows, a command begins and ends with such a line, in any language.
+        // On Windows, a command begins and ends with a line that ends in a colon, in any language:
+        // `Pinging db with 32 bytes of data:`. The next command may have another address.
         if !self.is_numbered && line.trim_end().ends_with(':') {
             self.address = None;
         }
 
-        let sequence = sequence_number(line);
         let round_trip = round_trip(line);
         let entry = Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
-        let is_heading =
-            (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(");
-
-        if is_heading {
-            self.finish_command();
-            // Only Linux counts from 1. It has no colon after the address.
-            let is_linux = !line.contains("): ") && !line.contains("PING6(");
-            self.command.first_sequence = Some(if is_linux { 1 } else { 0 });
-            self.command.host =
-                after(line, "PING ").and_then(first_word).unwrap_or_default().to_owned();
-        } else if line.contains(" packets transmitted") {
-            self.read_statistics(line, number);
-        } else if line.contains("ping: send") {
+        match classify(line, self.is_numbered) {
+            LineKind::Heading => self.begin_command(line),
+            LineKind::Statistics => self.read_statistics(line, number),
             // A ping that could not be sent counts as lost.
-            self.command.entries.push(entry);
-        } else if sequence.is_none() && is_fatal_error(line) {
-            // The command has failed, for example without a route or without a name server.
-            self.finish_command();
-            let host = self.finished.last().map(|last| last.host.clone()).unwrap_or_default();
-            self.command = PingSeries {
-                host,
-                entries: vec![entry],
-                first_sequence: Some(1),
-                ..PingSeries::default()
-            };
-            self.finish_command();
-        } else if round_trip.is_none() && is_reply(line) {
-            // A reply whose time was cut off.
-            self.damaged.push(number);
-            // Without the next field, the sequence number may be incomplete.
-            if let Some(sequence) = sequence
-                && line.contains(" ttl")
-            {
-                self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
+            LineKind::NotSent => self.command.entries.push(entry),
+            LineKind::FatalError => self.add_failed_command(entry),
+            LineKind::DamagedReply(sequence) => {
+                self.damaged.push(number);
+                if let Some(sequence) = sequence {
+                    self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
+                }
             }
-        } else if let Some(sequence) = sequence {
-            // The usual case: a reply, or a message about a lost ping.
-            if self.command.restarts_at(sequence, &entry) {
-                self.finish_command();
+            LineKind::Numbered(sequence) => {
+                if self.command.restarts_at(sequence, &entry) {
+                    self.finish_command();
+                }
+                self.record_address(line, &entry)?;
+                self.command.add(sequence, entry)?;
             }
-            self.record_address(line, &entry)?;
-            self.command.add(sequence, entry)?;
-        } else if !self.is_numbered && (round_trip.is_some() || is_windows_error(line)) {
-            self.record_address(line, &entry)?;
-            self.command.entries.push(entry);
+            LineKind::WindowsPing => {
+                self.record_address(line, &entry)?;
+                self.command.entries.push(entry);
+            }
+            LineKind::Other => {}
         }
 
         Refusal::check_size(self.finished_pings + self.command.entries.len(), number)
+    }
+
+    fn begin_command(&mut self, heading: &str) {
+        self.finish_command();
+        // Only Linux counts from 1. The others write `PING db (192.0.2.1): 56 data bytes`, with a
+        // colon after the address, or `PING6(56=40+8+8 bytes) …`.
+        let is_linux = !heading.contains("): ") && !heading.contains("PING6(");
+        self.command.first_sequence = Some(if is_linux { 1 } else { 0 });
+        self.command.host =
+            after(heading, "PING ").and_then(first_word).unwrap_or_default().to_owned();
+    }
+
+    /// Records a command that has exited at once, for example without a route or a name server. It
+    /// counts as a series of one lost ping, to the host of the command before it.
+    fn add_failed_command(&mut self, lost_ping: Entry) {
+        self.finish_command();
+
+        if let Some(previous) = self.finished.last() {
+            self.command.host = previous.host.clone();
+        }
+        self.command.first_sequence = Some(1);
+        self.command.entries.push(lost_ping);
+        self.finish_command();
     }
 
     /// Remembers the address of the first reply, and refuses a reply from another one. The replies
@@ -126,21 +177,24 @@ impl Reader {
         if address == first_address { Ok(()) } else { Err(Refusal::SecondHost) }
     }
 
-    /// Reads `5 packets transmitted, 3 received, 40% packet loss, time 4005ms`.
-    fn read_statistics(&mut self, line: &str, number: usize) -> Option<()> {
-        let (before, rest) = line.split_once(" packets transmitted, ")?;
-        let sent: usize = before.rsplit(' ').next()?.parse().ok()?;
+    /// Reads `5 packets transmitted, 3 received, 40% packet loss, time 4005ms`, which ends the
+    /// command unless one of the two counts is unreadable.
+    fn read_statistics(&mut self, line: &str, number: usize) {
+        let Some((before, rest)) = line.split_once(" packets transmitted, ") else { return };
+        let last_word = before.rsplit(' ').next().unwrap_or_default();
+        let Ok(sent) = last_word.parse::<usize>() else { return };
         self.command.interval = match after(rest, "time ").and_then(leading_duration) {
             Some(total) if total > 0.0 && sent > 1 => Some(total / (sent - 1) as f64),
             _ => None,
         };
 
-        let (received, _) = leading_number(rest)?;
-        self.command.add_statistics(sent, received as usize, number);
-        self.finish_command();
-        Some(())
+        if let Some((received, _)) = leading_number(rest) {
+            self.command.add_statistics(sent, received as usize, number);
+            self.finish_command();
+        }
     }
 
+    /// Keeps the current command if it has any pings, and starts an empty one.
     fn finish_command(&mut self) {
         let command = std::mem::take(&mut self.command);
         self.address = None;
@@ -155,6 +209,7 @@ fn first_word(text: &str) -> Option<&str> {
     text.split_whitespace().next()
 }
 
+/// The number in `icmp_seq=3`, `seq=3`, `icmp_seq 3` or `icmp_req=3`.
 fn sequence_number(line: &str) -> Option<i64> {
     let rest = ["seq=", "icmp_seq ", "icmp_req="].iter().find_map(|marker| after(line, marker))?;
     Some(i64::from(leading_number(rest)?.0 as u32))
@@ -171,9 +226,13 @@ fn round_trip(line: &str) -> Option<f64> {
 /// Whether a line is a reply of the host. An error of a router looks similar, but has capital
 /// letters after the colon: `92 bytes from 192.0.2.9: Destination Host Unreachable`.
 fn is_reply(line: &str) -> bool {
-    let is_error = |rest: &str| rest.contains(char::is_uppercase);
-    line.contains("bytes=")
-        || after(line, " bytes from ").is_some_and(|rest| !after(rest, ": ").is_some_and(is_error))
+    // Windows writes `Reply from 192.0.2.1: bytes=32 …`.
+    if line.contains("bytes=") {
+        return true;
+    }
+    let Some(rest) = after(line, " bytes from ") else { return false };
+    let message = after(rest, ": ").unwrap_or_default();
+    !message.contains(char::is_uppercase)
 }
 
 /// Whether `ping` gives up with this line: `ping: connect: Network is unreachable`.

@@ -87,6 +87,11 @@ impl TimedPing {
     }
 }
 
+/// Each ping with the one after it.
+fn neighbours(timed: &[TimedPing]) -> impl Iterator<Item = (&TimedPing, &TimedPing)> {
+    timed.iter().zip(timed.iter().skip(1))
+}
+
 /// Why a log is not read. Skipping the line could hide a silence.
 pub(super) enum Refusal {
     SecondHost,
@@ -142,6 +147,7 @@ impl Entry {
         self.round_trip.is_some() || self.is_damaged
     }
 
+    /// When the ping was sent, if it has a reply with a date.
     fn sent_at(&self) -> Option<Timestamp> {
         match self.stamp? {
             Stamp::Date(time) => Some(time.plus(-self.round_trip?)),
@@ -174,8 +180,8 @@ impl Stamp {
 /// A log in which the series follow each other.
 pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     let mut log = PingLog::new(file);
-    let hosts = series.iter().map(|one| &one.host).filter(|host| !host.is_empty());
-    let hosts = hosts.collect::<BTreeSet<_>>().len();
+    let names = series.iter().map(|one| &one.host).filter(|host| !host.is_empty());
+    let hosts = BTreeSet::from_iter(names).len();
 
     let mut last_host = String::new();
     for one in with_loops_joined(series) {
@@ -257,6 +263,7 @@ impl PingSeries {
     /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
     pub(super) fn add(&mut self, sequence: i64, entry: Entry) -> Result<(), Refusal> {
         let first = self.first_sequence.get_or_insert(sequence);
+        // The heading may have suggested that numbers start at 1, although they start at 0.
         if self.entries.is_empty() && sequence < *first {
             *first = sequence;
         }
@@ -281,11 +288,13 @@ impl PingSeries {
     ///
     /// If the log has fewer replies than the statistics, it is an excerpt. The pings after its last
     /// line may then just have been cut off, so they only count as lost if the statistics have
-    /// enough losses that the excerpt does not show.
+    /// enough losses that the excerpt does not show. Suppose that it shows the numbers 51 to 90,
+    /// all with replies. With 90 of 100 received, 10 losses are added. With 98, none is.
     pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
         let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
         if replies == received {
-            return self.add_losses_until(sent, line);
+            self.add_losses_until(sent, line);
+            return;
         }
 
         let Some(first) = self.first_sequence else { return };
@@ -337,38 +346,42 @@ impl PingSeries {
         timed
     }
 
+    /// The median interval, or the mean if the time stamps are too coarse for a median. `None` if
+    /// neither the time stamps nor the statistics show a mean.
+    fn usual_interval(&self, timed: &[TimedPing]) -> Option<f64> {
+        let mean = match timed {
+            [first, .., last] if first.sent < last.sent => first.mean_interval_until(last),
+            _ => self.interval?,
+        };
+        match median(neighbours(timed).map(|(one, next)| one.mean_interval_until(next))) {
+            Some(median) if median > MIN_INTERVAL_SECONDS => Some(median),
+            _ => Some(mean),
+        }
+    }
+
     /// For each ping, the time until the next one. `None` if the log does not show it.
     ///
     /// Suppose that pings are usually 1 s apart, and two replies have two lost pings between them.
     /// If the replies are 3 s apart, each interval is 1 s. If they are 30 s apart, the lost pings
     /// explain only 1.1 s each, and the first reply gets the other 27.8 s.
     fn measured_intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
-        // The usual interval is the median, or the mean if the time stamps are too coarse for that.
-        let neighbours = timed.iter().zip(timed.iter().skip(1));
-        let mean = match timed {
-            [first, .., last] if first.sent < last.sent => first.mean_interval_until(last),
-            _ => self.interval?,
-        };
-        let usual =
-            match median(neighbours.clone().map(|(one, next)| one.mean_interval_until(next))) {
-                Some(median) if median > MIN_INTERVAL_SECONDS => median,
-                _ => mean,
-            };
-
+        let usual = self.usual_interval(timed)?;
         let wait = self.seconds_per_loss().unwrap_or_default();
         let assumed = |entry: &Entry| if entry.has_reply() { usual } else { usual.max(wait) };
         let mut intervals: Vec<f64> = self.entries.iter().map(assumed).collect();
 
         // Between two time stamps, the time that has really passed replaces the assumption.
-        for (reply, next) in neighbours {
-            if reply.sent > next.sent + CLOCK_STEP_SECONDS {
+        for (reply, next) in neighbours(timed) {
+            let was_clock_set_back = reply.sent > next.sent + CLOCK_STEP_SECONDS;
+            if was_clock_set_back {
                 continue;
             }
             let elapsed = (next.sent - reply.sent).max(0.0);
             let lost = reply.index + 1..next.index;
             let lost_count = lost.len() as f64;
 
-            // The time that lost pings do not explain is a gap after the reply.
+            // The reply gets the time that the lost pings do not explain, and at least the usual
+            // interval. If the time is too short for that, all pings get an equal share.
             let explained = lost_count * (INTERVALS_PER_LOSS * usual + wait);
             let equal_share = elapsed / (lost_count + 1.0);
             let after_reply = (elapsed - explained).max(usual.min(equal_share));

@@ -51,8 +51,8 @@ impl Series {
         self.metric.iter().filter(|(label, _)| !DETAIL_LABELS.contains(&label.as_str())).collect()
     }
 
-    /// The times and values, without `NaN`.
-    fn counts(&self) -> impl Iterator<Item = (f64, f64)> {
+    /// The times and values, without those that are `NaN`, negative or absurdly large.
+    fn samples(&self) -> impl Iterator<Item = (f64, f64)> {
         self.values.iter().filter_map(|(time, value)| {
             let value = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
             let is_plausible = (0.0..1e18).contains(&value) && (0.0..1e10).contains(time);
@@ -60,9 +60,9 @@ impl Series {
         })
     }
 
-    /// The times and values, without values that are too large to be seconds.
-    fn samples(&self) -> impl Iterator<Item = (f64, f64)> {
-        self.counts().filter(|(_, value)| *value < 1e9)
+    /// The samples whose values are small enough to be seconds.
+    fn durations(&self) -> impl Iterator<Item = (f64, f64)> {
+        self.samples().filter(|(_, value)| *value < 1e9)
     }
 
     /// The time between two samples.
@@ -92,7 +92,10 @@ fn read_series(file: &str, text: &str) -> Result<Vec<Series>, FileError> {
     Vec::deserialize(result).map_err(|reason| error(&reason.to_string()))
 }
 
-/// The series of the first of these metrics that the result contains, by machine.
+/// The series of the first of these metrics that the result contains, grouped by machine. No group
+/// is empty, and there is at least one.
+///
+/// `log` gets notes on what was assumed, and its period if there is only one machine.
 fn select<'a, T>(
     all: &'a [Series],
     names: &[&str],
@@ -122,8 +125,9 @@ fn select<'a, T>(
     Ok(machines)
 }
 
+/// The time from the first to the last sample of these series.
 fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
-    let times = sorted(machine.iter().flat_map(|series| series.counts()).map(|(time, _)| time));
+    let times = sorted(machine.iter().flat_map(|series| series.samples()).map(|(time, _)| time));
     let from = Timestamp { unix: *times.first()?, offset: 0.0 };
     let until = Timestamp { unix: *times.last()?, offset: 0.0 };
     Some(TimeRange { from, until })
@@ -142,7 +146,8 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let mut has_guessed = false;
     let mut missing = 0.0;
     for series in machines.concat() {
-        // `probe_success` says when probes failed. Without it, their timeout must be guessed.
+        // `probe_success` is 0 when a probe has failed. Without it, the timeout of the probes must
+        // be guessed, which needs their whole duration and not that of one phase.
         let mut failures = Vec::new();
         let mut timeout = None;
         if let Some(success) = successes.get(&series.machine()) {
@@ -155,7 +160,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
 
         let interval = series.step();
         let mut begins = Begins::Host;
-        for (time, value) in series.samples() {
+        for (time, value) in series.durations() {
             let has_failed = failures.binary_search_by(|failure| failure.total_cmp(&time)).is_ok();
             let is_lost =
                 has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
@@ -174,10 +179,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             log.duration += interval;
         }
 
-        if let Some(period) = period_of(&[series]) {
-            let expected = libm::round((period.until.unix - period.from.unix) / interval) + 1.0;
-            missing += expected - series.samples().count() as f64;
-        }
+        missing += missing_samples(series);
     }
 
     if has_guessed {
@@ -193,12 +195,19 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     Ok(log)
 }
 
+/// How many steps between the first and the last sample have no valid duration.
+fn missing_samples(series: &Series) -> f64 {
+    let Some(period) = period_of(&[series]) else { return 0.0 };
+    let expected = libm::round((period.until.unix - period.from.unix) / series.step()) + 1.0;
+    expected - series.durations().count() as f64
+}
+
 /// Guesses the duration from which a probe counts as failed. A failed probe takes as long as its
 /// timeout, which is usually a multiple of half a second. So a longest probe of 5.003 s gives 4.98
 /// s, and one of 3.2 s gives `None`.
 fn probe_timeout(series: &Series) -> Option<f64> {
     const TOLERANCE_SECONDS: f64 = 0.02;
-    let longest = series.samples().map(|(_, value)| value).fold(0.0, f64::max);
+    let longest = series.durations().map(|(_, value)| value).fold(0.0, f64::max);
     let timeout = libm::round(2.0 * longest) / 2.0;
     (timeout >= 1.0 && (longest - timeout).abs() < TOLERANCE_SECONDS)
         .then_some(timeout - TOLERANCE_SECONDS)
@@ -214,7 +223,7 @@ fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
                 etcd_disk_wal_fsync_duration_seconds_bucket";
             return Err(file_error(file, "has buckets without a name", help));
         }
-        let values: Vec<f64> = series.counts().map(|(_, value)| value).collect();
+        let values: Vec<f64> = series.samples().map(|(_, value)| value).collect();
         // A counter starts at zero after a restart.
         let increases = values
             .windows(2)
@@ -233,7 +242,8 @@ fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     const SUM: &str = "jvm_gc_pause_seconds_sum";
     let all = read_series(file, text)?;
-    if all.iter().any(|series| !series.label("le").is_empty()) {
+    let has_buckets = all.iter().any(|series| !series.label("le").is_empty());
+    if has_buckets {
         return histograms(file, &all)?.to_pauses(file);
     }
 
@@ -251,11 +261,14 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
                 action => action.trim_start_matches("end of "),
             };
             let mut previous = 0.0;
-            for (time, value) in series.samples() {
+            for (time, value) in series.durations() {
                 // A sum starts at zero after a restart, and a series appears with its first pause.
                 let length = if is_sum && value >= previous { value - previous } else { value };
+                // The first value of a sum consists of pauses from before the log.
                 let is_before_log = is_sum && time == first.unix;
                 if value != previous && length > 0.0 && !is_before_log {
+                    // A sample covers the step before it, so the log starts one step earlier than
+                    // its first sample. The pause is taken to end at the time of its sample.
                     let at = log.duration + step + time - first.unix;
                     let end =
                         Position { at, time: Timestamp::from_unix(time), ..Position::default() };

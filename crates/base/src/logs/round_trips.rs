@@ -30,22 +30,6 @@ use crate::units::numbers::{counted, short_duration, sort_by_number};
 /// A reply is slow if it takes this much longer than the median.
 const SLOW_SECONDS: f64 = 0.05;
 
-/// Losses are a lossy period if chance would bring them so close together in fewer than this share
-/// of all logs.
-const MAX_CHANCE: f64 = 0.001;
-/// Such a period needs at least this many single losses.
-const MIN_SINGLE_LOSSES: usize = 3;
-/// This many separate losses are a lossy period, too, if they are dense: much closer to each other
-/// than on average, and at most a minute apart.
-const MIN_DENSE_LOSSES: usize = 6;
-const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
-const MAX_SECONDS_BETWEEN_LOSSES: f64 = 60.0;
-
-/// Fewer single losses do not show how often chance brings several in a row.
-const MIN_LOSSES_FOR_RATE: usize = 20;
-/// With pings this far apart, a single loss can hide an outage that matters.
-const COARSE_SECONDS: f64 = 5.0;
-
 /// The packet loss in one direction. A ping travels both ways, so a share of `(1 - loss)²` gets a
 /// reply. For example, 19 lost pings in 100 mean a loss of 10 %.
 pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
@@ -115,31 +99,23 @@ impl PingLog {
     /// Suppose that a script usually waits 2 s between its commands, but once 30 s pass. The
     /// machine may have been frozen, so 28 s are added to the interval of the ping before. A break
     /// of more than ten minutes is skipped instead, because somebody has probably stopped `ping`.
+    ///
+    /// If the ping before the break was lost, nothing shows that the host was reachable during the
+    /// break. So all of it is added to that loss, however long it is.
     pub fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
         const LONGEST_FREEZE_SECONDS: f64 = 600.0;
-        // Only the wall clock of a single machine can show such breaks.
+        /// Time stamps in whole seconds can feign a shorter break.
+        const SHORTEST_BREAK_SECONDS: f64 = 1.0;
+        /// Among fewer breaks, the median does not tell a usual one from an unusual one.
+        const MIN_BREAKS_FOR_USUAL_WAIT: usize = 3;
+
+        // Only the wall clock of a single machine can show breaks.
         if self.period.is_none() {
             return;
         }
-
-        // At each boundary, find out how much more time has passed than the pings account for.
-        let mut gaps = BTreeMap::new();
-        let mut last_dated = Position::default();
-        for (index, next) in self.entries.iter().skip(1).enumerate() {
-            let ping = &self.entries[index];
-            if ping.sent.time.is_some() {
-                last_dated = ping.sent;
-            }
-            if is_boundary(ping, next)
-                && let Some(from) = last_dated.time
-                && let Some(until) = next.sent.time
-            {
-                gaps.insert(index, until.unix - from.unix - (next.sent.at - last_dated.at));
-            }
-        }
-        // A loop may wait between its commands.
-        let usual_wait = match median(gaps.values().copied()) {
-            Some(median) if gaps.len() > 2 => median.max(0.0),
+        let breaks = self.breaks(is_boundary);
+        let usual_wait = match median(breaks.values().copied()) {
+            Some(median) if breaks.len() >= MIN_BREAKS_FOR_USUAL_WAIT => median.max(0.0),
             _ => 0.0,
         };
 
@@ -147,15 +123,14 @@ impl PingLog {
         let mut skipped = 0.0;
         for (index, ping) in self.entries.iter_mut().enumerate() {
             ping.sent.at += added;
-            let Some(&gap) = gaps.get(&index) else { continue };
-            // After a lost ping, the whole gap counts, however long it is.
+            let Some(&length) = breaks.get(&index) else { continue };
             let has_reply = ping.round_trip.is_some();
-            let gap = if has_reply { gap - usual_wait } else { gap };
-            if has_reply && gap > LONGEST_FREEZE_SECONDS {
-                skipped += gap;
-            } else if gap >= 1.0 {
-                ping.interval += gap;
-                added += gap;
+            let extra_time = if has_reply { length - usual_wait } else { length };
+            if has_reply && extra_time > LONGEST_FREEZE_SECONDS {
+                skipped += extra_time;
+            } else if extra_time >= SHORTEST_BREAK_SECONDS {
+                ping.interval += extra_time;
+                added += extra_time;
             }
         }
 
@@ -166,6 +141,28 @@ impl PingLog {
                 short_duration(skipped)
             ));
         }
+    }
+
+    /// The *break* at each boundary: how much more time has passed by the wall clock than the
+    /// intervals of the pings account for. The key is the index of the ping before the boundary.
+    fn breaks(&self, is_boundary: fn(&Ping, &Ping) -> bool) -> BTreeMap<usize, f64> {
+        let mut breaks = BTreeMap::new();
+        let mut last_dated = Position::default();
+        for (index, ping) in self.entries.iter().enumerate() {
+            if ping.sent.time.is_some() {
+                last_dated = ping.sent;
+            }
+            if let Some(next) = self.entries.get(index + 1)
+                && is_boundary(ping, next)
+                && let Some(from) = last_dated.time
+                && let Some(until) = next.sent.time
+            {
+                let by_wall_clock = until.unix - from.unix;
+                let by_intervals = next.sent.at - last_dated.at;
+                breaks.insert(index, by_wall_clock - by_intervals);
+            }
+        }
+        breaks
     }
 
     /// The times of all replies.
@@ -200,95 +197,105 @@ impl PingLog {
     /// so replaying those groups would count them twice. For example, 200 single losses at a rate
     /// of 1 % come with about 2 pairs. If the log has 3 pairs, none is an outage. If it has 20, 18
     /// are.
-    fn unexplained_losses(&self) -> Vec<&[Ping]> {
-        let mut groups = Vec::from_iter(self.loss_groups());
+    fn outage_groups(&self) -> Vec<&[Ping]> {
+        /// Fewer single losses do not show how often chance brings several in a row.
+        const MIN_LOSSES_FOR_RATE: usize = 20;
+
+        // Among groups of equal length, those in lossy periods come first, because chance is most
+        // likely to have caused them.
         let periods = self.lossy_periods();
-
-        // The probability of a loss at the time of each single loss.
-        let scattered =
-            groups.iter().filter(|lost| loss_in_period(&periods, lost).is_none()).count();
-        let usual_loss = scattered as f64 / self.round_trips().count() as f64;
-        let mut probabilities = Vec::new();
-        for lost in groups.iter().filter(|lost| lost.len() == 1) {
-            probabilities.push(loss_in_period(&periods, lost).unwrap_or(usual_loss));
-        }
-
-        // Among groups of equal length, those in lossy periods are put down to chance first.
-        groups.retain(|lost| lost.len() > 1);
+        let mut groups = Vec::from_iter(self.loss_groups().filter(|lost| lost.len() > 1));
         groups.sort_by_cached_key(|lost| {
-            (Reverse(lost.len()), loss_in_period(&periods, lost).is_none())
+            let is_outside_periods = loss_in_period(&periods, lost).is_none();
+            (Reverse(lost.len()), is_outside_periods)
         });
+
+        let probabilities = self.probabilities_at_single_losses(&periods);
         if probabilities.len() < MIN_LOSSES_FOR_RATE {
             return groups;
         }
 
-        // If significantly more groups have a length than chance explains, the rest are outages.
+        // If significantly more groups have a length than expected, the first ones are put down to
+        // chance, and the rest are outages.
         let mut outages = Vec::new();
         for equally_long in groups.chunk_by(|one, other| one.len() == other.len()) {
-            let further_losses = (equally_long[0].len() - 1) as f64;
-            let by_chance: f64 =
-                probabilities.iter().map(|loss| libm::pow(*loss, further_losses)).sum();
-            if by_chance < poisson_limits(equally_long.len() as f64, TAIL).low {
-                outages.extend(&equally_long[by_chance as usize..]);
+            let expected = expected_by_chance(equally_long[0].len(), &probabilities);
+            if expected < poisson_limits(equally_long.len() as f64, TAIL).low {
+                outages.extend(&equally_long[expected as usize..]);
             }
         }
         outages
     }
 
+    /// For each single loss, the probability that a ping is lost at that time.
+    fn probabilities_at_single_losses(&self, periods: &[LossyPeriod]) -> Vec<f64> {
+        // After each reply, a loss group either begins or does not. So groups per reply estimate
+        // the probability of a loss, and a long outage counts no more than a single loss.
+        let outside_periods =
+            self.loss_groups().filter(|lost| loss_in_period(periods, lost).is_none());
+        let usual_loss = outside_periods.count() as f64 / self.round_trips().count() as f64;
+
+        let singles = self.loss_groups().filter(|lost| lost.len() == 1);
+        singles.map(|lost| loss_in_period(periods, lost).unwrap_or(usual_loss)).collect()
+    }
+
     /// The `limit` longest outages, and the number of all other lost pings.
     pub(super) fn outages(&self, limit: usize) -> (Vec<LogEvent>, usize) {
-        let mut outages = self.unexplained_losses();
+        let mut outages = self.outage_groups();
         outages.truncate(limit);
         let interval = self.interval();
 
-        let mut events = Vec::new();
-        let mut other_losses = self.loss_groups().flatten().count();
-        for lost in &outages {
-            // An outage lasts from its first lost ping until the next ping with a reply.
-            let length = lost.iter().map(|ping| ping.interval).sum();
-            let cause = counted(lost.len() as f64, "lost ping");
-            let mut event = self.event(ReplayKind::Outage, lost[0].sent, length, &cause);
-
-            // The outage may have begun right after the last reply, one interval earlier. That is
-            // assumed, unless several outages of about the same length show how long they are.
-            // `similar` includes this outage itself.
-            let similar = outages.iter().filter(|other| other.len().abs_diff(lost.len()) <= 1);
-            let is_only_one_of_its_length = similar.take(2).count() == 1;
-            if is_only_one_of_its_length {
-                event.start = event.start.plus(-interval);
-                event.length += interval;
-            }
-            events.push(event);
-            other_losses -= lost.len();
-        }
+        let events = outages.iter().map(|lost| self.outage(lost, &outages, interval)).collect();
+        let other_losses = self.loss_groups().flatten().count() - outages.concat().len();
         (events, other_losses)
+    }
+
+    /// The event for `lost`, which is one of `outages`.
+    ///
+    /// An outage lasts from its first lost ping until the next ping with a reply. But it may have
+    /// begun right after the last reply, one `interval` earlier. That is assumed, unless several
+    /// `outages` of about the same length show how long they are.
+    fn outage(&self, lost: &[Ping], outages: &[&[Ping]], interval: f64) -> LogEvent {
+        let length = lost.iter().map(|ping| ping.interval).sum();
+        let cause = counted(lost.len() as f64, "lost ping");
+        let mut event = self.event(ReplayKind::Outage, lost[0].sent, length, &cause);
+
+        // `similar` includes this outage itself.
+        let similar = outages.iter().filter(|other| other.len().abs_diff(lost.len()) <= 1);
+        let is_only_one_of_its_length = similar.take(2).count() == 1;
+        if is_only_one_of_its_length {
+            event.start = event.start.plus(-interval);
+            event.length += interval;
+        }
+        event
     }
 
     /// All lossy periods. The average loss would hide that their losses often coincide.
     ///
     /// Loss groups form a *cluster* while they follow each other in less than half their mean
-    /// distance. There are two rules:
+    /// distance. A cluster can have *dense parts*, in which many groups are much closer still.
     ///
     /// 1. A cluster that is too unlikely to be chance is a period as a whole, unless at least half
-    ///    of it lies in dense parts (see `MIN_DENSE_LOSSES`).
+    ///    of its groups are in dense parts.
     /// 2. Otherwise, each of its dense parts is a period.
+    ///
+    /// For example, 100 groups in a day have a mean distance of 14 minutes. In such a log:
+    ///
+    /// | cluster                                           | lossy period               |
+    /// |---------------------------------------------------|----------------------------|
+    /// | 4 single losses in 10 minutes                     | none: chance explains them |
+    /// | 4 single losses in 20 seconds                     | all 4, by rule 1           |
+    /// | 10 losses in a minute, and one 5 minutes later    | the first 10, by rule 2    |
     pub(super) fn lossy_periods(&self) -> Vec<LossyPeriod> {
-        let losses = Vec::from_iter(self.loss_groups());
+        let groups = Vec::from_iter(self.loss_groups());
         let interval = self.interval();
-        let mean_distance = self.duration / losses.len() as f64;
-        let dense_distance =
-            (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_SECONDS_BETWEEN_LOSSES);
+        let mean_distance = self.duration / groups.len() as f64;
 
         let mut periods = Vec::new();
-        for cluster in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
-            let mut dense_parts =
-                Vec::from_iter(cluster.chunk_by(|a, b| distance(a, b) < dense_distance));
-            dense_parts.retain(|part| part.len() >= MIN_DENSE_LOSSES);
+        for cluster in groups.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
+            let dense_parts = dense_parts(cluster, mean_distance);
             let is_mostly_dense = 2 * dense_parts.concat().len() >= cluster.len();
-
-            let chance = chance_of_cluster(cluster, losses.len(), mean_distance);
-            let is_significant = single_losses(cluster) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE;
-            if is_significant && !is_mostly_dense {
+            if is_too_unlikely(cluster, groups.len(), mean_distance) && !is_mostly_dense {
                 periods.push(cluster);
             } else {
                 periods.extend(dense_parts);
@@ -311,13 +318,17 @@ impl PingLog {
         LossyPeriod { event, single_losses: single_losses(losses) }
     }
 
-    /// At most `limit` slow replies, and the latencies of all other replies in ascending order.
-    pub(super) fn slow_replies(&self, limit: usize) -> (Vec<LogEvent>, Vec<f64>) {
+    /// The round trip above which a reply is slow. It is raised until at most `limit` replies are.
+    pub(super) fn slow_threshold(&self, limit: usize) -> f64 {
+        let times = sorted(self.round_trips());
+        let longest_of_rest = times[(times.len() - 1).saturating_sub(limit)];
+        longest_of_rest.max(self.usual_round_trip() + SLOW_SECONDS)
+    }
+
+    /// The replies that take longer than `threshold`.
+    pub(super) fn slow_replies(&self, threshold: f64) -> Vec<LogEvent> {
         let usual = self.usual_round_trip();
         let interval = self.interval();
-        let mut times = sorted(self.round_trips());
-        // The threshold rises until at most `limit` replies are above it.
-        let threshold = times[(times.len() - 1).saturating_sub(limit)].max(usual + SLOW_SECONDS);
 
         let mut slow = Vec::new();
         for ping in &self.entries {
@@ -329,14 +340,20 @@ impl PingLog {
                 slow.push(LogEvent { latency: Some(time - usual), ..event });
             }
         }
+        slow
+    }
 
-        // A usual round trip is split equally between the two directions. In an unusual one, all of
-        // the extra time may have been spent in one direction.
-        times.retain(|time| *time <= threshold);
+    /// The latency in one direction for each reply up to `threshold`, in ascending order.
+    ///
+    /// A usual round trip is split equally between the two directions. In an unusual one, all of
+    /// the extra time may have been spent in one direction. So if the median is 10 ms, a round trip
+    /// of 12 ms gives 6 ms, but one of 40 ms gives 35 ms.
+    pub(super) fn one_way_latencies(&self, threshold: f64) -> Vec<f64> {
+        let usual = self.usual_round_trip();
         let longest_usual = usual + usual.min(SLOW_SECONDS);
         let one_way =
             |time: f64| if time <= longest_usual { time / 2.0 } else { time - usual / 2.0 };
-        (slow, times.into_iter().map(one_way).collect())
+        sorted(self.round_trips().filter(|time| *time <= threshold).map(one_way))
     }
 
     /// The times in which no ping was sent, as pauses: the machine may have been frozen. The
@@ -373,10 +390,9 @@ impl PingLog {
     /// What the log contains, in a few sentences.
     pub(super) fn summary(&self) -> String {
         let lost = self.loss_groups().flatten().count();
-        let outages = self.unexplained_losses();
-        // The length of the longest outage depends on whether the second one is similar.
-        let (longest_two, _) = self.outages(2);
-        let losses = match longest_two.first() {
+        let outages = self.outage_groups();
+        let longest = outages.first().map(|group| self.outage(group, &outages, self.interval()));
+        let losses = match longest {
             None if lost == 0 => "None was lost.".to_owned(),
             None if self.loss_groups().count() < lost => {
                 format!("{lost} lost. Chance explains those in a row.")
@@ -407,6 +423,9 @@ impl PingLog {
 
     /// What was assumed, and what the log may hide. Each sentence starts with a space.
     fn warnings(&self) -> String {
+        /// With pings this far apart, a single loss can hide an outage that matters.
+        const COARSE_SECONDS: f64 = 5.0;
+
         let interval = self.interval();
         let mut text = String::new();
         if let Some(gap) = self.gaps().first() {
@@ -432,18 +451,39 @@ fn distance(earlier: &[Ping], later: &[Ping]) -> f64 {
     later[0].sent.at - earlier[0].sent.at
 }
 
-/// An upper bound of the probability that independent losses form such a cluster anywhere in a log
-/// with `all_losses` groups.
+/// How many loss groups of this length chance brings, given the probability of a loss at each
+/// single loss. With a probability `p`, each further ping makes a group `p` times as frequent.
+fn expected_by_chance(length: usize, probabilities: &[f64]) -> f64 {
+    let further_losses = (length - 1) as f64;
+    probabilities.iter().map(|loss| libm::pow(*loss, further_losses)).sum()
+}
+
+/// The parts of a cluster in which many groups are much closer to each other than on average.
+fn dense_parts<'a>(cluster: &'a [&'a [Ping]], mean_distance: f64) -> Vec<&'a [&'a [Ping]]> {
+    const MIN_GROUPS: usize = 6;
+    const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
+    const MAX_SECONDS_APART: f64 = 60.0;
+
+    let max_distance = (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_SECONDS_APART);
+    let parts = cluster.chunk_by(|a, b| distance(a, b) < max_distance);
+    parts.filter(|part| part.len() >= MIN_GROUPS).collect()
+}
+
+/// Whether a cluster has several single losses, and independent losses would hardly ever form it
+/// anywhere in a log with `all_groups` loss groups.
 ///
-/// If `λ` losses are expected in the time of the cluster, `k` further ones follow its first with a
-/// probability of at most `λ^k / k!` (Poisson). Any loss of the log could have been the first.
-fn chance_of_cluster(cluster: &[&[Ping]], all_losses: usize, mean_distance: f64) -> f64 {
+/// If `λ` groups are expected in the time of the cluster, `k` further ones follow its first with a
+/// probability of at most `λ^k / k!` (Poisson). Any group of the log could have been the first.
+fn is_too_unlikely(cluster: &[&[Ping]], all_groups: usize, mean_distance: f64) -> bool {
+    const MIN_SINGLE_LOSSES: usize = 3;
+    const MAX_CHANCE: f64 = 0.001;
+
     let expected = distance(cluster[0], cluster[cluster.len() - 1]) / mean_distance;
-    let mut chance = all_losses as f64;
+    let mut chance = all_groups as f64;
     for k in 1..cluster.len() {
         chance = chance * expected / k as f64;
     }
-    chance
+    single_losses(cluster) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE
 }
 
 fn single_losses(groups: &[&[Ping]]) -> usize {
