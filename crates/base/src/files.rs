@@ -30,8 +30,9 @@ const MANIFEST: &str = "manifest.toml";
 const MANIFEST_COMMENT: &str =
     "# Facts about this execution. Only this file differs between executions.\n";
 
-/// The suffix of temporary files and folders, and that of results while they are being replaced.
+/// The suffix of temporary files and folders.
 const PARTIAL: &str = "partial";
+/// The suffix of results while they are being replaced.
 const EARLIER: &str = "earlier";
 
 /// The error for a file, as a sentence: `cannot write out/summary.csv: No space left on device`.
@@ -39,7 +40,8 @@ pub fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("cannot {action} {}: {error}", shown(path)))
 }
 
-/// The error for a target that must not be written, with what to use instead.
+/// The error for a target that must not be written, with what to use instead. `what` stands between
+/// `cannot write ` and the path: it is empty for a file, and `results to ` for a folder.
 fn refusal(what: &str, path: &Path, reason: impl Display, help: &str) -> io::Error {
     io::Error::other(format!("cannot write {what}{}: {reason}\n  = {help}", shown(path)))
 }
@@ -155,26 +157,26 @@ impl OutputFile {
 
     /// For content that is too large for memory. It must be flushed before [`OutputFile::finish`].
     pub fn content(&self) -> io::Result<ResultFile> {
-        let Partial { shown, handle, .. } = &self.partial;
+        let Partial { user_path, handle, .. } = &self.partial;
         let file = handle.as_ref().expect("only folders have no handle").try_clone();
-        let file = file.map_err(|error| file_error("write", shown, &error))?;
-        Ok(ResultFile { file: BufWriter::new(file), shown: shown.clone() })
+        let file = file.map_err(|error| file_error("write", user_path, &error))?;
+        Ok(ResultFile { file: BufWriter::new(file), user_path: user_path.clone() })
     }
 
     /// Puts the file in its place.
     pub fn finish(self) -> io::Result<()> {
-        let Partial { path, target, shown, handle } = &self.partial;
+        let Partial { path, target, user_path, handle } = &self.partial;
         if target.exists() && self.replaces.objection(target)?.is_some() {
             return Err(refusal(
                 "",
-                shown,
+                user_path,
                 "another program has written it meanwhile",
                 "use another name",
             ));
         }
         let written = handle.as_ref().map_or(Ok(()), File::sync_all);
         let moved = written.and_then(|()| fs::rename(path, target));
-        moved.map_err(|error| file_error("write", shown, &error))
+        moved.map_err(|error| file_error("write", user_path, &error))
     }
 }
 
@@ -234,10 +236,10 @@ impl ResultsFolder {
     /// Creates a file in the folder, or in a subfolder.
     pub fn file(&self, name: &str) -> io::Result<ResultFile> {
         let path = self.partial.path.join(name);
-        let shown = self.partial.shown.join(name);
+        let user_path = self.partial.user_path.join(name);
         let made = fs::create_dir_all(parent_folder(&path)).and_then(|()| File::create(&path));
-        let file = made.map_err(|error| file_error("write", &shown, &error))?;
-        Ok(ResultFile { file: BufWriter::new(file), shown })
+        let file = made.map_err(|error| file_error("write", &user_path, &error))?;
+        Ok(ResultFile { file: BufWriter::new(file), user_path })
     }
 
     /// Writes a whole file.
@@ -248,9 +250,15 @@ impl ResultsFolder {
 
     /// Adds the manifest and moves the folder to its place, where it replaces earlier results.
     /// Everything is on the disk afterwards, so the data from which it was made may be deleted.
-    pub fn finish(self, mut manifest: Manifest) -> io::Result<()> {
-        let Partial { path, target, shown, .. } = &self.partial;
-        let failed = |error: io::Error| file_error("write results to", shown, &error);
+    pub fn finish(self, manifest: Manifest) -> io::Result<()> {
+        self.write_manifest(manifest)?;
+        self.move_to_target()
+    }
+
+    /// Writes `manifest` with the checksums of all files, and waits until they are on the disk.
+    fn write_manifest(&self, mut manifest: Manifest) -> io::Result<()> {
+        let Partial { path, user_path, .. } = &self.partial;
+        let failed = |error: io::Error| file_error("write results to", user_path, &error);
 
         let mut checksums = Manifest::new();
         for name in files_in(path).map_err(failed)? {
@@ -264,25 +272,31 @@ impl ResultsFolder {
             format!("{MANIFEST_COMMENT}{}", toml::to_string(&manifest).unwrap_or_default());
         let manifest_path = path.join(MANIFEST);
         let written = fs::write(&manifest_path, manifest).and_then(|()| sync(&manifest_path));
-        written.map_err(|error| file_error("write", &shown.join(MANIFEST), &error))?;
+        written.map_err(|error| file_error("write", &user_path.join(MANIFEST), &error))
+    }
+
+    /// Steps 2 and 3 in the description of this module.
+    fn move_to_target(&self) -> io::Result<()> {
+        let Partial { path, target, user_path, .. } = &self.partial;
+        let failed = |error: io::Error| file_error("write results to", user_path, &error);
 
         // Earlier results are only moved aside, so that they can be restored after an error.
         let earlier = path.with_extension(EARLIER);
-        let replaces = target.exists();
-        if replaces {
+        let has_earlier_results = target.exists();
+        if has_earlier_results {
             // Something may have been added during the simulation.
             if let Some(foreign) = foreign_file(target).map_err(failed)? {
                 let help = "choose another folder";
-                return Err(refusal("results to ", shown, format!("it holds {foreign}"), help));
+                return Err(refusal("results to ", user_path, format!("it holds {foreign}"), help));
             }
             fs::rename(target, &earlier).map_err(failed)?;
         }
 
         let made = fs::create_dir_all(parent_folder(target));
         if let Err(error) = made.and_then(|()| fs::rename(path, target)) {
-            if replaces && fs::rename(&earlier, target).is_err() {
+            if has_earlier_results && fs::rename(&earlier, target).is_err() {
                 // The next command with this target restores them.
-                let text = format!("{error}; the earlier results are in {}", self::shown(&earlier));
+                let text = format!("{error}; the earlier results are in {}", shown(&earlier));
                 return Err(failed(io::Error::other(text)));
             }
             return Err(failed(error));
@@ -301,16 +315,16 @@ impl ResultsFolder {
 /// A file that is being written. Its errors name the file.
 pub struct ResultFile {
     file: BufWriter<File>,
-    shown: PathBuf,
+    user_path: PathBuf,
 }
 
 impl Write for ResultFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.file.write(bytes).map_err(|error| file_error("write", &self.shown, &error))
+        self.file.write(bytes).map_err(|error| file_error("write", &self.user_path, &error))
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.file.flush().map_err(|error| file_error("write", &self.shown, &error))
+        self.file.flush().map_err(|error| file_error("write", &self.user_path, &error))
     }
 }
 
@@ -351,7 +365,8 @@ fn checksum(path: &Path) -> io::Result<String> {
     Ok(format!("{:08x}", hasher.finalize()))
 }
 
-/// Finds a file in a folder of results that hbsim did not write, or that was changed since.
+/// Describes the first file in a folder of results that hbsim did not write, or that was changed
+/// since: `notes.txt, which does not belong to earlier results`.
 fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
     let names = files_in(folder)?;
     let manifest = fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default();
@@ -377,13 +392,14 @@ fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
 /// A file or folder under a temporary name. It is deleted when it is dropped, unless it was moved
 /// to its target.
 struct Partial {
+    /// The temporary name, such as `.out.17.partial`.
     path: PathBuf,
     /// The target behind symbolic links.
     target: PathBuf,
-    /// The target as the user wrote it.
-    shown: PathBuf,
-    /// Its lock shows other processes that this one is still running. Windows lets no other handle
-    /// write to a locked file, and has no handle for a folder.
+    /// The target as the user wrote it, for error messages.
+    user_path: PathBuf,
+    /// The open file or folder. Its lock shows other processes that this one is still running. On
+    /// Windows, a locked file can only be written through this handle, and a folder has none.
     handle: Option<File>,
 }
 
@@ -392,15 +408,15 @@ struct Partial {
 const MAX_SAME_PROCESS_ID: u32 = 1_000;
 
 impl Partial {
-    /// Creates and opens a file or folder with `create` in the nearest existing folder above the
-    /// target.
+    /// Creates a temporary file or folder in the nearest existing folder above the target, after
+    /// cleaning up the leftovers there. `create` makes it at the given path, and opens it.
     fn create(
-        shown: &Path,
+        user_path: &Path,
         create: impl Fn(&Path) -> io::Result<Option<File>>,
     ) -> io::Result<Partial> {
-        let mut target = shown.to_path_buf();
-        if shown.is_symlink()
-            && let Ok(behind_link) = shown.canonicalize()
+        let mut target = user_path.to_path_buf();
+        if user_path.is_symlink()
+            && let Ok(behind_link) = user_path.canonicalize()
         {
             target = behind_link;
         }
@@ -431,7 +447,7 @@ impl Partial {
             let _ = handle.as_ref().map(File::lock);
             // Another process may have deleted it before it was locked.
             if path.exists() {
-                return Ok(Partial { path, target, shown: shown.to_path_buf(), handle });
+                return Ok(Partial { path, target, user_path: user_path.to_path_buf(), handle });
             }
         }
     }

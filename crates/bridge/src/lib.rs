@@ -40,7 +40,8 @@ const RESERVED_KEYS: [&str; 3] = ["kind", "on_resume", "verdict_by"];
 /// 0.
 const ROUNDING_ERROR: f64 = 1e-9;
 
-/// Names must work in options such as `--sweep observers=1,2`.
+/// Checks the names of the protocol and of its settings. They must work in options such as
+/// `--sweep observers=1,2`.
 fn check_names(greeting: &Greeting) -> Result<(), String> {
     for name in greeting.settings.keys().chain([&greeting.name]) {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
@@ -126,13 +127,15 @@ impl Settings {
     /// Checks that each value has the type of its default, and converts durations to seconds.
     fn new(program: &Arc<Program>, mut values: Table) -> Result<Settings, String> {
         let is_number = |value: &Value| value.is_integer() || value.is_float();
+        let have_same_type =
+            |a: &Value, b: &Value| a.same_type(b) || (is_number(a) && is_number(b));
         let duration = |value: &Value| value.as_str()?.parse::<Span>().ok();
         for (key, default) in &program.greeting.settings {
             let value = &mut values[key];
             if duration(default).is_some() {
                 let span = duration(value).ok_or(format!("{value} is not a duration"))?;
                 *value = Value::Float(span.seconds());
-            } else if !(value.same_type(default) || is_number(value) && is_number(default)) {
+            } else if !have_same_type(value, default) {
                 return Err(format!("{value} does not have the type of {key}"));
             }
         }

@@ -33,7 +33,8 @@ const TIME_TO_START: Duration = Duration::from_secs(60);
 const TIME_TO_ANSWER: Duration = Duration::from_secs(10);
 /// After the end of its input, a process can still write what it has buffered.
 const TIME_TO_EXIT: Duration = Duration::from_secs(1);
-/// How often a wait looks for Ctrl-C and for the end of the process. Each run waits for that end.
+/// How often a wait looks for Ctrl-C and for the end of the process. It is short, because every run
+/// waits until its process has ended.
 const TICK: Duration = Duration::from_millis(2);
 /// If a tick takes longer, hbsim was suspended, or a pager has held up its output.
 const LONGEST_TICK: Duration = Duration::from_millis(200);
@@ -153,6 +154,7 @@ impl Process {
         Err(format!("it has not read its input for {} s, so it hangs", TIME_TO_ANSWER.as_secs()))
     }
 
+    /// Waits for the next line of the standard output, and parses it as JSON.
     fn read<T: DeserializeOwned>(&mut self, timeout: Duration) -> Result<T, String> {
         let Line { bytes: line, is_followed } = self.wait_for_answer(timeout)?;
         match serde_json::from_slice(&line) {
@@ -177,7 +179,8 @@ impl Process {
                     self.drain_stderr(Duration::ZERO)
                 }
                 Err(_) => {
-                    // Its last line can still be on the way.
+                    // The process has exited or closed its output. Its last line can still be on
+                    // the way.
                     let status = self.end();
                     let last = self.answers.next_within(TIME_TO_EXIT);
                     return last.map_err(|_| format!("it has ended ({status})"));

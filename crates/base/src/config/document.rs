@@ -76,7 +76,8 @@ impl Document {
     /// The maximum size of a file in bytes.
     pub const MAX_BYTES: usize = 1 << 20;
 
-    /// Decodes the content of a file. Of a large file, one byte more than `MAX_BYTES` is enough.
+    /// Decodes the content of a file. A caller need not read more than `MAX_BYTES + 1` bytes,
+    /// because that is enough to refuse the file.
     pub fn decode_text(name: &str, bytes: &[u8]) -> Result<String, Error> {
         if bytes.len() > Self::MAX_BYTES {
             return Err(too_large_error(name));
@@ -115,18 +116,16 @@ impl Document {
 
         let (table, errors) = DeTable::parse_recoverable(text);
         let diagnostics = Diagnostics::default();
-        let mut line_end = 0;
+        let mut reported_until = 0;
         for error in &errors {
             let origin = error.span().map_or(SourceLocation::Document, |span| locate(&span));
             // One mistake often causes several errors in the same line. Only the first is useful.
             if let SourceLocation::File { start, .. } = origin {
-                if start < line_end {
+                if start < reported_until {
                     continue;
                 }
-                line_end = text.as_bytes()[start..]
-                    .iter()
-                    .position(|byte| *byte == b'\n')
-                    .map_or(text.len(), |n| start + n);
+                let rest_of_line = text.bytes().skip(start).take_while(|byte| *byte != b'\n');
+                reported_until = start + rest_of_line.count();
             }
             let message = error.message().trim().trim_end_matches(", expected nothing");
             diagnostics.add(&origin, format!("this is not TOML: {message}"), syntax_help(message));
@@ -229,7 +228,8 @@ pub fn parse_path(path: &str) -> Result<Vec<String>, String> {
     Ok(steps)
 }
 
-/// Inserts `value` at the path `steps` and creates missing tables. An item 0 creates its list.
+/// Inserts `value` at the path `steps` below `at`. Missing tables on the way are created with the
+/// location `origin`, and so is a missing list if `value` is its item 0.
 fn insert_at(
     at: &mut Value,
     steps: &[String],
@@ -279,6 +279,7 @@ fn insert_at(
     }
 }
 
+/// Removes the key or item at `path` below `at`, and the tables that are empty without it.
 fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
     let entries = match &mut at.kind {
         ValueKind::Table(entries) => entries,
@@ -331,6 +332,7 @@ fn too_large_error(name: &str) -> Error {
     Error::in_document(name, vec![diagnostic])
 }
 
+/// Turns the bytes that the TOML parser reports into a location: a part of a file, or an option.
 type LocationOf<'a> = dyn Fn(&Range<usize>) -> SourceLocation + 'a;
 
 fn read_entries(table: &DeTable<'_>, locate: &LocationOf<'_>) -> BTreeMap<String, TableEntry> {
@@ -447,17 +449,18 @@ impl ValueKind {
 
     /// The share that a text such as `"5%"` stands for.
     pub fn as_share(&self) -> Option<f64> {
-        // A division could differ in its last bit from the same number in the file.
+        // Dividing by 100 could differ in the last bit from the share written as a plain number, so
+        // `"5%"` is parsed as `5e-2`.
         format!("{}e-2", self.number_with_unit(&["%"])?).parse().ok()
     }
 
     /// A number from 2 to 100, which is probably meant as a percentage where a share is expected.
     pub(super) fn percent(&self) -> Option<f64> {
-        let percent = match self {
-            ValueKind::Integer(Some(number @ 2..)) => *number as f64,
-            ValueKind::Float(number) if *number >= 2.0 => *number,
+        let number = match self {
+            ValueKind::Integer(Some(number)) => *number as f64,
+            ValueKind::Float(number) => *number,
             _ => return None,
         };
-        (0.0..=100.0).contains(&percent).then_some(percent)
+        (2.0..=100.0).contains(&number).then_some(number)
     }
 }

@@ -64,10 +64,10 @@ struct Expression {
 #[derive(Clone, Debug)]
 enum ExpressionKind {
     Value(FormulaValue),
-    /// The index of a path.
+    /// An index into `Formula::paths`.
     Path(usize),
     Not(Box<Expression>),
-    /// `and`, `or`, a comparison, or arithmetic.
+    /// `and`, `or`, a comparison, arithmetic, or one of the `FUNCTIONS`.
     Operation(&'static str, Box<[Expression; 2]>),
 }
 
@@ -138,6 +138,23 @@ impl Formula {
         }
     }
 
+    /// One side that is true decides an `or`, and one that is false decides an `and`, even if the
+    /// other side depends on missing paths.
+    fn evaluate_and_or(
+        &self,
+        operator: &str,
+        [left, right]: &[Expression; 2],
+        context: &dyn PathLookup,
+    ) -> Result<Option<bool>, FormulaError> {
+        let deciding = Some(operator == "or");
+        let left = self.evaluate_bool(left, context)?;
+        if left == deciding {
+            return Ok(left);
+        }
+        let right = self.evaluate_bool(right, context)?;
+        if right == deciding || left.is_some() { Ok(right) } else { Ok(None) }
+    }
+
     /// The value of a part of the formula; `None` if it depends on missing paths.
     fn evaluate_part(
         &self,
@@ -152,20 +169,8 @@ impl Formula {
                 Ok(inner.map(|truth| FormulaValue::Bool(!truth)))
             }
             ExpressionKind::Operation(operator @ ("and" | "or"), sides) => {
-                // One side that is true decides an `or`, and one that is false decides an `and`,
-                // even if the other side is unknown.
-                let deciding = *operator == "or";
-                let mut result = Some(!deciding);
-                for side in sides.iter() {
-                    match self.evaluate_bool(side, context)? {
-                        Some(truth) if truth == deciding => {
-                            return Ok(Some(FormulaValue::Bool(truth)));
-                        }
-                        Some(_) => {}
-                        None => result = None,
-                    }
-                }
-                Ok(result.map(FormulaValue::Bool))
+                let truth = self.evaluate_and_or(operator, sides, context)?;
+                Ok(truth.map(FormulaValue::Bool))
             }
             ExpressionKind::Operation(operator, sides) => {
                 let left = self.evaluate_part(&sides[0], context)?;

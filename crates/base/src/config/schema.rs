@@ -14,8 +14,9 @@ use serde_json::{Map, Value, json};
 use super::declaration::{DefaultValue, KeyDeclaration, KeySets, TableDeclaration};
 use super::value_type::{Bounds, ValueType, is_share};
 
-/// A number in a duration, and one that is not zero.
+/// A number in a duration or a percentage.
 const NUMBER_PATTERN: &str = r"([0-9]+(\.[0-9]*)?|\.[0-9]+)";
+/// Such a number with a digit other than zero.
 const POSITIVE_NUMBER_PATTERN: &str = r"([0-9]*[1-9][0-9]*(\.[0-9]*)?|[0-9]*\.[0-9]*[1-9][0-9]*)";
 /// The units of durations.
 const UNIT_PATTERN: &str = "(ns|us|µs|μs|ms|s|m|h|d)";
@@ -38,6 +39,8 @@ pub fn definitions(table: &TableDeclaration) -> Map<String, Value> {
     definitions
 }
 
+/// Finds the tables that are values of keys, at any depth. Parts and kinds are searched, too, but
+/// get no definition of their own, because their keys stand in the table that has them.
 fn collect_tables(table: &TableDeclaration, found: &mut BTreeMap<&'static str, TableDeclaration>) {
     for nested in table.keys.iter().filter_map(|key| key.value_type.table()) {
         if found.insert(nested.name, nested.clone()).is_none() {
@@ -221,7 +224,8 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             json!({ "type": "string", "pattern": pattern })
         }
         ValueType::Duration((low, _)) => {
-            let pattern = duration_pattern(matches!(low, Bound::Excluded(_)));
+            let must_be_positive = matches!(low, Bound::Excluded(_));
+            let pattern = duration_pattern(must_be_positive);
             json!({ "type": "string", "pattern": format!("{pattern}|{FORMULA_PATTERN}") })
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),

@@ -32,13 +32,14 @@ pub struct TableReader<'a> {
     diagnostics: &'a Diagnostics,
     /// The number of errors before this table.
     earlier_errors: usize,
+    /// The keys that the caller has asked for so far, whether or not the table has them.
     keys: Vec<KnownKey>,
     /// Missing keys are reported last: if a key is only misspelt, one error is enough.
     missing_keys: Vec<MissingKeys>,
     /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
     /// not known.
     ignores_unknown_keys: bool,
-    /// Further values of `kind`.
+    /// Further values of `kind`, which the user's program has added.
     pub added_kinds: Vec<&'static str>,
 }
 
@@ -170,16 +171,16 @@ impl<'a> TableReader<'a> {
 
     /// The value of `key` as TOML.
     pub(super) fn value(&self, key: &str) -> Option<&'a Value> {
-        self.entries.get(self.as_written(key)).map(|entry| &entry.value)
+        self.entries.get(self.written_name(key)).map(|entry| &entry.value)
     }
 
     /// The name under which the table has a key: its usual name, or else its synonym.
-    fn as_written<'k>(&self, key: &'k str) -> &'k str {
+    fn written_name<'k>(&self, key: &'k str) -> &'k str {
         let synonym = self.known_key(key).and_then(|known| known.synonym);
         if self.entries.contains_key(key) { key } else { synonym.unwrap_or(key) }
     }
 
-    /// The key and its value as TOML, for code that reads it in its own way.
+    /// Marks a key as known, and returns it with its value, for code that reads it in its own way.
     pub fn entry(&mut self, name: &'static str) -> Option<&'a TableEntry> {
         self.keys.push(KnownKey { name, example: None, wrong_name: None, synonym: None });
         self.entries.get(name)
@@ -195,6 +196,7 @@ impl<'a> TableReader<'a> {
         keys
     }
 
+    /// Marks a declared key as known.
     pub(super) fn add_key<T>(&mut self, name: &'static str, key: &Key<T>) {
         self.keys.push(KnownKey {
             name,
@@ -301,8 +303,8 @@ impl<'a> TableReader<'a> {
         let names = self.keys.iter().map(|known| known.name);
         let given: Vec<&'static str> =
             names.filter(|key| self.has(key) && sets.concat().contains(key)).collect();
-        let includes = |set: &[&str], keys: &[&str]| keys.iter().all(|key| set.contains(key));
-        if sets.iter().any(|set| includes(set, &given) && includes(&given, set)) {
+        let is_subset = |part: &[&str], all: &[&str]| part.iter().all(|key| all.contains(key));
+        if sets.iter().any(|set| is_subset(&given, set) && is_subset(set, &given)) {
             return;
         }
 
@@ -310,7 +312,7 @@ impl<'a> TableReader<'a> {
         let mut examples = Vec::new();
         for set in sets {
             // A set that only adds keys to a shorter one is not listed.
-            if sets.iter().any(|other| other.len() < set.len() && includes(set, other)) {
+            if sets.iter().any(|other| other.len() < set.len() && is_subset(other, set)) {
                 continue;
             }
             alternatives.push(format!("`{}`", set.join("` and `")));
@@ -318,7 +320,7 @@ impl<'a> TableReader<'a> {
         }
         let help = format!("write {}", examples.join(", or "));
 
-        let is_incomplete = sets.iter().any(|set| includes(set, &given));
+        let is_incomplete = sets.iter().any(|set| is_subset(&given, set));
         if is_incomplete {
             let reason = format!("{} needs {}", self.title, alternatives.join(", or "));
             self.missing_keys.push(MissingKeys { names: sets.concat(), reason, help });
@@ -369,15 +371,7 @@ impl<'a> TableReader<'a> {
     /// Reports the keys that are missing, and those that were not read. If one is probably the
     /// other with a spelling mistake, there is only one error.
     fn report_missing_and_unknown_keys(&self) {
-        let is_known = |key: &str| {
-            self.keys.iter().any(|known| {
-                known.name == key || (known.synonym.is_some() && self.as_written(known.name) == key)
-            })
-        };
-        let unknown =
-            self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
-        let unknown = Vec::from_iter(unknown.take(MAX_UNKNOWN_KEYS));
-
+        let unknown = self.unknown_entries();
         let suggestions =
             Vec::from_iter(unknown.iter().filter_map(|(key, _)| self.suggestion(key)));
         for MissingKeys { names, reason, help } in &self.missing_keys {
@@ -386,10 +380,26 @@ impl<'a> TableReader<'a> {
             }
         }
         for (key, entry) in unknown {
-            // An option may have replaced the value of a key that the file has, too.
+            // If an option has set the value, the error points to it, even if the file has the key.
             let is_option = matches!(entry.value.origin, SourceLocation::Argument(_));
             self.report_unknown_key(key, if is_option { &entry.value.origin } else { &entry.key });
         }
+    }
+
+    /// The entries that nothing has asked for, by their name or as its synonym.
+    fn unknown_entries(&self) -> Vec<(&String, &TableEntry)> {
+        const MAX_REPORTED: usize = 1000;
+
+        if self.ignores_unknown_keys {
+            return Vec::new();
+        }
+        let is_known = |key: &str| {
+            self.keys.iter().any(|known| {
+                known.name == key
+                    || (known.synonym.is_some() && self.written_name(known.name) == key)
+            })
+        };
+        self.entries.iter().filter(|(key, _)| !is_known(key)).take(MAX_REPORTED).collect()
     }
 
     fn report_unknown_key(&self, key: &str, origin: &SourceLocation) {
@@ -407,14 +417,16 @@ impl<'a> TableReader<'a> {
             None => format!("did you mean `{}`?", longer_names.join("` or `")),
         };
 
-        // A wrong name for a missing key is a plain error. As a misfit, the key might be dropped
-        // because another kind of table has it.
+        // A sweep may drop a misfit if another kind of table has such a key. That must not happen
+        // to a wrong name for a missing key, so this is reported as a plain error.
         let is_needed = |name| self.missing_keys.iter().any(|keys| keys.names.contains(&name));
-        if self.misnamed(key).is_some() || suggestion.is_some_and(is_needed) {
-            return self.diagnostics.add(origin, reason, Some(help));
+        let is_wrong_name = self.misnamed(key).is_some() || suggestion.is_some_and(is_needed);
+        if is_wrong_name {
+            self.diagnostics.add(origin, reason, Some(help));
+        } else {
+            let misfit = self.position(key).misfit(MisfitCause::Unknown);
+            self.diagnostics.add_misfit(origin, reason, help, misfit);
         }
-        let misfit = self.position(key).misfit(MisfitCause::Unknown);
-        self.diagnostics.add_misfit(origin, reason, help, misfit);
     }
 
     /// The valid key that `key` is probably meant to be. Keys that are missing from the table are
@@ -433,9 +445,6 @@ impl<'a> TableReader<'a> {
         self.keys.iter().find(is_meant).map(|known| known.name)
     }
 }
-
-/// The maximum number of unknown keys that are reported.
-const MAX_UNKNOWN_KEYS: usize = 1000;
 
 /// A key with an example of its value.
 fn assignment(key: &str, example: Option<&str>) -> String {
@@ -505,7 +514,8 @@ impl<'a> ValuePosition<'a> {
             return Some(word);
         }
 
-        // The most similar word can be the opposite of what was meant, as "pull" is of "push".
+        // The most similar word can be the opposite of what was meant, as "pull" is of "push". So
+        // the help lists all words, too, unless they are many.
         let all = format!("can be \"{}\"", words.join("\", \""));
         let help = match closest_match(text, words.iter().copied()) {
             Some(meant) if words.len() > MAX_LISTED_WORDS => format!("did you mean \"{meant}\"?"),

@@ -106,6 +106,7 @@ pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Inter
 struct Runs {
     /// How many runs have any exposure.
     number: f64,
+    /// The events or amounts of all runs together.
     total: f64,
     exposure: f64,
     most_in_one_run: f64,
@@ -156,8 +157,9 @@ impl Runs {
     fn interval(&self, bursts: Bursts, tail: f64) -> Interval {
         // Without events, the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three":
         // Hanley and Lippman-Hand, JAMA 249, 1983).
-        let own_tail = if self.total == 0.0 { 2.0 * tail } else { tail };
-        let as_seen = gamma_interval(self.total, self.dispersion, self.dispersion, own_tail);
+        let tail_as_seen = if self.total == 0.0 { 2.0 * tail } else { tail };
+        // This interval only knows the bursts that the runs show, whose size is the dispersion.
+        let as_seen = gamma_interval(self.total, self.dispersion, self.dispersion, tail_as_seen);
         if bursts == Bursts::NONE {
             return as_seen;
         }
@@ -171,17 +173,18 @@ impl Runs {
             dispersion = dispersion.max(bursts.largest.min(self.most_in_one_run));
         }
 
-        // A rare burst adds no more than its own rate allows.
+        // The upper limit allows for one more burst of the largest size. But if bursts are rare, it
+        // rises by no more than the events that they cause on average.
         let Interval { low, high } = gamma_interval(self.total, dispersion, bursts.largest, tail);
         Interval { low, high: high.min(as_seen.high + most_from_bursts) }
     }
 }
 
 /// The limits of a total, as quantiles of a gamma distribution with its mean and variance. The
-/// upper limit assumes one further incident, with `next` events.
-fn gamma_interval(total: f64, dispersion: f64, next: f64, tail: f64) -> Interval {
+/// upper limit assumes one further incident, with `next_burst` events.
+fn gamma_interval(total: f64, dispersion: f64, next_burst: f64, tail: f64) -> Interval {
     if total == 0.0 {
-        return Interval { low: 0.0, high: -libm::log(tail) * next };
+        return Interval { low: 0.0, high: -libm::log(tail) * next_burst };
     }
     let quantile = |mean: f64, variance: f64, share: f64| {
         let scale = variance / mean;
@@ -190,7 +193,7 @@ fn gamma_interval(total: f64, dispersion: f64, next: f64, tail: f64) -> Interval
     let variance = dispersion * total;
     Interval {
         low: quantile(total, variance, tail),
-        high: quantile(total + next, variance + next * next, 1.0 - tail),
+        high: quantile(total + next_burst, variance + next_burst * next_burst, 1.0 - tail),
     }
 }
 

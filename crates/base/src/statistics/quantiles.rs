@@ -121,14 +121,14 @@ impl PooledSamples {
         if self.groups.len() < ENOUGH_RUNS {
             return 1.0;
         }
-        let up_to = self.inflation(|&observation| observation <= value);
-        let below = self.inflation(|&observation| observation < value);
+        let up_to = self.design_effect_of_share(|&observation| observation <= value);
+        let below = self.design_effect_of_share(|&observation| observation < value);
         up_to.max(below).max(1.0)
     }
 
     /// The variance between runs of the share of observations for which `is_below` is true,
     /// relative to `p(1 - p)/n`. 1 if this is true for all or none.
-    fn inflation(&self, is_below: impl Fn(&f64) -> bool) -> f64 {
+    fn design_effect_of_share(&self, is_below: impl Fn(&f64) -> bool) -> f64 {
         let size = self.len() as f64;
         let below = self.pooled.partition_point(&is_below);
         if below == 0 || below == self.len() {

@@ -8,7 +8,9 @@ const DAYS_PER_YEAR: f64 = 365.25;
 /// Sorts items by a number, lowest first. Equal items keep their order.
 pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
     // Each number becomes an integer key, with the same order as `f64::total_cmp`. Because all
-    // callers then sort the same type of key, the sort is compiled only once.
+    // callers then sort the same type of key, the sort is compiled only once. The bits of a float
+    // grow with its magnitude, so those of negative numbers are inverted, and positive numbers get
+    // the highest bit to come after them.
     items.sort_by_cached_key(|item| match number(item) {
         negative if negative.is_sign_negative() => !negative.to_bits(),
         positive => positive.to_bits() | 1 << 63,
@@ -18,7 +20,7 @@ pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
 /// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty
 /// text.
 pub fn precise_number(value: f64) -> String {
-    if value.is_finite() { round_to_digits(value, 9) } else { String::new() }
+    if value.is_finite() { format_with_digits(value, 9) } else { String::new() }
 }
 
 /// Formats a duration in seconds with all nanoseconds. Nine digits would not distinguish the times
@@ -37,22 +39,23 @@ pub fn format_number(value: f64) -> String {
     if value != 0.0 && !(1e-4..1e7).contains(&value.abs()) {
         return format!("{value:.2e}");
     }
-    group_thousands(&round_to_digits(value, 4))
+    group_thousands(&format_with_digits(value, 4))
 }
 
 /// Formats a number for a sentence, with three significant digits.
 pub fn short_number(value: f64) -> String {
-    format_number(format!("{value:.2e}").parse().unwrap_or(value))
+    format_number(round_to_three_digits(value))
 }
 
 /// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never`
 /// for infinity.
 pub fn short_duration(seconds: f64) -> String {
+    // Minutes are used from 3 min on, and hours from 3 h on.
     match seconds.abs() {
         f64::INFINITY => "never".to_owned(),
         180.0..10_800.0 => format!("{} min", short_number(seconds / 60.0)),
         10_800.0.. => format!("{} h", short_number(seconds / 3600.0)),
-        _ => format_seconds(format!("{seconds:.2e}").parse().unwrap_or(seconds)),
+        _ => format_seconds(round_to_three_digits(seconds)),
     }
 }
 
@@ -116,6 +119,7 @@ fn rate_text(
         periods => format!("once in {}", counted(periods, period)),
     };
 
+    // The unit changes at 100 times an hour, at 100 times a day, after 90 days and after two years.
     let days = 1.0 / per_day;
     match per_day {
         0.0 => "never".to_owned(),
@@ -131,6 +135,10 @@ fn rate_text(
 /// Rounds to two significant digits, which is enough for a margin of error.
 pub(crate) fn round_to_two_digits(value: f64) -> f64 {
     format!("{value:.1e}").parse().unwrap_or(value)
+}
+
+fn round_to_three_digits(value: f64) -> f64 {
+    format!("{value:.2e}").parse().unwrap_or(value)
 }
 
 /// Formats a duration for people, in the unit that fits: `250 us`, `50 ms`, `12.6 s`.
@@ -187,9 +195,9 @@ fn exponent(value: f64, digits: usize) -> i32 {
     scientific.split_once('e').and_then(|(_, exponent)| exponent.parse().ok()).unwrap_or(0)
 }
 
-/// Rounds `value` to `digits` significant digits, but never to less than whole numbers. Without
-/// trailing zeros.
-fn round_to_digits(value: f64, digits: i32) -> String {
+/// Formats `value` with `digits` significant digits, without trailing zeros. Digits before the
+/// point are all kept: with four digits, 12345.6 becomes `12346`.
+fn format_with_digits(value: f64, digits: i32) -> String {
     if value == 0.0 {
         return "0".to_owned();
     }

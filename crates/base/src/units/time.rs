@@ -233,9 +233,10 @@ impl fmt::Display for Span {
         }
 
         // Days, hours and minutes are whole numbers.
+        let (whole_units, decimal_units) = UNITS.split_at(3);
         let mut rest = self.0;
         let mut separator = "";
-        for (unit, size) in &UNITS[..3] {
+        for (unit, size) in whole_units {
             if rest >= *size {
                 write!(f, "{separator}{}{unit}", rest / size)?;
                 rest %= size;
@@ -244,7 +245,7 @@ impl fmt::Display for Span {
         }
 
         // The rest is one decimal number, in the largest unit that fits.
-        let Some((unit, size)) = UNITS[3..].iter().find(|(_, size)| rest >= *size) else {
+        let Some((unit, size)) = decimal_units.iter().find(|(_, size)| rest >= *size) else {
             return Ok(());
         };
         write!(f, "{separator}{}", rest / size)?;
@@ -366,11 +367,13 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
     }
 
     // For `1.25s`, this computes (1 * 100 + 25) * 10⁹ / 100.
-    let whole: u128 =
-        if whole.is_empty() { 0 } else { whole.parse().map_err(|_| not_a_number())? };
+    let value_of = |digits: &str| match digits {
+        "" => Ok(0),
+        _ => digits.parse::<u128>().map_err(|_| not_a_number()),
+    };
+    let whole = value_of(whole)?;
+    let part = value_of(fraction)?;
     let scale = 10u128.pow(fraction.len() as u32);
-    let part: u128 =
-        if fraction.is_empty() { 0 } else { fraction.parse().map_err(|_| not_a_number())? };
     let scaled = (whole * scale + part).checked_mul(size).ok_or(ParseSpanError::TooLong)?;
     if !scaled.is_multiple_of(scale) {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));

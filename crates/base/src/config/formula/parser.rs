@@ -5,9 +5,11 @@
 //! The parser descends recursively, with a method for each rule. Braces mean repetition.
 //!
 //! ```text
-//! disjunction = negation { ("and" | "or") negation }
+//! disjunction = conjunction { "or" conjunction }
+//! conjunction = negation { "and" negation }
 //! negation    = "not" negation | sum [ comparison sum ]
-//! sum         = operand { ("*" | "/" | "+" | "-") operand }
+//! sum         = product { ("+" | "-") product }
+//! product     = operand { ("*" | "/") operand }
 //! operand     = "-" operand | function "(" sum "," sum ")" | "(" disjunction ")" | value | path
 //! ```
 
@@ -19,7 +21,7 @@ use super::{Expression, ExpressionKind, FUNCTIONS, FormulaError, FormulaPath};
 use crate::config::parse_path;
 use crate::error::printable;
 
-/// The maximum depth of nested parentheses and `not`s.
+/// The maximum depth of nested parentheses, calls, signs and `not`s.
 const MAX_DEPTH: usize = 64;
 
 const COMPARISONS: [&str; 6] = ["<", "<=", ">", ">=", "==", "!="];
@@ -79,7 +81,11 @@ impl Parser<'_> {
     }
 
     fn disjunction(&mut self) -> Result<Expression, FormulaError> {
-        self.left_associative(&["or"], |parser| parser.left_associative(&["and"], Parser::negation))
+        self.left_associative(&["or"], Parser::conjunction)
+    }
+
+    fn conjunction(&mut self) -> Result<Expression, FormulaError> {
+        self.left_associative(&["and"], Parser::negation)
     }
 
     /// Parses `not …`, a comparison, or just a sum.
@@ -101,15 +107,18 @@ impl Parser<'_> {
     }
 
     fn sum(&mut self) -> Result<Expression, FormulaError> {
-        self.left_associative(&["+", "-"], |parser| {
-            parser.left_associative(&["*", "/"], Parser::operand)
-        })
+        self.left_associative(&["+", "-"], Parser::product)
     }
 
-    /// Parses a value, a path, or an expression in parentheses.
+    fn product(&mut self) -> Result<Expression, FormulaError> {
+        self.left_associative(&["*", "/"], Parser::operand)
+    }
+
+    /// Parses a negative operand, a call, an expression in parentheses, a value or a path.
     fn operand(&mut self) -> Result<Expression, FormulaError> {
         let start = self.next_start();
         if self.take_operator(&["-"]).is_some() {
+            // `-x` becomes `-1 * x`.
             let inner = self.nested(Parser::operand)?;
             let minus_one = Expression {
                 span: start..start,
@@ -129,7 +138,10 @@ impl Parser<'_> {
                     .with_help("add )")),
             };
         }
+        self.value_or_path()
+    }
 
+    fn value_or_path(&mut self) -> Result<Expression, FormulaError> {
         let Some(((token, span), rest)) = self.tokens.split_first() else {
             let reason = "the condition is incomplete: a value is missing";
             let help = "write for example detector.timeout >= 2 * topology.interval";

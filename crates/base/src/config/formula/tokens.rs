@@ -9,7 +9,7 @@ use super::{FUNCTIONS, FormulaError};
 use crate::error::printable;
 use crate::units::Span;
 
-/// A token of a condition.
+/// A token of a formula.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Token {
     Value(FormulaValue),
@@ -18,7 +18,7 @@ pub(super) enum Token {
     Operator(&'static str),
 }
 
-/// All symbols. Longer ones come first.
+/// All symbols. Longer ones come first, so that `<=` is not read as `<`.
 const OPERATORS: [&str; 13] = ["<=", ">=", "==", "!=", "<", ">", "+", "-", "*", "/", "(", ")", ","];
 
 /// Operators of other languages, and the right ones.
@@ -58,44 +58,51 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
     let first = rest.chars().next().unwrap_or_default();
     match first {
         '0'..='9' => number_or_duration(rest),
-        '\'' | '"' => match rest[1..].find(first) {
-            Some(length) => {
-                Ok((Token::Value(FormulaValue::from_text(&rest[1..=length])), length + 2))
-            }
-            None => Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
-                .with_help("add the closing quote")),
-        },
+        '\'' | '"' => quoted_text(rest, first),
         _ if first.is_alphabetic() || first == '_' => {
             let length = path_length(rest);
-            let token = match &rest[..length] {
-                "and" => Token::Operator("and"),
-                "or" => Token::Operator("or"),
-                "not" => Token::Operator("not"),
-                "true" => Token::Value(FormulaValue::Bool(true)),
-                "false" => Token::Value(FormulaValue::Bool(false)),
-                word => match FUNCTIONS.into_iter().find(|name| *name == word) {
-                    Some(function) => Token::Operator(function),
-                    None => Token::Path(word.to_owned()),
-                },
-            };
-            Ok((token, length))
+            Ok((keyword_or_path(&rest[..length]), length))
         }
-        _ => {
-            if let Some(operator) = OPERATORS.iter().find(|operator| rest.starts_with(**operator)) {
-                return Ok((Token::Operator(operator), operator.len()));
-            }
-            if let Some((foreign, operator)) =
-                FOREIGN_OPERATORS.iter().find(|(foreign, _)| rest.starts_with(foreign))
-            {
-                let reason = format!("`{foreign}` is not a valid operator");
-                return Err(FormulaError::new(0..foreign.len(), reason)
-                    .with_help(format!("write {operator}")));
-            }
-            let length = first.len_utf8();
-            let reason = format!("`{}` is not a valid operator", printable(&rest[..length]));
-            Err(FormulaError::new(0..length, reason))
+        _ => symbol(rest, first),
+    }
+}
+
+/// Parses the text between the `quote` at the start of `rest` and the next one.
+fn quoted_text(rest: &str, quote: char) -> Result<(Token, usize), FormulaError> {
+    let Some((text, after)) = rest[1..].split_once(quote) else {
+        return Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
+            .with_help("add the closing quote"));
+    };
+    Ok((Token::Value(FormulaValue::from_text(text)), rest.len() - after.len()))
+}
+
+fn keyword_or_path(word: &str) -> Token {
+    if let Ok(truth) = word.parse::<bool>() {
+        return Token::Value(FormulaValue::Bool(truth));
+    }
+    match ["and", "or", "not"].into_iter().chain(FUNCTIONS).find(|name| *name == word) {
+        Some(operator) => Token::Operator(operator),
+        None => Token::Path(word.to_owned()),
+    }
+}
+
+/// Parses one of the `OPERATORS`. `first` is the first character of `rest`.
+fn symbol(rest: &str, first: char) -> Result<(Token, usize), FormulaError> {
+    for operator in OPERATORS {
+        if rest.starts_with(operator) {
+            return Ok((Token::Operator(operator), operator.len()));
         }
     }
+
+    let invalid = |text: &str| {
+        FormulaError::new(0..text.len(), format!("`{}` is not a valid operator", printable(text)))
+    };
+    for (foreign, operator) in FOREIGN_OPERATORS {
+        if rest.starts_with(foreign) {
+            return Err(invalid(foreign).with_help(format!("write {operator}")));
+        }
+    }
+    Err(invalid(&rest[..first.len_utf8()]))
 }
 
 /// The length of a path: names and numbers with dots between them. A dash belongs to a name if a
@@ -159,12 +166,13 @@ fn duration_length(rest: &str) -> usize {
     loop {
         let after = &rest[length..];
         let part = after.trim_start();
+        let spaces = after.len() - part.len();
         let digits = number_length(part);
         let unit = &part[digits..];
-        let unit = unit.find(|c: char| !c.is_alphabetic()).unwrap_or(unit.len());
-        if digits == 0 || unit == 0 {
+        let letters = unit.find(|c: char| !c.is_alphabetic()).unwrap_or(unit.len());
+        if digits == 0 || letters == 0 {
             return length;
         }
-        length += after.len() - part.len() + digits + unit;
+        length += spaces + digits + letters;
     }
 }
