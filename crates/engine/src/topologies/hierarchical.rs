@@ -327,7 +327,7 @@ hbsim_base::table! {
 /// coordinator has about as much to do as the global monitor.
 fn equal_groups(members: u32, count: Option<u32>) -> Vec<(String, Range<u32>)> {
     let count = count.unwrap_or(libm::sqrt(members.into()).round() as u32).min(members);
-    // The first groups get one member more, until the remainder is used up.
+    // The first groups get one member more: 8 members in 3 groups are 0..3, 3..6 and 6..8.
     let start = |group: u32| group * (members / count) + group.min(members % count);
     (0..count).map(|group| (group.to_string(), start(group)..start(group + 1))).collect()
 }
@@ -385,7 +385,8 @@ impl Hierarchical {
     }
 }
 
-/// The names of the kinds of messages. That of a leave comes last.
+/// The names of the kinds of messages, which `message_kind` indexes. "leave" comes last, so that
+/// `message_kinds` can cut it off.
 const MESSAGE_KINDS: &[&str] = &["heartbeat", "report", "verdict", "vote", "role", "leave"];
 
 impl Traffic for Hierarchical {
@@ -489,6 +490,7 @@ impl Hierarchical {
         let voters = if self.quorum.needs_votes() { globals } else { 0.0 };
         let votes = voters * (globals - 1.0);
         let reports = (regions * (globals + coordinators_per_region - 1.0) + votes) * per_report;
+        // Each active coordinator announces itself to its standbys.
         let announcements = regions * (coordinators_per_region - 1.0) / members;
         // The 1 is the heartbeat of the member.
         let messages = 1.0 + reports + announcements;
@@ -498,8 +500,11 @@ impl Hierarchical {
 
         Cost {
             messages,
+            // A coordinator has timers for reports and for failover. A global monitor has one for
+            // its votes, and one for the reports of each region.
             timers: (2.0 * coordinators + voters + regions * globals) / members,
             watches: coordinators_per_region,
+            // Each coordinator keeps one byte for each of its members in its roster.
             bytes: coordinators_per_region + observer_bytes / members,
             ..Cost::default()
         }

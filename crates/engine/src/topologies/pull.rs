@@ -8,12 +8,33 @@
 //! m0: ProbeTimeout           the detector learns that a reply is missing
 //! ```
 //!
-//! The detector decides how many failed probes, or how much silence, mean death. Probes go on at
-//! their interval, or with `retry_interval` sooner after one has failed. They can overlap; a reply
-//! then closes its probe and all earlier ones.
-//!
 //! Pull needs twice as many messages as heartbeats that members push. But the monitor knows which
 //! reply is missing, and it detects a crashed process at once if the host refuses the connection.
+//! The detector decides how many failed probes, or how much silence, mean death.
+//!
+//! # When a probe fails
+//!
+//! Usually one timer limits the whole probe. With `connect_within`, that timer only limits the TCP
+//! handshake, and a second one limits the wait for the reply:
+//!
+//! ```text
+//! without `connect_within`
+//!     request ├──── probe_timeout ────┤ ProbeTimeout
+//!
+//! with `connect_within`
+//!     request ├──── connect_within ───┤ ProbeTimeout, ignored if the connection is open
+//!            connection opens ├──── probe_timeout ────┤ ReplyTimeout
+//! ```
+//!
+//! # When the next probe is sent
+//!
+//! - With a fixed delay: one `interval` after the last probe has ended, or one `retry_interval` if
+//!   that probe has failed.
+//! - At a fixed rate: every `interval`. If the timeouts add up to more than the interval
+//!   (`probe_can_outlast_interval`), a probe that is due waits until the open one has ended.
+//!
+//! With shorter timeouts nothing waits, so two probes can be open at once, for example if jitter
+//! shortens an interval. A reply then closes its probe and all earlier ones.
 
 mod prober;
 #[cfg(test)]
@@ -56,10 +77,11 @@ pub(crate) enum Message {
 pub(crate) enum Timer {
     /// The next probe of this node is due.
     Probe(NodeId, DueTime),
-    /// The reply of this node to the probe that was sent at this time is late.
+    /// The probe of this node that was sent at this time has reached `Pull::first_timeout`: its
+    /// reply is late, or with `connect_within` its connection.
     ProbeTimeout(NodeId, Time),
-    /// The key `connect_within` makes `ProbeTimeout` limit only the TCP handshake. This timer then
-    /// limits the wait for the reply.
+    /// Only with `connect_within`: that probe has had its connection for `probe_timeout`, so its
+    /// reply is late.
     ReplyTimeout(NodeId, Time),
     /// A monitor must vote again, or check whether it is the active one.
     Monitor,
@@ -104,7 +126,7 @@ impl Topology for Pull {
                 // With `connect_within`, this timer only fails a probe whose connection is not open
                 // yet. Afterwards `ReplyTimeout` decides.
                 if prober.reply_deadline(self, subject).is_none() {
-                    let end = requested_at + self.timeout_of_request();
+                    let end = requested_at + self.first_timeout();
                     prober.fail_probe(self, context, subject, requested_at, end);
                 }
             }
@@ -132,7 +154,8 @@ impl Topology for Pull {
     ) {
         match (message, state) {
             (Message::ProbeRequest, _) => {
-                let is_last = self.leaves == Some(LeaveBy::Reply) && context.is_leaving();
+                let is_last =
+                    self.planned_leaves_by == Some(LeaveBy::Reply) && context.is_leaving();
                 let reply =
                     if is_last { Message::LastReply(sent) } else { Message::ProbeReply(sent) };
                 context.send(from, reply);
@@ -190,7 +213,7 @@ impl Topology for Pull {
     }
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
-        if self.leaves == Some(LeaveBy::Message) {
+        if self.planned_leaves_by == Some(LeaveBy::Message) {
             for monitor in context.cluster().all_monitors() {
                 context.send(monitor, Message::Leave);
             }
@@ -212,8 +235,7 @@ impl Topology for Pull {
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
-        // The index of `ProbeRequest` in `MESSAGE_KINDS`.
-        const REQUEST: usize = 0;
+        let request_kind = Self::message_kind(&Message::ProbeRequest);
         let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
         properties.heartbeats.are_replies = true;
         // An extra probe is only possible at a fixed rate. With a fixed delay, the end of each
@@ -221,12 +243,12 @@ impl Topology for Pull {
         properties.heartbeats.are_on_demand =
             self.heartbeat_schedule.schedule == IntervalMode::FixedRate;
         properties.process.leave_takes = Some(Span::ZERO);
-        properties.process.host_message = self.answered_by.is_kernel().then_some(REQUEST);
+        properties.process.host_message = self.answered_by.is_kernel().then_some(request_kind);
         // The fast path treats each refusal as a failed probe. That is wrong if the machine answers
         // even without the process.
         properties.speed.has_exchanges &= self.answered_by != NodePart::Machine;
         properties.process.application_message =
-            (self.answered_by == NodePart::Application).then_some(REQUEST);
+            (self.answered_by == NodePart::Application).then_some(request_kind);
         properties
     }
 }
@@ -234,6 +256,9 @@ impl Topology for Pull {
 // The protocol ends here. What follows are its keys, its description for traffic counts and the
 // fast path, and the model for predictions.
 
+// In `table!`, `= …` reads a key of the scenario, and `=> …` calculates the value of the field from
+// that key, the fields above, or the context. A field without `=` is no key itself. `.or("…")` only
+// describes the default for the manual, and sets no value.
 hbsim_base::table! {
     /// Monitors probe each node, and the node replies.
     pub struct Pull(context: TopologyReadContext<'_>) {
@@ -256,9 +281,11 @@ hbsim_base::table! {
         /// How a node says that it leaves: in its replies, or at once in a message of its own.
         leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application \
             replies"),
+        // The key above is what the user wrote, and only `check` reads it. The protocol reads this
+        // field, which has the default filled in, and is `None` if no node ever leaves.
         /// Set if nodes leave as planned.
         #[serde(skip)]
-        leaves: Option<LeaveBy>
+        planned_leaves_by: Option<LeaveBy>
             => context.has_leaves.then(|| leave_by.unwrap_or(default_leave_by(answered_by))),
     }
     check Pull::check;
@@ -303,28 +330,33 @@ impl Pull {
 
     /// Whether the time until the next probe depends on how the last one has failed.
     fn has_irregular_probes(&self) -> bool {
-        self.probes_can_wait() || self.connect_within.is_some() || self.retry_interval.is_some()
+        self.probe_can_outlast_interval()
+            || self.connect_within.is_some()
+            || self.retry_interval.is_some()
     }
 
-    /// How long a probe of a machine that is down takes.
-    fn timeout_of_request(&self) -> Span {
+    /// The time from a request until its `Timer::ProbeTimeout`. A probe of a machine that is down
+    /// takes this long.
+    fn first_timeout(&self) -> Span {
         self.connect_within.unwrap_or(self.probe_timeout)
     }
 
-    /// Whether a probe can still be open when the next one is due.
-    fn probes_can_wait(&self) -> bool {
+    /// Whether the timeouts allow a probe to be open for longer than an interval at a fixed rate.
+    /// If so, the next probe waits for its end.
+    fn probe_can_outlast_interval(&self) -> bool {
         let longest = self.connect_within.unwrap_or_default() + self.probe_timeout;
         self.heartbeat_schedule.schedule == IntervalMode::FixedRate
             && longest > self.heartbeat_schedule.interval
     }
 }
 
-/// The names of the kinds of messages. That of a leave comes last.
+/// The names of the kinds of messages, which `message_kind` indexes. "leave" comes last, so that
+/// `message_kinds` can cut it off.
 const MESSAGE_KINDS: &[&str] = &["request", "reply", "vote", "role", "role_request", "leave"];
 
 impl Traffic for Pull {
     fn message_kinds(&self) -> &'static [&'static str] {
-        if self.leaves == Some(LeaveBy::Message) {
+        if self.planned_leaves_by == Some(LeaveBy::Message) {
             MESSAGE_KINDS
         } else {
             &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1]
@@ -358,17 +390,22 @@ impl Shortcuts for Pull {
         let Timer::Probe(subject, due_time) = timer else { return None };
         let prober = view.state.as_ref()?;
 
-        // An open probe will time out. That changes nothing if the subject is down and considered
-        // dead, unless the next probe must wait for it.
         let is_down = (view.state_of)(subject).is_none();
-        let is_open = prober.has_open_probe(subject);
-        if (is_open && !is_down) || (is_down && self.has_irregular_probes()) {
+        let needs_events = if is_down {
+            // Each probe fails. The fast path can only skip them if they follow the schedule.
+            self.has_irregular_probes()
+        } else {
+            // An open probe may still time out, which could change the opinion of a living subject.
+            prober.has_open_probe(subject)
+        };
+        if needs_events {
             return None;
         }
 
         receivers.push(subject);
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
-        let timeout = Some(self.probe_timeout.min(self.timeout_of_request()));
+        // With `connect_within` there are two timeouts. A reply within the shorter one meets both.
+        let timeout = Some(self.probe_timeout.min(self.first_timeout()));
         Some(Exchange {
             reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout }),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
@@ -393,7 +430,9 @@ impl Shortcuts for Pull {
 
 impl Predictable for Pull {
     fn model(&self, cluster: Cluster) -> TopologyModel {
-        let longer_timeout = self.probe_timeout.max(self.timeout_of_request());
+        // The model has one timeout for a failed probe. With `connect_within`, either of the two
+        // can expire, and the model assumes the longer one.
+        let longer_timeout = self.probe_timeout.max(self.first_timeout());
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             probe_timeout: Some(longer_timeout),
@@ -411,13 +450,13 @@ impl Predictable for Pull {
 impl Pull {
     fn cost(&self, cluster: Cluster) -> Cost {
         let members = f64::from(cluster.members);
-        // If members also probe the monitors, there is twice as much traffic.
         let watches = self.monitors.watches_per_member();
         let standbys = f64::from(self.monitors.standby_count());
         // From the active monitor to the standbys.
         let announcements = standbys / members;
 
         Cost {
+            // Each observer sends a request to each of its subjects, and gets a reply.
             messages: 2.0 * watches + announcements,
             timers: watches,
             bytes: size_of::<Probes>() as f64 * (watches + standbys),
@@ -435,6 +474,7 @@ impl Pull {
         }
         TrafficPattern {
             replies,
+            // A monitor receives a request from each member, besides the reply.
             received_per_observer: traffic.received_per_observer.map(|messages| 2.0 * messages),
             on_events: EventTraffic::Other(
                 "members also probe the monitors, but only while they are up",

@@ -26,34 +26,46 @@ pub(crate) struct Coordinator {
     region: Range<u32>,
     /// `None` if the region has one coordinator, which is always active.
     failover_state: Option<FailoverState>,
-    /// If active: the members that it considers dead, sorted by id.
-    dead: Vec<NodeId>,
-    /// Those of them that it considers dead only because the previous coordinator did.
-    inherited: BTreeSet<NodeId>,
-    roster: Roster,
-    /// If standby: the members that the active coordinator considers dead.
+    /// What it knows while it is active. Empty in a standby.
+    active: ActiveState,
+    /// What it knows while it is a standby: the members that the active coordinator has reported
+    /// dead. A takeover moves them into `active`.
     reported_deaths: ReportedDeaths,
-    /// Whether members must be told that it is active. The first active coordinator is known to
-    /// all.
-    took_over: bool,
+    /// Whether members must be told that it is active. That is not needed if it has been active
+    /// since the run began, because members start with the first coordinator.
+    must_announce_to_members: bool,
 }
 
-/// Which members are known to be alive or dead since the takeover.
+/// What the active coordinator knows about the members of its region.
+#[derive(Clone, Debug, Default)]
+struct ActiveState {
+    /// The members that it considers dead, sorted by id. This is the content of its reports.
+    dead: Vec<NodeId>,
+    /// Those of `dead` that it considers dead only because the previous coordinator did.
+    inherited: BTreeSet<NodeId>,
+    roster: Roster,
+}
+
+/// What has become of each member since the takeover. It only decides whether reports are complete,
+/// and who gets announcements. The current opinions are in [`ActiveState::dead`].
 #[derive(Clone, Debug, Default)]
 struct Roster {
-    /// The state of each member; empty once all have sent a heartbeat.
+    /// The id of the member that `contacts` begins with.
+    first_member: u32,
+    /// One for each member; empty once all have sent a heartbeat.
     contacts: Vec<Contact>,
-    /// How many have not sent a heartbeat yet.
-    silent: u32,
-    /// How many of those are not considered dead, either.
-    unknown: u32,
+    /// How many of `contacts` are not `Heard`. This saves a search for each heartbeat.
+    unheard: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Contact {
+    /// The member has neither sent a heartbeat nor timed out.
     Unknown,
-    Dead,
-    Alive,
+    /// The detector has found it dead before its first heartbeat.
+    TimedOut,
+    /// It has sent a heartbeat. This is final, even if it dies later.
+    Heard,
 }
 
 impl Coordinator {
@@ -78,14 +90,12 @@ impl Coordinator {
         let mut coordinator = Coordinator {
             region,
             failover_state,
-            dead: Vec::new(),
-            inherited: BTreeSet::new(),
-            roster: Roster::default(),
+            active: ActiveState::default(),
             reported_deaths: ReportedDeaths::new(),
-            took_over: false,
+            must_announce_to_members: false,
         };
         if action == Some(FailoverAction::TakeOver) {
-            coordinator.take_over(context);
+            coordinator.start_watching(context);
             coordinator.announce_to_coordinators(context);
         }
         coordinator
@@ -105,21 +115,21 @@ impl Coordinator {
         if let Some(failover_state) = &self.failover_state
             && !failover_state.is_active()
         {
-            // A standby redirects the member. A query also goes to the active coordinator, which
-            // answers it itself.
+            // A standby tells the member which coordinator is active. A query needs no such answer:
+            // the member has sent it to all coordinators, so the active one answers.
             if !is_query && let Some(active_node) = failover_state.active_node() {
                 context.send(member, Message::ActiveCoordinator(active_node));
             }
             return;
         }
 
-        self.roster.record(&self.region, member, Contact::Alive);
+        self.active.roster.record(member, Contact::Heard);
         context.heartbeat_received(member, sent);
 
         // The detector knows nothing of an inherited death, so it would not withdraw it.
-        if !self.inherited.is_empty() && self.inherited.remove(&member) {
+        if !self.active.inherited.is_empty() && self.active.inherited.remove(&member) {
             context.trust(member);
-            self.set_dead(config, context, member, false);
+            self.update_and_report(config, context, Vote { subject: member, dead: false });
         }
         if is_query {
             context.send(member, Message::ActiveCoordinator(context.me()));
@@ -136,28 +146,29 @@ impl Coordinator {
     ) {
         let dead = opinion == Opinion::Dead;
         // From now on, the opinion is its own.
-        self.inherited.remove(&member);
+        self.active.inherited.remove(&member);
         if dead {
-            self.roster.record(&self.region, member, Contact::Dead);
+            self.active.roster.record(member, Contact::TimedOut);
         }
-        self.set_dead(config, context, member, dead);
+        self.update_and_report(config, context, Vote { subject: member, dead });
     }
 
-    fn set_dead(
+    /// Updates the list of dead members. With `Reporting::Event`, a change is reported at once.
+    fn update_and_report(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
-        subject: NodeId,
-        dead: bool,
+        vote: Vote,
     ) {
-        match self.dead.binary_search(&subject) {
-            Err(position) if dead => self.dead.insert(position, subject),
-            Ok(position) if !dead => drop(self.dead.remove(position)),
-            _ => return,
+        let dead = &mut self.active.dead;
+        match dead.binary_search(&vote.subject) {
+            Err(position) if vote.dead => dead.insert(position, vote.subject),
+            Ok(position) if !vote.dead => _ = dead.remove(position),
+            _ => return, // The list says so already.
         }
 
         if config.uplink.report == Reporting::Event {
-            self.send_to_observers(context, Message::Change(Vote { subject, dead }));
+            self.send_to_observers(context, Message::Change(vote));
         }
     }
 
@@ -167,17 +178,15 @@ impl Coordinator {
             return;
         }
 
-        // Soon after a takeover, the state of some members is not known yet.
-        let complete = self.roster.unknown == 0;
         let list = DeadList {
-            dead: context.store_payload(&self.dead),
-            count: self.dead.len() as u32,
-            complete,
+            dead: context.store_payload(&self.active.dead),
+            count: self.active.dead.len() as u32,
+            complete: self.active.roster.is_complete(),
         };
         self.send_to_observers(context, Message::Report(list));
 
         // The announcement of the takeover may have been lost.
-        if self.took_over {
+        if self.must_announce_to_members {
             self.announce_to_members(context);
         }
     }
@@ -262,8 +271,8 @@ impl Coordinator {
     ) {
         match action {
             Some(FailoverAction::TakeOver) => {
-                self.took_over = true;
-                self.take_over(context);
+                self.must_announce_to_members = true;
+                self.start_watching(context);
                 self.announce_to_coordinators(context);
                 self.announce_to_members(context);
             }
@@ -271,30 +280,30 @@ impl Coordinator {
                 for member in self.region.clone() {
                     context.unwatch(NodeId(member));
                 }
-                self.dead.clear();
-                self.inherited.clear();
-                self.roster = Roster::default();
+                self.active = ActiveState::default();
             }
             Some(FailoverAction::AnnounceActive) => self.announce_to_coordinators(context),
             None => (),
         }
     }
 
-    fn take_over(&mut self, context: &mut impl Context<Hierarchical>) {
+    /// Watches all members, and inherits the deaths that it has learned of as a standby.
+    fn start_watching(&mut self, context: &mut impl Context<Hierarchical>) {
         for member in self.region.clone() {
             context.watch(NodeId(member));
         }
 
         // Members that the previous coordinator considered dead stay dead until they send a
         // heartbeat.
-        self.inherited = self.reported_deaths.dead().collect();
-        self.dead = self.reported_deaths.dead().collect();
-        for member in &self.dead {
+        self.active = ActiveState {
+            dead: self.reported_deaths.dead().collect(),
+            inherited: self.reported_deaths.dead().collect(),
+            roster: Roster::new(&self.region),
+        };
+        self.reported_deaths = ReportedDeaths::new();
+        for member in &self.active.dead {
             context.consider_dead(*member, SuspicionReason::ReportedByOther);
         }
-
-        self.reported_deaths = ReportedDeaths::new();
-        self.roster = Roster::new(&self.region);
     }
 
     /// Tells the other coordinators of the region that it is active.
@@ -308,15 +317,15 @@ impl Coordinator {
     /// Tells members that it is active, unless they have sent a heartbeat to it already.
     fn announce_to_members(&self, context: &mut impl Context<Hierarchical>) {
         let me = context.me();
-        for (member, contact) in self.region.clone().zip(&self.roster.contacts) {
-            if *contact != Contact::Alive {
+        for (member, contact) in self.region.clone().zip(&self.active.roster.contacts) {
+            if *contact != Contact::Heard {
                 context.send(NodeId(member), Message::ActiveCoordinator(me));
             }
         }
     }
 }
 
-/// Takes over the opinion of another node.
+/// Makes the opinion of another node the opinion of this one.
 pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, vote: Vote) {
     if vote.dead {
         context.consider_dead(vote.subject, SuspicionReason::ReportedByOther);
@@ -327,32 +336,39 @@ pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, vote: Vote
 
 impl Roster {
     fn new(region: &Range<u32>) -> Roster {
-        let count = region.end - region.start;
-        Roster { contacts: vec![Contact::Unknown; count as usize], silent: count, unknown: count }
+        Roster {
+            first_member: region.start,
+            contacts: vec![Contact::Unknown; region.len()],
+            unheard: region.end - region.start,
+        }
     }
 
-    /// Records a heartbeat or the death of a member, unless all members have been heard already.
+    /// Whether each member has sent a heartbeat or timed out.
+    fn is_complete(&self) -> bool {
+        !self.contacts.contains(&Contact::Unknown)
+    }
+
+    /// Records a heartbeat or a timeout of a member, unless all members have been heard already.
     #[inline]
-    fn record(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
+    fn record(&mut self, member: NodeId, contact: Contact) {
         if !self.contacts.is_empty() {
-            self.update(region, member, contact);
+            self.update(member, contact);
         }
     }
 
-    fn update(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
-        let position = member.0.wrapping_sub(region.start) as usize;
-        let Some(known) = self.contacts.get_mut(position) else { return };
-        match known {
-            Contact::Alive => return,
-            Contact::Unknown => self.unknown -= 1,
-            Contact::Dead => (),
+    fn update(&mut self, member: NodeId, contact: Contact) {
+        // A node outside of the region has no entry, and is ignored.
+        let Some(position) = member.0.checked_sub(self.first_member) else { return };
+        let Some(entry) = self.contacts.get_mut(position as usize) else { return };
+        if *entry == Contact::Heard {
+            return;
         }
-        *known = contact;
+        *entry = contact;
 
-        if contact == Contact::Alive {
-            self.silent -= 1;
+        if contact == Contact::Heard {
+            self.unheard -= 1;
         }
-        if self.silent == 0 {
+        if self.unheard == 0 {
             // Further heartbeats cannot change the roster, so they need not look at it.
             self.contacts = Vec::new();
         }

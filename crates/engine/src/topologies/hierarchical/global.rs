@@ -50,9 +50,6 @@ pub(crate) struct Global {
     quorum_state: QuorumState,
 }
 
-/// After so many report intervals without a message, the votes of a global monitor expire.
-const VOTE_LIFETIME_INTERVALS: u64 = 3;
-
 /// What a global monitor knows about a region.
 #[derive(Clone, Debug)]
 struct Region {
@@ -99,8 +96,8 @@ impl Global {
         }
     }
 
-    /// The run begins without a member, and everybody knows that. Reports and votes could arrive
-    /// after it has joined.
+    /// The run begins without a member, and everybody knows that. So this acts as if the report and
+    /// the votes had arrived already, because real ones could arrive after the member has joined.
     pub(super) fn on_planned_absence(
         &mut self,
         config: &Hierarchical,
@@ -119,7 +116,7 @@ impl Global {
         }
     }
 
-    /// A coordinator has sent a report or a verdict, so it is alive and active.
+    /// A coordinator has sent a report or a change, so it is alive and active.
     pub(super) fn on_coordinator_alive(
         &mut self,
         config: &Hierarchical,
@@ -149,7 +146,8 @@ impl Global {
         }
     }
 
-    /// Declares a coordinator dead if its report is late. The policy decides about its members.
+    /// Considers the coordinator of the region with this `number` dead if its report is late.
+    /// [`SilentRegion`] decides about the members of the region.
     pub(super) fn on_report_timeout(
         &mut self,
         config: &Hierarchical,
@@ -174,8 +172,9 @@ impl Global {
         if config.silent_region == SilentRegion::Dead {
             // The silence counts as a report of all members, which the next real report corrects.
             let members = Vec::from_iter(config.regions[number as usize].clone().map(NodeId));
-            for vote in region.reported_deaths.apply_list(context.now(), &members, false) {
-                self.adopt_opinion(config, context, vote);
+            let complete = false;
+            for vote in region.reported_deaths.apply_list(context.now(), &members, complete) {
+                self.adopt_and_vote(config, context, vote);
             }
         }
     }
@@ -196,7 +195,7 @@ impl Global {
             list.complete,
         );
         for vote in changes {
-            self.adopt_opinion(config, context, vote);
+            self.adopt_and_vote(config, context, vote);
         }
     }
 
@@ -211,12 +210,12 @@ impl Global {
     ) {
         let region = config.region_number(context.cluster(), coordinator);
         if self.regions[region].reported_deaths.apply_change(sent, vote.subject, vote.dead) {
-            self.adopt_opinion(config, context, vote);
+            self.adopt_and_vote(config, context, vote);
         }
     }
 
     /// Takes over the opinion of a coordinator, and votes accordingly.
-    fn adopt_opinion(
+    fn adopt_and_vote(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
@@ -232,7 +231,7 @@ impl Global {
         }
     }
 
-    /// Repeats all votes to the other global monitors.
+    /// Repeats all own votes to the other global monitors, and lets old votes of those expire.
     pub(super) fn send_votes(
         &mut self,
         config: &Hierarchical,
@@ -244,7 +243,8 @@ impl Global {
 
         let dead: Vec<NodeId> =
             self.regions.iter().flat_map(|region| region.reported_deaths.dead()).collect();
-        // Without an active coordinator, the list of a region cannot become more complete.
+        // The list is complete once each region has sent a complete report. A region that has
+        // fallen silent is not waited for.
         let complete = self
             .regions
             .iter()
@@ -263,6 +263,9 @@ impl Global {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) {
+        /// After so many report intervals without a message, the votes of a global monitor expire.
+        const VOTE_LIFETIME_INTERVALS: u64 = 3;
+
         let now = context.now();
         let timeout = config.uplink.interval.times(VOTE_LIFETIME_INTERVALS);
         for voter in other_globals(context.cluster(), context.me()) {

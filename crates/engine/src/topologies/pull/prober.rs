@@ -23,7 +23,7 @@ use crate::topologies::{HeartbeatSchedule, IntervalMode, NodePart};
 pub(crate) struct Prober {
     /// What it knows about the other monitors, if it is a monitor.
     pub(super) group: Option<MonitorGroupState>,
-    /// Replies to earlier probes are for an earlier process.
+    /// When this process started. Replies to probes from before that are ignored.
     pub(super) started_at: Time,
     /// With `connect_within`: when the last probe of each subject got its connection.
     connected_at: BTreeMap<NodeId, Time>,
@@ -32,7 +32,7 @@ pub(crate) struct Prober {
     has_timers: bool,
     /// The id of the first node that it probes.
     first_subject: u32,
-    /// By subject.
+    /// The open probes of each subject, in the order of their ids.
     probes: Vec<Probes>,
     /// The subjects whose next probe is due, and waits for the end of the last one.
     waiting: BTreeSet<NodeId>,
@@ -54,7 +54,8 @@ impl Prober {
         let cluster = context.cluster();
         for (number, monitor) in (0..).zip(cluster.all_monitors()) {
             context.watch(monitor);
-            // The phases of this member are numbered. The monitors use the first ones to probe it.
+            // Each member has a series of random phases. With two monitors, these probe it in its
+            // phases 0 and 1, and it probes them in its phases 2 and 3.
             let phase_index = cluster.monitors + number;
             config
                 .heartbeat_schedule
@@ -65,6 +66,7 @@ impl Prober {
 
     fn new(group: Option<MonitorGroupState>, subjects: Range<u32>, now: Time) -> Prober {
         Prober {
+            // A member has set its timers already. A monitor sets them when it becomes active.
             has_timers: group.is_none(),
             group,
             started_at: now,
@@ -93,7 +95,8 @@ impl Prober {
         }
     }
 
-    /// Sends a request, and sets the timer for its timeout.
+    /// Sends a request, and sets the timer for its timeout. If the probe must wait for an open one,
+    /// it is only noted in `waiting`, and `plan_next_probe` sends it later.
     pub(super) fn send_probe(
         &mut self,
         config: &Pull,
@@ -101,19 +104,18 @@ impl Prober {
         subject: NodeId,
     ) {
         let now = context.now();
-        let number = self.number_of(subject);
-        if config.probes_can_wait() && self.has_open_probe(subject) {
-            // Some systems never have two open probes. They send this one when the last has ended.
+        let index = self.index_of(subject);
+        if config.probe_can_outlast_interval() && self.has_open_probe(subject) {
             self.waiting.insert(subject);
             return;
         }
 
-        self.probes[number].open(now);
+        self.probes[index].open(now);
         // A new probe needs a new connection.
         self.connected_at.remove(&subject);
         context.send(subject, Message::ProbeRequest);
         // A reply exactly at the timeout is still in time.
-        let timeout = (now + config.timeout_of_request()).just_after();
+        let timeout = (now + config.first_timeout()).just_after();
         context.wake_at(timeout, Timer::ProbeTimeout(subject, now));
     }
 
@@ -126,9 +128,9 @@ impl Prober {
         subject: NodeId,
         requested_at: Time,
     ) -> bool {
-        let number = self.number_of(subject);
+        let index = self.index_of(subject);
         let now = context.now();
-        let was_open = self.probes[number].close(requested_at);
+        let was_open = self.probes[index].close(requested_at);
         if was_open {
             self.plan_next_probe(config, context, subject, now, config.heartbeat_schedule.interval);
         }
@@ -145,8 +147,8 @@ impl Prober {
         requested_at: Time,
         end: Time,
     ) {
-        let number = self.number_of(subject);
-        if self.probes[number].close(requested_at) {
+        let index = self.index_of(subject);
+        if self.probes[index].close(requested_at) {
             let interval = config.retry_interval.unwrap_or(config.heartbeat_schedule.interval);
             self.plan_next_probe(config, context, subject, end, interval);
             context.reply_missed(subject, MissedReply { requested_at, since: end });
@@ -177,7 +179,7 @@ impl Prober {
                 if config.answered_by != NodePart::Machine {
                     self.fail_probe(config, context, peer, sent, now);
                 } else if self.complete_probe(config, context, peer, sent) {
-                    // Only a machine that is up can refuse.
+                    // The probe only asks whether the machine is up, and a refusal proves that.
                     context.reply_received(peer, sent, now);
                 }
             }
@@ -208,19 +210,19 @@ impl Prober {
 
     #[inline]
     pub(super) fn has_open_probe(&self, subject: NodeId) -> bool {
-        !self.probes[self.number_of(subject)].are_closed()
+        !self.probes[self.index_of(subject)].are_closed()
     }
 
     /// When the last probe of a node was sent. Monitors also connect to each other, and such a peer
-    /// is no subject.
+    /// is no subject: its index lies outside of `probes`, so the result is `None`.
     fn last_probe(&self, node: NodeId) -> Option<Time> {
-        let number = node.0.wrapping_sub(self.first_subject) as usize;
-        self.probes.get(number).map(Probes::last_sent)
+        let index = node.0.wrapping_sub(self.first_subject) as usize;
+        self.probes.get(index).map(Probes::last_sent)
     }
 
     /// The index of a subject in `probes`.
     #[inline]
-    fn number_of(&self, subject: NodeId) -> usize {
+    fn index_of(&self, subject: NodeId) -> usize {
         (subject.0 - self.first_subject) as usize
     }
 

@@ -15,7 +15,7 @@ fn config() -> Pull {
     let monitors = Monitors::one();
     Pull {
         leave_by: None,
-        leaves: None,
+        planned_leaves_by: None,
         heartbeat_schedule,
         monitors,
         probe_timeout: Span::from_secs(1),
