@@ -185,7 +185,7 @@ impl Topology for Centralized {
         if let Some(Role::Member(Member { acknowledgements: Some(acknowledgements), .. })) =
             state.as_deref()
             && order == ResumeOrder::TimersFirst
-            && acknowledgements.is_giving_up(self, context)
+            && acknowledgements.has_given_up_by_now(self, context)
         {
             self.leave(state, context);
         }
@@ -382,10 +382,13 @@ impl Shortcuts for Centralized {
         let mut exchange = self.heartbeat_schedule.exchange(view.me, due_time);
 
         match view.state.as_deref() {
+            // A plain member.
             None => receivers.extend(view.cluster.all_monitors()),
+            // With `watch_monitors`, a monitor sends heartbeats, too.
             Some(Role::Monitor(_)) => receivers.extend(view.cluster.all_members()),
             Some(Role::Member(member)) if member.is_outdated(self, timer) => return None,
-            // With standbys there is no fast path, so this member gets acknowledgements.
+            // A member has a state because of standbys or acknowledgements. With standbys there is
+            // no fast path, so this member gets acknowledgements.
             Some(Role::Member(_)) => {
                 receivers.extend(view.cluster.all_monitors());
                 exchange.reply = Some(Reply {
@@ -445,7 +448,8 @@ impl Predictable for Centralized {
             traffic: Some(TrafficPattern {
                 replies: if self.acknowledge { active } else { 0.0 },
                 // With `watch_monitors`, each active monitor also sends a heartbeat to each member,
-                // whether that is up or not.
+                // whether that is up or not. `watches_per_member` counts both directions, so the
+                // `active` heartbeats that a member sends itself are subtracted.
                 observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member()
                     - active,
                 ..traffic
@@ -470,6 +474,7 @@ impl Centralized {
 
         Cost {
             messages: watches + replies + announcements,
+            // The timer of the next heartbeat, and the `AckTimeout` that it has replaced.
             timers: if self.ack_timeout.is_some() { 2.0 } else { 0.0 },
             bytes: if self.is_plain() { 0.0 } else { size_of::<Role>() as f64 },
             watches,

@@ -88,7 +88,8 @@ impl Topology for Gossip {
         self.heartbeat_schedule.start(context, me, RoundTimer);
 
         let mut counters = Counters::new(context.followed().count(members), self.has_leaves);
-        // After a restart, the counter continues from the clock, so that it is higher than before.
+        // After a restart, the counter must be higher than before, or the others would ignore it.
+        // So it begins where it could be by now if this member had never been down.
         if let Some(entry) = my_entry(context) {
             let rounds = (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32;
             counters.start_at(entry, rounds.wrapping_mul(self.most_counts_per_round()));
@@ -118,8 +119,8 @@ impl Topology for Gossip {
         // get extra messages, so that the parts of a split cluster meet again.
         if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
             let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
-            for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten()
-            {
+            let extra_partners = partners.select_extra(self.seeds(), me, &mut random);
+            for other in extra_partners.into_iter().flatten() {
                 context.send(other, message);
             }
         }
@@ -191,7 +192,7 @@ impl Topology for Gossip {
         context: &mut impl Context<Self>,
         member: NodeId,
     ) {
-        self.set_away(state, member);
+        self.exclude_absent(state, member);
         context.subject_left(member, Time::ZERO);
     }
 
@@ -205,7 +206,8 @@ impl Topology for Gossip {
         properties.process.leave_takes = Some(Span::ZERO);
         properties.speed.follows_sample = self.follow == Follow::Sample;
         if !self.counts_messages {
-            // At a fixed rate, jitter only shifts the rounds.
+            // The counter then rises once per round. At a fixed rate, jitter only shifts the
+            // rounds, so even jitter that always delays them does not lengthen the interval.
             let schedule = &self.heartbeat_schedule;
             properties.speed.shortest_interval =
                 Some(schedule.interval_range().min.min(schedule.interval));
@@ -216,7 +218,7 @@ impl Topology for Gossip {
 
 impl Gossip {
     /// Takes over all higher counters, and reports their members as alive. The table begins at
-    /// `offset` in the payload.
+    /// `offset` in the payload, which is 0 except in a `DigestReply`.
     fn merge_table(
         &self,
         state: &mut Member,
@@ -233,7 +235,7 @@ impl Gossip {
             risen.remove(me);
         }
         if self.has_leaves {
-            risen = self.follow_leaves(state, context, &risen, sent);
+            risen = self.report_leaves(state, context, &risen, sent);
         }
 
         context.heartbeats_received(&risen, sent);
@@ -272,7 +274,7 @@ impl Gossip {
             }
             Message::DigestReply(_, payload_id) => {
                 // The table follows the marks that say which entries are wanted.
-                let offset = state.counters.members();
+                let offset = state.counters.len();
                 self.merge_table(state, context, payload_id, offset, sent);
                 digests::send_wanted_entries(&state.counters, context, from, payload_id);
             }
@@ -286,25 +288,27 @@ impl Gossip {
     }
 
     /// Reports the members whose counter has risen to say that they have left. Returns the others.
-    fn follow_leaves(
+    fn report_leaves(
         &self,
         state: &mut Member,
         context: &mut impl Context<Self>,
         risen: &EntrySet,
         sent: Time,
     ) -> EntrySet {
-        // Nearly all counters rise in each round, so only the members that are away are visited.
-        let alive = risen.without(&state.counters.left());
+        let alive = risen.without(&state.counters.entries_that_left());
         if self.avoid == ExcludedPartners::Nobody {
+            // Members that had left and have returned can be partners again. Nearly all counters
+            // rise in each round, so this visits the few excluded members instead of `alive`.
             let followed = context.followed();
             let is_back =
                 |member| followed.entry_of(member).is_some_and(|entry| alive.contains(entry));
             state.partners.include_again(is_back);
         }
 
-        for entry in risen.without(&alive).iter() {
+        let left = risen.without(&alive);
+        for entry in left.iter() {
             let member = context.followed().member_at(entry);
-            self.set_away(state, member);
+            self.exclude_absent(state, member);
             context.subject_left(member, sent);
         }
         alive
@@ -312,7 +316,7 @@ impl Gossip {
 
     /// Stops choosing a member that has left as a partner. With `avoid = "dead"`, `on_opinion` does
     /// that instead.
-    fn set_away(&self, state: &mut Member, member: NodeId) {
+    fn exclude_absent(&self, state: &mut Member, member: NodeId) {
         if self.avoid == ExcludedPartners::Nobody {
             state.partners.set_excluded(member, true);
         }
@@ -327,7 +331,7 @@ impl Gossip {
     ) {
         let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, context.me());
         partners.select(self.fanout, self.members, |bound| random.below(bound));
-        for partner in partners.drawn() {
+        for partner in partners.selected() {
             context.send(partner, message);
         }
     }
@@ -450,7 +454,7 @@ impl Gossip {
         Seeds { seeds: self.seeds, members: self.members }
     }
 
-    /// A counter grows by less than this in an average round.
+    /// A counter grows by at most this much in an average round.
     fn most_counts_per_round(&self) -> u32 {
         /// An exchange has up to three messages. One more leaves room for chance.
         const COUNTS_PER_PARTNER: u32 = 4;
@@ -541,7 +545,7 @@ impl Predictable for Gossip {
 impl Gossip {
     /// How many members a member contacts in each round, on average.
     fn partners_per_round(&self) -> f64 {
-        f64::from(self.fanout) + self.seeds().extra_contact_probability(self.fanout)
+        f64::from(self.fanout) + self.seeds().extra_seeds_per_round(self.fanout)
     }
 
     /// How many replies follow a first message, without packet loss and if both sides have newer

@@ -19,6 +19,9 @@
 //! - `pre_vote`: a member first asks whether the others would vote for it, and only starts a new
 //!   term if a majority would. So a member that was cut off cannot depose a working leader.
 //! - `check_quorum`: a leader steps down if it gets no replies from a majority.
+//! - `candidate = "highest"`: the members without a leader find each other through pre-votes, and
+//!   after `election_delay` only the one with the highest id starts an election.
+//! - `tick`: timeouts count ticks instead of reading a clock, so they stand still during a pause.
 //! - `heartbeats = "all"`: every member sends heartbeats to every other, as in MongoDB.
 //!
 //! `impl Topology` shows which method handles each timer and message. Elections and heartbeats
@@ -132,8 +135,8 @@ impl Topology for Leader {
         let me = context.me();
         context.succession().packet_arrived(from, me, sent);
 
-        if !self.defers_to_leader(state, message) {
-            self.on_any_message(state, context, from, sent);
+        if self.is_sign_of_life(state, message) {
+            self.on_sign_of_life(state, context, from, sent);
         }
         match message {
             Message::Heartbeat(term, dead_nodes) => {
@@ -161,7 +164,7 @@ impl Topology for Leader {
         if let ConnectionEvent::Closed(_) = event
             && state.leader == Some(peer)
         {
-            self.look_for_leader(state, context);
+            self.try_to_replace_leader(state, context);
         }
     }
 
@@ -172,7 +175,8 @@ impl Topology for Leader {
         pause: Span,
         _: ResumeOrder,
     ) {
-        // Of the ticks that were due during the pause, only one is counted.
+        // Of the ticks that were due during the pause, only one is counted. So with ticks of
+        // 100 ms, a pause of 1 s moves all timeouts by 900 ms.
         let Some(tick) = self.tick else { return };
         if pause <= tick {
             return;
@@ -228,12 +232,12 @@ impl Topology for Leader {
 impl Leader {
     /// Starts the election timeout again, with a new random duration.
     fn reset_election_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        state.election_deadline = self.election_deadline(context, context.now());
+        state.election_deadline = self.draw_election_deadline(context, context.now());
         self.schedule_election_check(state, context);
     }
 
     /// When an election timeout expires that starts at this time.
-    fn election_deadline(&self, context: &impl Context<Self>, start: Time) -> Time {
+    fn draw_election_deadline(&self, context: &impl Context<Self>, start: Time) -> Time {
         let MinMax { min, max } = self.election_timeout;
         let random =
             context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
@@ -264,11 +268,11 @@ impl Leader {
             self.schedule_election_check(state, context);
             return;
         }
-        self.look_for_leader(state, context);
+        self.try_to_replace_leader(state, context);
     }
 
     /// Gives up the present leader, and tries to replace it.
-    fn look_for_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    fn try_to_replace_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         if let Some(leader) = state.leader.take() {
             state.dead.add(leader);
             context.consider_dead(leader, SuspicionReason::Silence(state.leader_sent_at));
@@ -291,15 +295,13 @@ impl Leader {
         if has_majority(state, context) {
             self.start_election(state, context);
         } else {
-            for other in others(context.cluster(), context.me()) {
-                context.send(other, Message::PreVoteRequest(state.term + 1));
-            }
+            send_to_others(context, Message::PreVoteRequest(state.term + 1));
         }
     }
 
     /// Starts a new term as candidate, and requests votes.
     fn start_election(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        state.store_vote(context.disk(), state.term + 1, true);
+        state.store_vote(context.disk(), state.term + 1);
         state.in_pre_vote = false;
         state.role = ElectionRole::Candidate;
         context.set_election_role(ElectionRole::Candidate);
@@ -312,11 +314,13 @@ impl Leader {
         } else if self.candidate == CandidateRule::First && self.election_delay > Span::ZERO {
             context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
         } else {
-            request_votes(state, context);
+            send_to_others(context, Message::VoteRequest(state.term));
         }
     }
 
-    /// The candidate has stored its own vote, or has waited long enough for a higher candidate.
+    /// `election_delay` has passed. With `CandidateRule::First`, that is the time that a candidate
+    /// needs to store its own vote. With `Highest`, a member has waited for higher ones to join its
+    /// pre-vote.
     fn after_election_delay(
         &self,
         state: &mut MemberState,
@@ -331,7 +335,7 @@ impl Leader {
         let is_highest = has_majority(state, context) && voters.last() == Some(&context.me());
         match self.candidate {
             CandidateRule::First if state.role == ElectionRole::Candidate => {
-                request_votes(state, context)
+                send_to_others(context, Message::VoteRequest(state.term))
             }
             CandidateRule::Highest if state.in_pre_vote && is_highest => {
                 self.start_election(state, context)
@@ -368,12 +372,12 @@ impl Leader {
         term: Term,
     ) {
         if self.check_quorum && self.has_live_leader(state, context) {
-            return;
+            return; // Not even the term is adopted, so the candidate cannot depose the leader.
         }
         self.observe_term(state, context, term);
         let granted = term == state.term && !state.has_voted;
         if granted {
-            state.store_vote(context.disk(), term, true);
+            state.store_vote(context.disk(), term);
             self.reset_election_timer(state, context);
         }
         context.send(from, Message::Vote(state.term, granted));
@@ -403,14 +407,14 @@ impl Leader {
         from: NodeId,
         term: Term,
     ) {
-        let is_possible = term > state.term || (term == state.term && !state.has_voted);
-        let granted = is_possible && !self.has_live_leader(state, context);
+        let could_vote = term > state.term || (term == state.term && !state.has_voted);
+        let granted = could_vote && !self.has_live_leader(state, context);
         context.send(from, Message::PreVote(if granted { term } else { state.term }, granted));
 
         // The request shows that its sender has no leader, so it also counts as a pre-vote.
         if granted && self.candidate == CandidateRule::Highest {
             if !state.in_pre_vote {
-                self.look_for_leader(state, context);
+                self.try_to_replace_leader(state, context);
             }
             self.count_pre_vote(state, context, from);
         }
@@ -440,7 +444,7 @@ impl Leader {
     /// Becomes a follower if another member knows a newer term.
     fn observe_term(&self, state: &mut MemberState, context: &mut impl Context<Self>, term: Term) {
         if term > state.term {
-            state.store_vote(context.disk(), term, false);
+            state.store_new_term(context.disk(), term);
             self.become_follower(state, context);
         }
     }
@@ -465,7 +469,8 @@ impl Leader {
         let end = received + min;
         let Some(tick) = self.tick else { return end };
         // The follower waits for its next tick. Its election timeout also ends with a tick, so that
-        // deadline gives the phase of the ticks.
+        // deadline gives the phase of the ticks. With ticks of 100 ms, `end` at 1030 ms and the
+        // deadline at 1400 ms, the next tick is at 1100 ms.
         let until_deadline = state.election_deadline.nanos().saturating_sub(end.nanos());
         end + Span::from_nanos(until_deadline % tick.nanos())
     }
@@ -478,7 +483,7 @@ impl Leader {
         }
         if previous_role == ElectionRole::Leader {
             resign(context);
-            self.stop_leading(state, context);
+            self.unwatch_followers(state, context);
             self.reset_election_timer(state, context);
         }
     }
@@ -489,16 +494,28 @@ fn has_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
     state.votes_received.as_slice().len() >= majority(context.cluster())
 }
 
-fn request_votes(state: &MemberState, context: &mut impl Context<Leader>) {
+fn send_to_others(context: &mut impl Context<Leader>, message: Message) {
     for other in others(context.cluster(), context.me()) {
-        context.send(other, Message::VoteRequest(state.term));
+        context.send(other, message);
     }
 }
 
 /// Heartbeats of the leader, replies of the followers, and lists of dead nodes.
 impl Leader {
-    /// Every message shows that its sender is alive.
-    fn on_any_message(
+    /// Whether a message is a reason to trust its sender. Usually every message is. But if all
+    /// members send heartbeats, a follower may hear from a node that its leader considers dead, and
+    /// then the opinion of the leader counts.
+    fn is_sign_of_life(&self, state: &MemberState, message: Message) -> bool {
+        match message {
+            Message::MemberHeartbeat(_) | Message::HeartbeatReply(_) | Message::LeaderReply(_) => {
+                self.heartbeats == HeartbeatSenders::Leader || state.leader.is_none()
+            }
+            _ => true,
+        }
+    }
+
+    /// Trusts the sender of a message. A leader also tells its detector.
+    fn on_sign_of_life(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
@@ -512,8 +529,10 @@ impl Leader {
             return;
         }
 
-        // The detector only withdraws its own opinions, and not those that the leader inherited.
-        if state.dead.contains(from) && !state.detected_dead.contains(from) {
+        // The detector only withdraws its own opinions, so the leader must withdraw those that it
+        // had before its election.
+        let is_inherited_death = state.dead.contains(from) && !state.detected_dead.contains(from);
+        if is_inherited_death {
             state.dead.remove(from);
             context.trust(from);
             context.declare_alive(from);
@@ -528,6 +547,7 @@ impl Leader {
         if state.verdicts_stand {
             context.declare_alive(node);
         }
+        // A former leader still watches the nodes that its detector found dead.
         if state.detected_dead.remove(node) {
             context.unwatch(node);
         }
@@ -575,8 +595,9 @@ impl Leader {
         }
     }
 
-    /// Stops watching the followers. Declared deaths stay in force until there is another leader.
-    fn stop_leading(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    /// Stops watching the living followers. The dead ones are left alone, because their verdicts
+    /// stay in force until there is another leader.
+    fn unwatch_followers(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         for other in others(context.cluster(), context.me()) {
             if !state.dead.contains(other) {
                 context.unwatch(other);
@@ -612,9 +633,7 @@ impl Leader {
         let count = dead.len() as u32;
         let dead_nodes =
             if count == 0 { None } else { Some(DeadNodes(context.store_payload(dead), count)) };
-        for other in others(context.cluster(), context.me()) {
-            context.send(other, Message::Heartbeat(state.term, dead_nodes));
-        }
+        send_to_others(context, Message::Heartbeat(state.term, dead_nodes));
     }
 
     /// Sends a heartbeat to all others, if all members do that.
@@ -629,23 +648,9 @@ impl Leader {
         if state.role == ElectionRole::Leader {
             self.broadcast_leadership(state, context);
         } else {
-            for other in others(context.cluster(), me) {
-                context.send(other, Message::MemberHeartbeat(state.term));
-            }
+            send_to_others(context, Message::MemberHeartbeat(state.term));
         }
         self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
-    }
-
-    /// Whether a message is no reason to trust its sender. If all members send heartbeats, a
-    /// follower may receive those of a node that the leader considers dead. Then the opinion of the
-    /// leader counts.
-    fn defers_to_leader(&self, state: &MemberState, message: Message) -> bool {
-        self.heartbeats == HeartbeatSenders::All
-            && state.leader.is_some()
-            && matches!(
-                message,
-                Message::MemberHeartbeat(_) | Message::HeartbeatReply(_) | Message::LeaderReply(_)
-            )
     }
 
     /// Replies to the heartbeat of a member that is not the leader.
@@ -677,10 +682,21 @@ impl Leader {
     ) {
         self.observe_term(state, context, term);
         if term == state.term && state.leader == Some(from) {
-            state.leader_received_at = context.now();
-            state.leader_sent_at = state.leader_sent_at.max(sent);
-            self.reset_election_timer(state, context);
+            self.on_leader_heard(state, context, sent);
         }
+    }
+
+    /// Restarts the election timeout, because of a message that the leader has sent at `sent`.
+    #[inline]
+    fn on_leader_heard(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        sent: Time,
+    ) {
+        state.leader_received_at = context.now();
+        state.leader_sent_at = state.leader_sent_at.max(sent);
+        self.reset_election_timer(state, context);
     }
 
     /// Follows the sender of a heartbeat, unless its term is over. For heartbeats that the fast
@@ -699,19 +715,18 @@ impl Leader {
             self.become_follower(state, context);
             // It follows this leader now, so it does not vote in this term any more.
             if !state.has_voted {
-                state.store_vote(context.disk(), term, true);
+                state.store_vote(context.disk(), term);
             }
 
             let is_new_leader = state.leader != Some(from);
-            let is_newest = is_new_leader || sent >= state.dead_nodes_sent_at;
-            state.leader = Some(from);
-            // If all members send heartbeats, only the replies of a known leader count, as in
-            // MongoDB.
+            if is_new_leader {
+                state.leader = Some(from);
+                state.leader_sent_at = sent;
+            }
+            // If all members send heartbeats, only the replies of a known leader restart the
+            // election timeout, and not its heartbeats, as in MongoDB.
             if is_new_leader || self.heartbeats == HeartbeatSenders::Leader {
-                state.leader_received_at = context.now();
-                state.leader_sent_at =
-                    if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
-                self.reset_election_timer(state, context);
+                self.on_leader_heard(state, context, sent);
             }
 
             // A former leader withdraws its verdicts, because those of the new one count now.
@@ -722,7 +737,8 @@ impl Leader {
                 }
             }
 
-            if is_newest {
+            // Heartbeats can overtake each other, and only the newest list counts.
+            if is_new_leader || sent >= state.dead_nodes_sent_at {
                 state.dead_nodes_sent_at = sent;
                 self.adopt_dead_nodes(state, context, dead_nodes);
             }
@@ -737,21 +753,21 @@ impl Leader {
         context: &mut impl Context<Self>,
         dead_nodes: Option<DeadNodes>,
     ) {
-        state.received_dead.clear();
+        state.dead_list_buffer.clear();
         if let Some(DeadNodes(payload_id, _)) = dead_nodes {
             let me = context.me();
             for &node in context.payload(payload_id) {
                 if node != me {
-                    state.received_dead.add(node);
+                    state.dead_list_buffer.add(node);
                 }
             }
         }
-        if state.received_dead == state.dead {
+        if state.dead_list_buffer == state.dead {
             return;
         }
 
         let previous = std::mem::take(&mut state.dead);
-        state.dead = std::mem::take(&mut state.received_dead);
+        state.dead = std::mem::take(&mut state.dead_list_buffer);
         for &node in state.dead.as_slice() {
             if !previous.contains(node) {
                 context.consider_dead(node, SuspicionReason::ReportedByOther);
@@ -763,7 +779,7 @@ impl Leader {
             }
         }
         // The old list is the buffer for the next heartbeat.
-        state.received_dead = previous;
+        state.dead_list_buffer = previous;
     }
 
     fn on_heartbeat_reply(
@@ -799,12 +815,12 @@ impl Leader {
         replied_at: Time,
     ) {
         state.next_quorum_check =
-            context.wake_at(self.next_quorum_check(replied_at, context.now()), Timer::CheckQuorum);
+            context.wake_at(self.quorum_check_time(replied_at, context.now()), Timer::CheckQuorum);
     }
 
-    /// A leader that counts ticks checks once in each period. Others check as soon as the replies
-    /// are too old.
-    fn next_quorum_check(&self, replied_at: Time, now: Time) -> Time {
+    /// When the quorum check after `now` is due. A leader that counts ticks checks once in each
+    /// period. Others check as soon as the replies of the majority, at `replied_at`, are too old.
+    fn quorum_check_time(&self, replied_at: Time, now: Time) -> Time {
         let start = if self.tick.is_some() { now } else { replied_at };
         (start + self.quorum_period()).just_after()
     }
@@ -834,7 +850,8 @@ impl Leader {
     }
 }
 
-/// Records that this member is not the leader.
+/// Tells the succession, which decides when a leader counts as dead, that this member does not
+/// lead.
 fn resign(context: &mut impl Context<Leader>) {
     let me = context.me();
     let now = context.now();
@@ -850,6 +867,9 @@ fn others(cluster: Cluster, me: NodeId) -> impl Iterator<Item = NodeId> {
 fn majority(cluster: Cluster) -> usize {
     cluster.members as usize / 2 + 1
 }
+
+// The protocol ends here. What follows are its keys, its description for traffic counts and the
+// fast path, and the model for predictions.
 
 hbsim_base::table! {
     /// The nodes elect a leader as in Raft, and the leader sends heartbeats to all others.
@@ -1116,7 +1136,7 @@ impl Leader {
         Some(Exchange {
             extra_bytes: u64::from(self.entry_bytes) * leader.dead.as_slice().len() as u64,
             // An election timer starts when the heartbeat arrives, or when a restarted member may
-            // vote again.
+            // vote again. Each of the two waits takes at most `max`.
             reply: Some(Reply { kind, meaning: ReplyMeaning::Heartbeat, timeout: Some(max + max) }),
             protocol_timeout: Some(RoundDeadline { first: first_deadline, after_previous: min }),
             ..self.heartbeat_schedule.exchange(view.me, due_time)
@@ -1147,7 +1167,7 @@ impl Leader {
             }
 
             // The new timeout is random, so it can end before the timer that is set.
-            state.election_deadline = self.election_deadline(context, arrived);
+            state.election_deadline = self.draw_election_deadline(context, arrived);
             next_check = next_check.min(state.election_deadline.just_after());
             state.leader_received_at = arrived;
             state.leader_sent_at = sent;
@@ -1191,7 +1211,7 @@ impl Leader {
                 break;
             }
             let replied_at = state.majority_replied_since(majority(context.cluster()));
-            next_check = self.next_quorum_check(replied_at, next_check);
+            next_check = self.quorum_check_time(replied_at, next_check);
         }
 
         if next_check != state.next_quorum_check {
@@ -1212,6 +1232,7 @@ impl Predictable for Leader {
         };
         TopologyModel {
             traffic: Some(TrafficPattern {
+                // Every second message is the reply to a heartbeat.
                 replies: cost.messages / 2.0,
                 on_events,
                 ..TrafficPattern::HEARTBEATS_ONLY
@@ -1222,7 +1243,7 @@ impl Predictable for Leader {
                 followers: cluster.members - 1,
                 also_probe: self.heartbeats == HeartbeatSenders::All,
                 quorum: if self.pre_vote && !self.evict_followers {
-                    cluster.members / 2 + 1
+                    majority(cluster) as u32
                 } else {
                     1
                 },
@@ -1236,17 +1257,18 @@ impl Predictable for Leader {
 impl Leader {
     fn cost(&self, cluster: Cluster) -> Cost {
         let members = f64::from(cluster.members);
-        let followers = (members - 1.0) / members;
+        let follower_share = (members - 1.0) / members;
         // Heartbeats per member and interval.
         let heartbeats = match self.heartbeats {
-            HeartbeatSenders::Leader => followers,
+            HeartbeatSenders::Leader => follower_share,
             HeartbeatSenders::All => members - 1.0,
         };
         Cost {
+            // Each heartbeat gets a reply.
             messages: 2.0 * heartbeats,
             timers: 2.0,
-            watches: followers,
-            reserved_watches: members - followers,
+            watches: follower_share,
+            reserved_watches: members - follower_share,
             bytes: 64.0,
             payload_bytes: (2 * size_of::<NodeId>()) as f64,
             ..Cost::default()

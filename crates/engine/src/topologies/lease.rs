@@ -103,7 +103,7 @@ pub(crate) struct Member {
     /// When it saw that record first.
     seen_at: Time,
     /// Whether its own detector says that the lease in this record has expired.
-    has_expired: bool,
+    is_lease_expired: bool,
     /// Since when it has tried to renew the lease, if it leads. Otherwise, since when it has asked
     /// for it.
     trying_since: Option<Time>,
@@ -148,33 +148,16 @@ impl Topology for Lease {
             }
             Timer::Poll => {
                 self.schedule_poll(context);
-                if member.role != Role::Candidate {
-                    return;
-                }
-                if let Some(record) = member.record
-                    && self.may_take(member, context, record)
-                {
-                    self.acquire(member, context, record);
-                } else {
-                    send_to_store(context, Message::Read);
+                if member.role == Role::Candidate {
+                    self.poll(member, context);
                 }
             }
-            Timer::RenewDeadline(since)
-                if member.role == Role::Leader && member.trying_since == Some(since) =>
-            {
-                member.role = Role::Demoting;
-                member.trying_since = None;
-                context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
-
-                // A living leader has lost its role. That is a false positive, even before the
-                // lease expires.
-                member.has_declared_itself_dead =
-                    member.record.is_some_and(|record| record.holder == Some(me));
-                if member.has_declared_itself_dead {
-                    context.declare_dead(me);
+            Timer::RenewDeadline(since) => {
+                let is_unconfirmed = member.trying_since == Some(since);
+                if member.role == Role::Leader && is_unconfirmed {
+                    self.start_demotion(member, context);
                 }
             }
-            Timer::RenewDeadline(_) => (),
             Timer::Demotion => stop_leading(member, context),
         }
     }
@@ -204,7 +187,7 @@ impl Topology for Lease {
         opinion: Opinion,
     ) {
         match node {
-            Node::Member(member) => member.has_expired = opinion == Opinion::Dead,
+            Node::Member(member) => member.is_lease_expired = opinion == Opinion::Dead,
             Node::Store(store) if opinion == Opinion::Dead => {
                 store.on_expiry(self, context, subject)
             }
@@ -244,6 +227,34 @@ impl Lease {
         context.wake_at(context.now() + min + (max - min).fraction(fraction), Timer::Poll);
     }
 
+    /// A candidate asks for the lease if that has expired, and otherwise reads it again.
+    fn poll(&self, member: &mut Member, context: &mut impl Context<Self>) {
+        if let Some(record) = member.record
+            && self.may_take(member, context, record)
+        {
+            self.acquire(member, context, record);
+        } else {
+            send_to_store(context, Message::Read);
+        }
+    }
+
+    /// The leader gives up, because the store has not confirmed a renewal in time.
+    fn start_demotion(&self, member: &mut Member, context: &mut impl Context<Self>) {
+        let me = context.me();
+        member.role = Role::Demoting;
+        member.trying_since = None;
+        context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
+
+        // A living leader has lost its role. That is a false positive, even before the lease
+        // expires.
+        member.has_declared_itself_dead =
+            member.record.is_some_and(|record| record.holder == Some(me));
+        if member.has_declared_itself_dead {
+            context.declare_dead(me);
+        }
+    }
+
+    /// Sends a renewal. The deadline counts from the first renewal that is still unconfirmed.
     fn renew(&self, member: &mut Member, context: &mut impl Context<Self>) {
         let now = context.now();
         if member.trying_since.is_none() {
@@ -255,13 +266,14 @@ impl Lease {
 
     /// When the member sent its unanswered request. `None` if there is none, or if a reply would
     /// now be too late.
-    fn pending_request(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
+    fn pending_since(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
         member.trying_since.filter(|since| context.now() - *since < self.renew_deadline)
     }
 
-    /// Asks for the lease. The reply to an earlier request still counts.
+    /// Asks for the lease. If an earlier request is pending, `trying_since` keeps its time, so that
+    /// the reply to it still counts.
     fn acquire(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
-        member.trying_since = self.pending_request(member, context).or(Some(context.now()));
+        member.trying_since = self.pending_since(member, context).or(Some(context.now()));
         send_to_store(context, Message::Acquire(record));
     }
 
@@ -270,7 +282,7 @@ impl Lease {
     /// needs to stop leading.
     fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
         let is_mine = record.holder == Some(context.me());
-        member.has_expired || (is_mine && context.now() - member.seen_at > self.time_to_stop())
+        member.is_lease_expired || (is_mine && context.now() - member.seen_at > self.time_to_stop())
     }
 
     /// A member receives the record of the store, as a reply or because the holder has changed. It
@@ -312,7 +324,8 @@ impl Lease {
         }
 
         if !self.store_watches() && is_new {
-            watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
+            let previous_holder = previous.and_then(|previous| previous.holder);
+            report_change_to_detector(member, context, previous_holder, record);
         }
 
         if member.role == Role::Candidate
@@ -333,15 +346,16 @@ impl Lease {
         // that runs the detector gives it back, and one request for that is enough.
         holder == context.me()
             && self.store_watches()
-            && self.pending_request(member, context).is_none()
+            && self.pending_since(member, context).is_none()
     }
 
     /// The store has renewed the lease, or given it to this member.
     fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
-        let is_in_time = self.pending_request(member, context).is_some();
+        let is_in_time = self.pending_since(member, context).is_some();
         member.trying_since = None;
         if member.role != Role::Leader && is_in_time {
             member.role = Role::Leader;
+            // A candidacy is what counts as an election in the results.
             context.set_election_role(ElectionRole::Candidate);
             context.set_election_role(ElectionRole::Leader);
         }
@@ -358,14 +372,15 @@ fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
     context.set_election_role(ElectionRole::Follower);
 }
 
-/// For a candidate, each change of the record is a heartbeat of the holder.
-fn watch_holder(
+/// With `poll_every`, a member watches the holder, and each change of the record is a heartbeat of
+/// that holder. `previous` is the holder in the record before.
+fn report_change_to_detector(
     member: &mut Member,
     context: &mut impl Context<Lease>,
     previous: Option<NodeId>,
     record: Record,
 ) {
-    member.has_expired = false;
+    member.is_lease_expired = false;
     let me = context.me();
     let is_new_holder = previous != record.holder;
 
@@ -385,6 +400,9 @@ fn watch_holder(
         context.heartbeat_received(holder, record.written);
     }
 }
+
+// The protocol ends here. What follows are its keys, its description for traffic counts, and the
+// model for predictions.
 
 hbsim_base::table! {
     /// The nodes compete for a lease in the store `m0`. Its holder is the leader, and renews it
@@ -445,6 +463,7 @@ impl Predictable for Lease {
         let members = f64::from(cluster.members);
         let interval = self.heartbeat_schedule.interval.seconds();
         let reads_per_interval = match self.poll_every {
+            // The mean time between two polls is (min + max) / 2.
             Some(MinMax { min, max }) => 2.0 * interval / (min + max).seconds(),
             None => 1.0,
         };

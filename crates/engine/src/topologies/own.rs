@@ -3,6 +3,10 @@
 //! `Topology` and `Context` have too many methods to be public, and change with the engine. So
 //! users get the narrow [`Node`] and [`Host`]. All their protocols share this one topology, for
 //! which the event loop is compiled once. That costs an indirect call for each event.
+//!
+//! `process` hides the user's types behind two traits: `AnyProtocol` is the protocol with its
+//! settings, and starts an `AnyProcess` for each node. This file passes each event of the engine
+//! to that process.
 
 mod node;
 mod process;
@@ -75,6 +79,7 @@ impl Own {
         context: &TopologyReadContext<'_>,
     ) -> Option<Own> {
         let kind = table.kind("topology", &[added_kind.name])?;
+        // The `?` for this key comes last, so that errors in the other keys are reported, too.
         let on_resume = default(ResumeOrder::TimersFirst).read(table, "on_resume", "", &());
         let (settings, protocol): (_, Arc<dyn AnyProtocol>) = added_kind.read(table)?;
         let members = context.members?;
@@ -105,7 +110,9 @@ impl Own {
         let default_verdict_by = match detection {
             _ if elects_leader => None,
             Detection::ByMonitors(_) => None,
-            Detection::ByPeers(most) if most < members - 1 => Some(VerdictBy::First),
+            Detection::ByPeers(max_subjects) if max_subjects < members - 1 => {
+                Some(VerdictBy::First)
+            }
             _ => Some(VerdictBy::Majority),
         };
         let verdict_by = match default_verdict_by {
@@ -135,6 +142,7 @@ impl Own {
         Own { protocol, ..self.clone() }
     }
 
+    /// Passes an event to the user's code.
     fn handle(&self, process: &mut dyn AnyProcess, context: &mut dyn Context<Own>, event: Event) {
         guarded(context, |context| process.handle(self, context, event));
     }
@@ -190,7 +198,9 @@ impl Topology for Own {
     fn properties(&self, cluster: Cluster) -> Properties {
         let members = cluster.range(NodeRole::Member);
         let watches = match self.detection {
-            Detection::ByPeers(most) if most < cluster.members - 1 => Watches::Some(most),
+            Detection::ByPeers(max_subjects) if max_subjects < cluster.members - 1 => {
+                Watches::Some(max_subjects)
+            }
             Detection::ByPeers(_) => Watches::group(members.clone(), members),
             Detection::ByMonitors(_) => Watches::group(cluster.range(NodeRole::Monitor), members),
             Detection::ByProtocol { .. } => Watches::Nobody,
@@ -209,8 +219,9 @@ impl Topology for Own {
         // The engine cannot know how the protocol works. Its heartbeats may be replies, and if it
         // needs no detector, its nodes may pass on heartbeats and opinions.
         properties.heartbeats.are_replies = true;
-        properties.heartbeats.are_relayed = watches == Watches::Nobody;
-        properties.relays_opinions = watches == Watches::Nobody;
+        let needs_no_detector = watches == Watches::Nobody;
+        properties.heartbeats.are_relayed = needs_no_detector;
+        properties.relays_opinions = needs_no_detector;
         properties.watches = watches;
         properties
     }
@@ -280,7 +291,7 @@ impl Shortcuts for Own {}
 impl Predictable for Own {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let watches = f64::from(match self.detection {
-            Detection::ByPeers(most) => most.min(cluster.members - 1),
+            Detection::ByPeers(max_subjects) => max_subjects.min(cluster.members - 1),
             Detection::ByMonitors(monitors) => monitors,
             Detection::ByProtocol { .. } => 0,
         });

@@ -39,9 +39,9 @@ pub(crate) struct MemberState {
     /// How far the observers of each member are from it on the ring; empty if they are the next
     /// ones.
     observer_distances: Box<[u32]>,
-    /// By subject; empty if members send heartbeats.
+    /// The open probes of each subject, by its `number`; empty if members send heartbeats.
     probes: Box<[Probes]>,
-    /// Replies to earlier probes are for an earlier process.
+    /// When this process started. Replies to probes from before that are ignored.
     started_at: Time,
     quorum_state: QuorumState,
 }
@@ -109,16 +109,7 @@ impl Topology for Peers {
                 );
                 match self.probe_timeout {
                     Some(timeout) => self.send_probes(state, context, timeout),
-                    None => {
-                        for number in 0..self.observers_per_member() {
-                            context.send(self.observer(state, me, number), Message::Heartbeat);
-                        }
-                        self.heartbeat_schedule.repeat_after_fixed_delay(
-                            context,
-                            me,
-                            Timer::Heartbeat,
-                        );
-                    }
+                    None => self.send_heartbeats(state, context),
                 }
             }
             Timer::ProbeTimeout(requested_at) => {
@@ -132,9 +123,12 @@ impl Topology for Peers {
                 self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
             }
             Timer::RefreshVotes => {
-                for vote in
-                    self.quorum.refresh_votes(&mut state.quorum_state, context, Timer::RefreshVotes)
-                {
+                let own_votes = self.quorum.refresh_votes(
+                    &mut state.quorum_state,
+                    context,
+                    Timer::RefreshVotes,
+                );
+                for vote in own_votes {
                     self.send_vote(state, context, vote);
                 }
             }
@@ -156,6 +150,7 @@ impl Topology for Peers {
                 if self.close_probe(state, context.me(), from, requested_at) {
                     context.reply_received(from, requested_at, sent);
                 } else if requested_at >= state.started_at {
+                    // The probe has failed already, but a detector may still count its reply.
                     context.late_reply_received(from, requested_at, sent);
                 }
             }
@@ -245,7 +240,8 @@ impl Peers {
         self.member_at_distance(node, state.observer_distance(number))
     }
 
-    /// The subject of `node` with this number.
+    /// The subject of `node` with this number. It is as far behind `node` on the ring as the
+    /// observer with this number is ahead.
     fn subject(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
         self.member_at_distance(node, self.members - state.observer_distance(number))
     }
@@ -254,6 +250,18 @@ impl Peers {
         NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
     }
 
+    /// Sends a heartbeat to each observer. With a fixed delay, the next interval begins at once.
+    #[inline]
+    fn send_heartbeats(&self, state: &MemberState, context: &mut impl Context<Self>) {
+        let me = context.me();
+        for number in 0..self.observers_per_member() {
+            context.send(self.observer(state, me, number), Message::Heartbeat);
+        }
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
+    }
+
+    /// Probes each subject. All these probes share one timeout. With a fixed delay, the next
+    /// interval begins when that timeout expires, even if all replies have come earlier.
     fn send_probes(
         &self,
         state: &mut MemberState,
@@ -299,10 +307,14 @@ impl Peers {
 }
 
 impl MemberState {
+    /// Without random distances, the observers 0, 1, 2 are at the distances 1, 2, 3.
     fn observer_distance(&self, number: u32) -> u32 {
         self.observer_distances.get(number as usize).copied().unwrap_or(number + 1)
     }
 }
+
+// The protocol ends here. What follows are its keys, its description for traffic counts and the
+// fast path, and the model for predictions.
 
 hbsim_base::table! {
     /// Nodes watch each other. They form a ring, and each is watched by some of the others.
@@ -466,8 +478,8 @@ impl Shortcuts for Peers {
         };
         receivers.extend(numbers.map(|number| self.subject(view.state, view.me, number)));
 
-        // An open probe will time out. That changes nothing if the subject is down and considered
-        // dead.
+        // An open probe may still time out, which could change the opinion of a living subject. So
+        // there is no exchange then. An open probe of a subject that is down does no harm.
         for (probes, subject) in view.state.probes.iter().zip(receivers) {
             if !probes.are_closed() && (view.state_of)(*subject).is_some() {
                 return None;
@@ -530,6 +542,7 @@ impl Peers {
         let watches = f64::from(self.observers_per_member());
         let (messages, timers) = match self.direction {
             HeartbeatDirection::Push => (watches, 0.0),
+            // A request and a reply for each subject, and one timeout for all of them.
             HeartbeatDirection::Pull => (2.0 * watches, 1.0),
         };
         // With observers = "all", the engine also reserves a watch of each member on itself.

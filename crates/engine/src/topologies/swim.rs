@@ -25,6 +25,7 @@
 //!
 //! `impl Topology` shows which method handles which timer and message. These methods follow in five
 //! groups: probing, membership, dissemination, push-pull and reconnecting. The keys come last.
+//! `self.send` attaches pending updates to a message, and `context.send` does not.
 
 mod broadcasts;
 mod messages;
@@ -60,6 +61,9 @@ use shuffle::Shuffle;
 use state::{Belief, MemberRecord, MemberState, Probe, ProbeCursor, RelayedProbe, Suspicion};
 use timing::{SuspicionTimeoutRange, push_pull_scaled, retransmit_limit};
 
+/// The probe number of a message that belongs to no probe.
+const NO_PROBE: u32 = 0;
+
 impl Topology for Swim {
     type Node = MemberState;
     type Message = Message;
@@ -76,7 +80,7 @@ impl Topology for Swim {
             // The time in nanoseconds is higher than any incarnation from before a restart.
             incarnation: now.nanos(),
             health_score: 0,
-            members,
+            remembered_members: members,
             has_joined: now == Time::ZERO,
             connecting_to: None,
             broadcasts: BroadcastQueue::default(),
@@ -168,7 +172,9 @@ impl Topology for Swim {
             MessageKind::Ack | MessageKind::TcpAck => {
                 self.probe_succeeded(state, context, probe_number)
             }
-            MessageKind::Connect => context.send(from, Message::new(MessageKind::Accept, from, 0)),
+            MessageKind::Connect => {
+                context.send(from, Message::new(MessageKind::Accept, from, NO_PROBE))
+            }
             MessageKind::Accept => self.on_accepted(state, context, from),
             MessageKind::Nack => state.probe.count_nack(probe_number),
             MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
@@ -187,7 +193,7 @@ impl Topology for Swim {
         context: &mut impl Context<Self>,
         member: NodeId,
     ) {
-        state.members -= 1;
+        state.remembered_members -= 1;
         state.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
         context.consider_dead(member, SuspicionReason::ReportedByOther);
     }
@@ -291,11 +297,9 @@ impl Swim {
 
         let target = state.probe.target;
         let deadline = state.probe.deadline;
-        let can_help = |state: &MemberState, member| {
-            member != target && state.status(member) == MemberStatus::Alive
-        };
+        let can_help = |member| member != target && state.status(member) == MemberStatus::Alive;
         let stream = context.random_at_this_time(RandomPurpose::IndirectProbe, context.me());
-        let helpers = self.pick_members(state, context, stream, self.indirect_probes, can_help);
+        let helpers = pick_members(context, stream, self.indirect_probes, can_help);
         for helper in &helpers {
             let request = Message::new(MessageKind::PingReq, target, probe_number);
             self.send(state, context, *helper, request);
@@ -407,7 +411,8 @@ impl Swim {
         };
         self.on_suspect(state, context, suspicion, Some(started));
         if self.lifeguard {
-            // Each missing nack makes it more likely that the problem is on this side.
+            // Each missing nack makes it more likely that the problem is on this side. Without
+            // helpers, the failed probe itself counts as one point.
             let points = if helpers > 0 { helpers - nacks } else { 1 };
             state.health_score = state.worse_health_score(points);
         }
@@ -437,6 +442,7 @@ impl Swim {
 
         // In either order, long dead members are forgotten once per pass through the cluster.
         if self.order == ProbeOrder::Random {
+            // The cursor points at no member here. It only counts the probes of a pass.
             state.cursor.position += 1;
             if state.cursor.position >= others {
                 state.cursor.position = 0;
@@ -448,6 +454,7 @@ impl Swim {
 
         for _ in 0..others {
             if state.cursor.position == others {
+                // The pass is over, and the next one has a new order.
                 state.cursor = ProbeCursor {
                     order_key: context.random_at_this_time(RandomPurpose::PeerChoice, me).bits(),
                     position: 0,
@@ -463,31 +470,28 @@ impl Swim {
         }
         None
     }
+}
 
-    /// Picks up to `count` other members that fulfil `accepts`. Finds fewer if hardly any does.
-    fn pick_members(
-        &self,
-        state: &MemberState,
-        context: &impl Context<Self>,
-        stream: Random,
-        count: u32,
-        accepts: impl Fn(&MemberState, NodeId) -> bool,
-    ) -> PickedMembers {
-        let me = context.me();
-        let members = context.cluster().members;
-        let others = members - 1;
-        let mut picked = PickedMembers::new();
-        let count = count.min(others) as usize;
-        let mut candidates = candidates(me, members, stream);
-        while picked.len() < count
-            && let Some(member) = candidates.next()
-        {
-            if !picked.contains(&member) && accepts(state, member) {
-                picked.push(member);
-            }
+/// Picks up to `count` other members that fulfil `accepts`. Finds fewer if hardly any does.
+fn pick_members(
+    context: &impl Context<Swim>,
+    stream: Random,
+    count: u32,
+    accepts: impl Fn(NodeId) -> bool,
+) -> PickedMembers {
+    let members = context.cluster().members;
+    let count = count.min(members - 1) as usize;
+    let mut candidates = candidates(context.me(), members, stream);
+
+    let mut picked = PickedMembers::new();
+    while picked.len() < count
+        && let Some(member) = candidates.next()
+    {
+        if !picked.contains(&member) && accepts(member) {
+            picked.push(member);
         }
-        picked
     }
+    picked
 }
 
 /// Random members other than `me`, as many as memberlist tries.
@@ -552,7 +556,7 @@ impl Swim {
         }
 
         if is_forgotten {
-            state.members += 1;
+            state.remembered_members += 1;
         }
         state.records.insert(member, MemberRecord { incarnation, belief: Belief::Alive });
         self.broadcast(state, context, update);
@@ -580,7 +584,7 @@ impl Swim {
         match state.status(member) {
             MemberStatus::Dead | MemberStatus::Forgotten => (),
             MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
-            MemberStatus::Alive if self.suspicion_mult == 0 && self.timeout.is_none() => {
+            MemberStatus::Alive if self.suspicion_mult == 0 && self.detector_timeout.is_none() => {
                 // Suspicion is turned off, so the member is dead at once.
                 let dead = Update { status: MemberStatus::Dead, ..update };
                 self.on_dead(state, context, dead, suspicion_reason(silent_since));
@@ -589,11 +593,12 @@ impl Swim {
         }
     }
 
-    /// The timeout of a suspicion in a cluster of this size.
+    /// The timeout of a suspicion in a cluster of this size. With Lifeguard it starts longer, and
+    /// shrinks with each confirmation.
     fn suspicion_timeout(&self, members: u32) -> SuspicionTimeoutRange {
         let mult = self.suspicion_mult;
         let interval = self.heartbeat_schedule.interval;
-        let fixed = match self.timeout {
+        let fixed = match self.detector_timeout {
             Some(timeout) => SuspicionTimeoutRange { min: timeout, max: timeout, confirmations: 0 },
             None => SuspicionTimeoutRange::fixed(mult, members, interval),
         };
@@ -607,7 +612,7 @@ impl Swim {
         update: Update,
         silent_since: Option<Time>,
     ) {
-        let timeout = self.suspicion_timeout(state.members);
+        let timeout = self.suspicion_timeout(state.remembered_members);
         let suspicion = Suspicion::start(timeout, update.reported_by, silent_since, context.now());
         let deadline = suspicion.deadline;
         let belief = Belief::Suspect(Box::new(suspicion));
@@ -619,7 +624,9 @@ impl Swim {
         self.schedule_suspicion_timeout(state, context, update.member, deadline);
     }
 
-    /// Sets the timer for the end of a suspicion. With a fast clock, it expires before `deadline`.
+    /// Sets the timer for the end of a suspicion. With a fast clock, the timer expires before
+    /// `deadline`. The suspicion then gets that earlier deadline, because `on_suspicion_timeout`
+    /// would otherwise ignore the timer.
     fn schedule_suspicion_timeout(
         &self,
         state: &mut MemberState,
@@ -647,7 +654,7 @@ impl Swim {
             suspicion.confirm(update.reported_by).then_some(suspicion.deadline)
         };
         let Some(deadline) = state.records.with_suspicion(update.member, confirm).flatten() else {
-            return;
+            return; // The update is no new confirmation.
         };
 
         // Confirmations spread, too.
@@ -709,7 +716,7 @@ impl Swim {
     /// Refutes my own suspicion or death with an incarnation that is higher than the suspected one.
     fn refute(&self, state: &mut MemberState, context: &mut impl Context<Self>, suspected: u64) {
         if suspected < state.incarnation || context.is_leaving() {
-            return; // Refuted already, or true.
+            return; // It is refuted already, or this member really leaves.
         }
         let me = context.me();
         let incarnation = suspected + 1;
@@ -784,7 +791,7 @@ impl Swim {
         message: Message,
     ) {
         let mut piggybacked = Updates::new();
-        let limit = retransmit_limit(self.retransmit_mult, state.members);
+        let limit = retransmit_limit(self.retransmit_mult, state.remembered_members);
         state.broadcasts.take_updates(limit, self.updates_per_message, &mut piggybacked);
         let payload_id = context.store_payload(&piggybacked);
         context.send(to, message.with_updates(payload_id, piggybacked.len()));
@@ -816,7 +823,7 @@ impl Swim {
         state.gossip_scheduled = false;
         let me = context.me();
         let now = context.now();
-        let accepts = |state: &MemberState, member| {
+        let receives_gossip = |member| {
             let is_recent = |record: &MemberRecord| !record.is_long_dead(self.gossip_to_dead, now);
             matches!(state.status(member), MemberStatus::Alive | MemberStatus::Suspect)
                 || state.records.get(member).is_some_and(is_recent)
@@ -824,11 +831,12 @@ impl Swim {
 
         if !state.broadcasts.is_empty() {
             let stream = context.random_at_this_time(RandomPurpose::Gossip, me);
-            let picked = self.pick_members(state, context, stream, self.gossip_fanout, accepts);
+            let picked = pick_members(context, stream, self.gossip_fanout, receives_gossip);
             for member in &picked {
                 // An earlier message of this round may have emptied the queue.
                 if !state.broadcasts.is_empty() {
-                    self.send(state, context, *member, Message::new(MessageKind::Gossip, me, 0));
+                    let message = Message::new(MessageKind::Gossip, me, NO_PROBE);
+                    self.send(state, context, *member, message);
                 }
             }
         }
@@ -849,7 +857,7 @@ impl Swim {
         from: Time,
     ) {
         if self.push_pull_interval > Span::ZERO {
-            let wait = push_pull_scaled(self.push_pull_interval, state.members);
+            let wait = push_pull_scaled(self.push_pull_interval, state.remembered_members);
             context.wake_at(from + wait, Timer::PushPull);
         }
     }
@@ -859,9 +867,9 @@ impl Swim {
         if self.push_pull_interval == Span::ZERO {
             return;
         }
-        let is_alive = |state: &MemberState, member| state.status(member) == MemberStatus::Alive;
+        let is_alive = |member| state.status(member) == MemberStatus::Alive;
         let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
-        if let Some(member) = self.pick_members(state, context, stream, 1, is_alive).first() {
+        if let Some(member) = pick_members(context, stream, 1, is_alive).first() {
             self.request_full_state(state, context, *member);
         }
     }
@@ -960,6 +968,8 @@ impl Swim {
             }
         }
 
+        // A sender that has just restarted takes all members for alive, so it proves nothing if its
+        // state has no update about a member.
         if !message.has_joined {
             return;
         }
@@ -990,14 +1000,17 @@ impl Swim {
         });
         let alive = context.cluster().members - dead.len() as u32;
         let mut random = context.random_at_this_time(RandomPurpose::Reconnect, context.me());
+        // The probability is dead / alive. With 2 dead and 10 living members, each living one tries
+        // in every fifth interval, which makes 2 attempts per interval in all.
         if random.below(alive) < dead.len() as u32 {
             state.connecting_to = Some(dead[random.below(dead.len() as u32) as usize]);
         }
         self.connect(state, context, 0);
     }
 
-    /// Sends the first packet of a handshake, or sends it again. The next interval begins when the
-    /// attempt has ended.
+    /// Sends the first packet of a handshake to `connecting_to`, or sends it again. If there is
+    /// nobody to connect to, because none was chosen, the member has accepted or the time is over,
+    /// this sets the timer for the next `reconnect` instead.
     fn connect(
         &self,
         state: &mut MemberState,
@@ -1014,7 +1027,7 @@ impl Swim {
             context.wake_at(context.now() + self.reconnect_interval, Timer::Reconnect);
             return;
         };
-        context.send(member, Message::new(MessageKind::Connect, member, 0));
+        context.send(member, Message::new(MessageKind::Connect, member, NO_PROBE));
         let wait = handshake_timeout(retransmissions).min(TCP_TIMEOUT - waited);
         context.wake_at(context.now() + wait, Timer::RetryConnect(retransmissions + 1));
     }
@@ -1077,7 +1090,7 @@ hbsim_base::table! {
         verdict_by: VerdictBy = default(VerdictBy::Majority),
         /// Replaces the time of a suspicion that follows from `suspicion_mult`.
         #[serde(skip)]
-        timeout: Option<Span> => context.timeout,
+        detector_timeout: Option<Span> => context.timeout,
         /// The number of members.
         #[serde(skip)]
         members: u32 => context.members.unwrap_or(1),
@@ -1128,7 +1141,7 @@ impl Swim {
 
     /// Whether two keys say how long a suspicion lasts.
     pub fn has_two_timeouts(&self) -> bool {
-        self.timeout.is_some() && self.suspicion_mult != DEFAULT_SUSPICION_MULT
+        self.detector_timeout.is_some() && self.suspicion_mult != DEFAULT_SUSPICION_MULT
     }
 
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {

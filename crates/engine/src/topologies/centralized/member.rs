@@ -93,15 +93,17 @@ impl Member {
         if let Some(acknowledgements) = &self.acknowledgements
             && self.active_monitor.is_none_or(|active| active == monitor)
         {
-            send(context, monitor, Message::Heartbeat(acknowledgements.last_heartbeat));
+            send(context, monitor, Message::Heartbeat(acknowledgements.last_number));
         }
     }
 
-    /// Timers cannot be cancelled, so one that a reply has replaced still expires.
+    /// Whether a timer must be ignored. With `ack_timeout`, each heartbeat sets an `AckTimeout`,
+    /// and a reply replaces that with a `Heartbeat` timer. But timers cannot be cancelled, so the
+    /// `AckTimeout` still expires.
     #[inline]
     pub(super) fn is_outdated(&self, config: &Centralized, timer: Timer) -> bool {
-        config.ack_timeout.is_some()
-            && self.acknowledgements.as_ref().is_some_and(|known| !known.is_expected(timer))
+        let Some(acknowledgements) = &self.acknowledgements else { return false };
+        config.ack_timeout.is_some() && timer.packed() != acknowledgements.next_timer
     }
 
     #[inline(never)]
@@ -153,7 +155,7 @@ fn ask_for_active_monitor(context: &mut impl Context<Centralized>) {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Acknowledgements {
     /// The number of the last heartbeat.
-    last_heartbeat: u32,
+    last_number: u32,
     /// When it was sent, or else when the member started. The fast path does not update this.
     last_sent: Time,
     is_acknowledged: bool,
@@ -165,12 +167,7 @@ pub(super) struct Acknowledgements {
 impl Acknowledgements {
     fn new(first_timer: Timer, now: Time) -> Acknowledgements {
         let next_timer = first_timer.packed();
-        Acknowledgements { last_heartbeat: 0, last_sent: now, is_acknowledged: true, next_timer }
-    }
-
-    #[inline]
-    fn is_expected(&self, timer: Timer) -> bool {
-        timer.packed() == self.next_timer
+        Acknowledgements { last_number: 0, last_sent: now, is_acknowledged: true, next_timer }
     }
 
     /// Makes this the timer of the next heartbeat, so that all earlier timers are outdated.
@@ -185,12 +182,12 @@ impl Acknowledgements {
         self.skip(1);
         self.last_sent = now;
         self.is_acknowledged = false;
-        self.last_heartbeat
+        self.last_number
     }
 
     /// Advances the number of the last heartbeat by `count`.
     pub(super) fn skip(&mut self, count: u32) {
-        self.last_heartbeat = number_after(self.last_heartbeat, count);
+        self.last_number = number_after(self.last_number, count);
     }
 
     /// A monitor has replied at `sent` to the heartbeat with this number.
@@ -202,7 +199,7 @@ impl Acknowledgements {
         number: u32,
     ) {
         // Only the first reply to the latest heartbeat counts, or each would set a timer.
-        if number != self.last_heartbeat || self.is_acknowledged {
+        if number != self.last_number || self.is_acknowledged {
             return;
         }
         self.is_acknowledged = true;
@@ -220,8 +217,9 @@ impl Acknowledgements {
         }
     }
 
-    /// Whether this member gives up now, because it has read no reply for too long.
-    pub(super) fn is_giving_up(
+    /// Whether this member has closed its connection, because it has read no reply for too long.
+    /// The time of its last heartbeat stands for that of the last reply.
+    pub(super) fn has_given_up_by_now(
         &self,
         config: &Centralized,
         context: &impl Context<Centralized>,
@@ -230,8 +228,9 @@ impl Acknowledgements {
     }
 }
 
-/// Whether a member has given up while its heartbeat was on its way. The monitor cannot learn of
-/// that sooner, so the member needs no timer for its checks.
+/// For a monitor that receives a heartbeat which was sent at `sent`: whether the member has given
+/// up while that heartbeat was on its way. The monitor cannot learn of that sooner, so it works out
+/// the result of the member's checks, and the member needs no timer for them.
 pub(super) fn has_given_up(
     config: &Centralized,
     context: &impl Context<Centralized>,
@@ -257,5 +256,6 @@ fn has_closed_connection(
     let Some(period) = config.connection_check else { return false };
     // The checks of the members are spread evenly over the period.
     let phase = period.scaled(f64::from(member.0) / f64::from(context.cluster().members));
-    grid_at_or_after(phase, period, last_read) + period < context.now()
+    let last_passed_check = grid_at_or_after(phase, period, last_read);
+    last_passed_check + period < context.now()
 }

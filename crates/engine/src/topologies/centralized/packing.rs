@@ -88,7 +88,8 @@ impl fmt::Debug for PackedMessage {
     }
 }
 
-/// A timer in eight bytes: a time, or with the highest bit one of the other kinds.
+/// A timer in eight bytes. `Heartbeat` is its due time in nanoseconds, `AckTimeout` is the same
+/// with the highest bit set, and `Monitor` has all bits set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct PackedTimer(u64);
 

@@ -3,6 +3,9 @@
 //! Merging a received table keeps the higher counter of each member, and tells which counters have
 //! risen. Merging `[8 3 5]` into `[7 4 5]` gives `[8 4 5]`, and only entry 0 has risen.
 //!
+//! A counter is addressed by its *entry*, which is its position in the table. That differs from the
+//! id of its member if only a sample of the members is followed.
+//!
 //! # Layout
 //!
 //! Gossip spends most of its time merging, so tables are kept small. A *narrow* table stores only
@@ -39,30 +42,31 @@ const HAS_LEFT: u32 = 1;
 /// The table of a member.
 #[derive(Clone, Debug)]
 pub(super) struct Counters {
-    members: u32,
+    /// The number of entries.
+    len: u32,
     /// Whether the counters have the bit [`HAS_LEFT`].
     has_leaves: bool,
     /// The lower halves of all counters, followed in a wide table by their upper halves.
     words: Entries,
 }
 
-/// Reads the counter of `member` from the words of a narrow or a wide table.
+/// Reads a counter from the words of a narrow or a wide table with `len` entries.
 #[inline]
-pub(super) fn counter_in(words: &[u16], members: usize, member: usize) -> u32 {
-    let lower = words[member];
-    let upper = words.get(members + member).copied().unwrap_or(0);
+pub(super) fn counter_in(words: &[u16], len: usize, entry: usize) -> u32 {
+    let lower = words[entry];
+    let upper = words.get(len + entry).copied().unwrap_or(0);
     u32::from(upper) << 16 | u32::from(lower)
 }
 
 impl Counters {
     /// All counters are zero.
-    pub(super) fn new(members: usize, has_leaves: bool) -> Counters {
-        Counters { members: members as u32, has_leaves, words: smallvec![0; members] }
+    pub(super) fn new(len: usize, has_leaves: bool) -> Counters {
+        Counters { len: len as u32, has_leaves, words: smallvec![0; len] }
     }
 
     #[inline]
-    pub(super) fn members(&self) -> usize {
-        self.members as usize
+    pub(super) fn len(&self) -> usize {
+        self.len as usize
     }
 
     /// Loads the table into the cache. A short table is stored inside its node, and needs nothing.
@@ -80,18 +84,18 @@ impl Counters {
     }
 
     #[inline]
-    pub(super) fn get(&self, member: usize) -> u32 {
-        counter_in(&self.words, self.members(), member)
+    pub(super) fn get(&self, entry: usize) -> u32 {
+        counter_in(&self.words, self.len(), entry)
     }
 
     #[inline]
-    pub(super) fn set(&mut self, member: usize, counter: u32) {
+    pub(super) fn set(&mut self, entry: usize, counter: u32) {
         if counter > u32::from(u16::MAX) {
             self.widen();
         }
         let words = self.words.as_mut_slice();
-        words[member] = counter as u16;
-        if let Some(upper) = words.get_mut(self.members as usize + member) {
+        words[entry] = counter as u16;
+        if let Some(upper) = words.get_mut(self.len as usize + entry) {
             *upper = (counter >> 16) as u16;
         }
     }
@@ -99,30 +103,30 @@ impl Counters {
     /// Appends upper halves of zero, unless the table is wide already.
     #[inline]
     fn widen(&mut self) {
-        self.words.resize(2 * self.members(), 0);
+        self.words.resize(2 * self.len(), 0);
     }
 
     /// Sets the counter of a member that has had this many heartbeats.
-    pub(super) fn start_at(&mut self, member: usize, heartbeats: u32) {
-        self.set(member, if self.has_leaves { heartbeats.wrapping_mul(2) } else { heartbeats });
+    pub(super) fn start_at(&mut self, entry: usize, heartbeats: u32) {
+        self.set(entry, if self.has_leaves { heartbeats.wrapping_mul(2) } else { heartbeats });
     }
 
     /// Raises the counter of a member. Where nodes leave, that is to the next even number.
     #[inline(always)]
-    pub(super) fn count_heartbeat(&mut self, member: usize) {
+    pub(super) fn count_heartbeat(&mut self, entry: usize) {
         // Setting the bit first makes both 6 and 7 continue with 8.
         let skipped = if self.has_leaves { HAS_LEFT } else { 0 };
-        self.set(member, (self.get(member) | skipped) + 1);
+        self.set(entry, (self.get(entry) | skipped) + 1);
     }
 
-    pub(super) fn mark_left(&mut self, member: usize) {
-        self.set(member, self.get(member) | HAS_LEFT);
+    pub(super) fn mark_left(&mut self, entry: usize) {
+        self.set(entry, self.get(entry) | HAS_LEFT);
     }
 
-    /// The entries of the members that have left.
-    pub(super) fn left(&self) -> EntrySet {
-        let mut left = EntrySet::none_of(self.members());
-        let blocks = self.words[..self.members()].chunks(ENTRIES_PER_WORD);
+    /// The entries whose counter has the bit [`HAS_LEFT`].
+    pub(super) fn entries_that_left(&self) -> EntrySet {
+        let mut left = EntrySet::none_of(self.len());
+        let blocks = self.words[..self.len()].chunks(ENTRIES_PER_WORD);
         for (bits, block) in left.words_mut().iter_mut().zip(blocks) {
             let mut flags = [0; ENTRIES_PER_WORD];
             for (flag, counter) in flags.iter_mut().zip(block) {
@@ -136,9 +140,9 @@ impl Counters {
     /// Takes over all counters that are higher in `theirs`. Returns the entries that have risen.
     #[inline(never)]
     pub(super) fn merge(&mut self, theirs: &[u16]) -> EntrySet {
-        let members = self.members();
-        let mut risen = EntrySet::none_of(members);
-        let is_either_wide = self.words.len().max(theirs.len()) > members;
+        let len = self.len();
+        let mut risen = EntrySet::none_of(len);
+        let is_either_wide = self.words.len().max(theirs.len()) > len;
         if is_either_wide {
             self.merge_wide(theirs, risen.words_mut());
             return risen;
@@ -159,18 +163,18 @@ impl Counters {
 
     /// Merges two tables of which at least one is wide. Writes one bit mask per block to `risen`.
     fn merge_wide(&mut self, theirs: &[u16], risen: &mut [u64]) {
-        let members = self.members();
+        let len = self.len();
         self.widen();
         // The received table is only copied if it must be widened, too.
         let mut theirs = Cow::Borrowed(theirs);
-        if theirs.len() == members {
-            theirs.to_mut().resize(2 * members, 0);
+        if theirs.len() == len {
+            theirs.to_mut().resize(2 * len, 0);
         }
-        let (lower, upper) = self.words.split_at_mut(members);
-        let (their_lower, their_upper) = theirs.split_at(members);
+        let (lower, upper) = self.words.split_at_mut(len);
+        let (their_lower, their_upper) = theirs.split_at(len);
 
-        for (first, bits) in (0..members).step_by(ENTRIES_PER_WORD).zip(risen) {
-            let block = first..members.min(first + ENTRIES_PER_WORD);
+        for (first, bits) in (0..len).step_by(ENTRIES_PER_WORD).zip(risen) {
+            let block = first..len.min(first + ENTRIES_PER_WORD);
             let mine = lower[block.clone()].iter_mut().zip(&mut upper[block.clone()]);
             let theirs = their_lower[block.clone()].iter().zip(&their_upper[block]);
             let mut flags = [0; ENTRIES_PER_WORD];

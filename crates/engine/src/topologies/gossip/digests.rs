@@ -18,9 +18,12 @@ use super::counters::{Counters, counter_in};
 use super::{Gossip, Message, my_entry};
 use crate::protocol::{Context, FollowedMembers, NodeId, PayloadId};
 
-/// What a reply says about an entry.
+// The marks: what a reply says about an entry.
+/// Both members have the same counter.
 const SAME: u16 = 0;
+/// The counter in the digest is higher, so the replying member asks for it.
 const WANTED: u16 = 1;
+/// The replying member has the higher counter, and sends it along.
 const INCLUDED: u16 = 2;
 
 /// How many entries a message has, in three bytes. This keeps messages small, and is enough because
@@ -49,19 +52,19 @@ pub(super) fn reply_to_digest(
     theirs: PayloadId,
 ) {
     let me = my_entry(context);
-    let members = counters.members();
+    let len = counters.len();
     let theirs = context.payload(theirs);
     // After a restart, the others know a higher counter of this member. It continues from there.
     if let Some(me) = me {
-        counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
+        counters.set(me, counters.get(me).max(counter_in(theirs, len, me)));
     }
 
-    let mark = |member| match counters.get(member).cmp(&counter_in(theirs, members, member)) {
+    let mark = |entry| match counters.get(entry).cmp(&counter_in(theirs, len, entry)) {
         Ordering::Less => WANTED,
         Ordering::Equal => SAME,
         Ordering::Greater => INCLUDED,
     };
-    let marks: Vec<u16> = (0..members).map(mark).collect();
+    let marks: Vec<u16> = (0..len).map(mark).collect();
 
     let entries = count_marks(context.followed(), &marks, |mark| mark != SAME);
     let newer = marked_entries(counters, &marks, INCLUDED);
@@ -76,7 +79,7 @@ pub(super) fn send_wanted_entries(
     to: NodeId,
     reply: PayloadId,
 ) {
-    let marks = &context.payload(reply)[..counters.members()];
+    let marks = &context.payload(reply)[..counters.len()];
     // In a large cluster, tables only have entries for a sample of the members. If this member is
     // not among them, no mark asks for its latest counter, but a real system would send it.
     let at_least = usize::from(my_entry(context).is_none());
@@ -87,16 +90,20 @@ pub(super) fn send_wanted_entries(
     }
 }
 
-/// How many entries of a full table have a mark for which `counts` is true.
-fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -> bool) -> usize {
+/// How many entries of a full table have a mark for which `is_counted` is true.
+fn count_marks(
+    followed: &FollowedMembers,
+    marks: &[u16],
+    is_counted: impl Fn(u16) -> bool,
+) -> usize {
     if !followed.is_sample() {
-        return marks.iter().filter(|mark| counts(**mark)).count();
+        return marks.iter().filter(|mark| is_counted(**mark)).count();
     }
 
     // An entry of a sample stands for several members.
     let mut count = 0;
     for (entry, mark) in marks.iter().enumerate() {
-        count += usize::from(counts(*mark)) * followed.weight_at(entry) as usize;
+        count += usize::from(is_counted(*mark)) * followed.weight_at(entry) as usize;
     }
     count
 }

@@ -16,7 +16,8 @@ type Members = SmallVec<[u32; 4]>;
 #[derive(Debug)]
 pub(super) struct Partners {
     selected: Members,
-    /// This member, and those that it considers dead with `avoid = "dead"`. Sorted by id.
+    /// This member, those that have left, and with `avoid = "dead"` those that it considers dead.
+    /// Sorted by id.
     excluded: Members,
 }
 
@@ -45,7 +46,8 @@ impl Partners {
         self.excluded.retain(|member| !is_back(NodeId(*member)));
     }
 
-    /// Chooses `fanout` different members at random, or fewer if too many are excluded.
+    /// Chooses `fanout` different members at random, or fewer if too many are excluded. `below(n)`
+    /// must draw a random number from `0..n`.
     #[inline]
     pub(super) fn select(&mut self, fanout: u32, members: u32, below: impl FnMut(u32) -> u32) {
         let others = members - self.excluded.len() as u32;
@@ -62,7 +64,7 @@ impl Partners {
     }
 
     /// The partners of the current round.
-    pub(super) fn drawn(&self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn selected(&self) -> impl Iterator<Item = NodeId> {
         self.selected.iter().map(|partner| NodeId(*partner))
     }
 
@@ -71,12 +73,13 @@ impl Partners {
     /// The more members are excluded, the more likely is one of them.
     pub(super) fn select_extra(
         &self,
-        all: Seeds,
+        cluster: Seeds,
         me: NodeId,
         random: &mut Random,
     ) -> [Option<NodeId>; 2] {
-        let Seeds { seeds, members } = all;
-        // Always four random numbers, so that they do not depend on each other.
+        let Seeds { seeds, members } = cluster;
+        // All four numbers are drawn even if some are not needed, so that the choice of a seed does
+        // not depend on whether an excluded member was chosen.
         let to_excluded = random.fraction();
         let which_excluded = random.fraction();
         let to_seed = random.fraction();
@@ -98,10 +101,11 @@ impl Partners {
 
         // A seed among the partners is enough, unless fewer members are trusted than there are
         // seeds. Otherwise a seed is contacted by chance, or always if nobody is trusted.
-        let other_seeds = seeds - u32::from(me.0 < seeds);
         let has_seed = self.selected.iter().any(|partner| *partner < seeds) && trusted >= seeds;
+        let is_seed_drawn = trusted == 0 || to_seed < cluster.contact_probability();
+        let other_seeds = seeds - u32::from(me.0 < seeds);
         let mut seed_partner = None;
-        if other_seeds > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability()) {
+        if other_seeds > 0 && !has_seed && is_seed_drawn {
             seed_partner = Some(NodeId(skipping(me.0, one_of(other_seeds, which_seed))));
         }
 
@@ -117,7 +121,7 @@ impl Seeds {
 
     /// How many seeds a member contacts in a round besides its `fanout` partners, on average over
     /// all members.
-    pub(super) fn extra_contact_probability(self, fanout: u32) -> f64 {
+    pub(super) fn extra_seeds_per_round(self, fanout: u32) -> f64 {
         let Seeds { seeds, members } = self;
         if seeds == 0 {
             return 0.0;
@@ -146,7 +150,8 @@ impl Seeds {
     }
 }
 
-/// The number at a position of 0, 1, 2 and so on, if `skipped` is left out.
+/// The number at a position of 0, 1, 2 and so on, if `skipped` is left out. Without 1, the
+/// positions 0, 1, 2 hold the numbers 0, 2, 3.
 #[inline]
 fn skipping(skipped: u32, position: u32) -> u32 {
     position + u32::from(skipped <= position)
@@ -201,7 +206,7 @@ mod tests {
         let mut stream = stream();
         for _ in 0..10_000 {
             partners.select(fanout, 6, |bound| stream.below(bound));
-            partners.drawn().for_each(|partner| drawn[partner.index()] += 1);
+            partners.selected().for_each(|partner| drawn[partner.index()] += 1);
             let others = partners.select_extra(Seeds { seeds, members: 6 }, NodeId(2), &mut stream);
             others.into_iter().flatten().for_each(|other| extra[other.index()] += 1);
         }
@@ -277,7 +282,7 @@ mod tests {
             (2, 6, 1, (2.0 / 6.0 * 0.8 + 4.0 / 6.0 * 0.6) * 0.4),
             (1, 6, 2, 5.0 / 6.0 * (0.8 * 0.75) * 0.2),
         ] {
-            let actual = Seeds { seeds, members }.extra_contact_probability(fanout);
+            let actual = Seeds { seeds, members }.extra_seeds_per_round(fanout);
             assert!(
                 (actual - expected).abs() < 1e-12,
                 "{seeds} of {members}: {actual}, not {expected}"

@@ -36,8 +36,8 @@ pub(crate) struct MemberState {
     /// Whether the deaths that it declared as leader are still in force. They are until it follows
     /// another leader.
     pub(super) verdicts_stand: bool,
-    /// A buffer for the list of dead nodes from the leader.
-    pub(super) received_dead: SortedNodes,
+    /// Only for `adopt_dead_nodes`, so that a heartbeat needs no allocation.
+    pub(super) dead_list_buffer: SortedNodes,
     /// As leader: the next heartbeat. Other heartbeat timers are outdated.
     pub(super) next_heartbeat: Option<DueTime>,
     /// As leader with `check_quorum`: when the last reply of each member arrived.
@@ -67,7 +67,7 @@ impl MemberState {
             dead: SortedNodes::default(),
             detected_dead: SortedNodes::default(),
             verdicts_stand: false,
-            received_dead: SortedNodes::default(),
+            dead_list_buffer: SortedNodes::default(),
             next_heartbeat: None,
             last_replies: Vec::new(),
             sorted_replies: Vec::new(),
@@ -75,8 +75,17 @@ impl MemberState {
         }
     }
 
-    /// Changes its term or its vote, also on its disk.
-    pub(super) fn store_vote(&mut self, disk: &mut Vec<u8>, term: u32, has_voted: bool) {
+    /// Enters a newer term, in which it has not voted yet.
+    pub(super) fn store_new_term(&mut self, disk: &mut Vec<u8>, term: u32) {
+        self.store(disk, term, false);
+    }
+
+    /// Uses up its vote in this term, which can be a newer one.
+    pub(super) fn store_vote(&mut self, disk: &mut Vec<u8>, term: u32) {
+        self.store(disk, term, true);
+    }
+
+    fn store(&mut self, disk: &mut Vec<u8>, term: u32, has_voted: bool) {
         self.term = term;
         self.has_voted = has_voted;
         *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");

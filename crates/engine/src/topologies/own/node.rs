@@ -91,16 +91,16 @@ pub(super) struct HostState<T> {
     /// What the clock of the node showed then. It can drift.
     clock: Time,
     /// How many packets the process has sent at the time `last_event`.
-    sent_now: u32,
+    sent_at_last_event: u32,
     /// How many packets it has sent since it started.
     sent_packets: u32,
-    activity: Activity,
+    storm_count: StormCount,
 }
 
 /// The packets that a node has sent lately, and the timers that it has set. Far too many are a
 /// *storm*: a bug in the protocol, which would fill the memory or keep the run from ending.
 #[derive(Default)]
-struct Activity {
+struct StormCount {
     /// The count begins anew at this time.
     until: Time,
     /// The age of the oldest packet that it has answered.
@@ -108,14 +108,6 @@ struct Activity {
     packets: u64,
     timers: u64,
 }
-
-/// A storm is counted over this time, or over one interval if that is shorter.
-const STORM_PERIOD: Span = Span::from_secs(1);
-/// So many packets and timers of one node are a storm. Even a protocol in Python reaches that
-/// number within seconds.
-const STORM_SIZE: u64 = 20_000;
-/// In a large cluster, a node may also send this many packets to each other node.
-const STORM_SIZE_PER_NODE: u64 = 100;
 
 /// Ends the run because the protocol has made a mistake. Its caller adds the node and the time.
 pub fn fail(reason: String) -> ! {
@@ -133,9 +125,9 @@ impl<T> HostState<T> {
             verdicts: BTreeSet::new(),
             last_event: context.now(),
             clock: context.now(),
-            sent_now: 0,
+            sent_at_last_event: 0,
             sent_packets: 0,
-            activity: Activity::default(),
+            storm_count: StormCount::default(),
         }
     }
 
@@ -144,7 +136,7 @@ impl<T> HostState<T> {
         if context.now() > self.last_event {
             self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
             self.last_event = context.now();
-            self.sent_now = 0;
+            self.sent_at_last_event = 0;
         }
     }
 
@@ -185,23 +177,23 @@ impl<N: Node> Host<'_, N> {
     pub fn send_with_size(&mut self, to: u32, packet: &[u8], bytes: u32) {
         let to = self.checked_id(to, "sends a packet to");
         self.check_for_storm();
-        self.state.activity.packets += 1;
+        self.state.storm_count.packets += 1;
 
         let payload_id = self.context.store_payload(packet);
         let number = self.state.sent_packets;
         self.context.send_with_position(
-            self.state.sent_now,
+            self.state.sent_at_last_event,
             to,
             Packet { payload_id, bytes, number },
         );
-        self.state.sent_now += 1;
+        self.state.sent_at_last_event += 1;
         self.state.sent_packets = number.wrapping_add(1);
     }
 
     /// Sets a timer that expires once. It waits while the process is paused, and ends with a crash.
     pub fn set_timer(&mut self, delay: Span, timer: N::Timer) {
         self.check_for_storm();
-        self.state.activity.timers += 1;
+        self.state.storm_count.timers += 1;
 
         let HostState { timers, free_timers, .. } = &mut *self.state;
         let position = free_timers.pop().unwrap_or_else(|| {
@@ -219,7 +211,8 @@ impl<N: Node> Host<'_, N> {
             return;
         }
         let is_allowed = match self.own.detection {
-            Detection::ByPeers(most) => self.state.watched.len() <= most as usize,
+            Detection::ByPeers(max_subjects) => self.state.watched.len() <= max_subjects as usize,
+            // Only monitors watch, and only members are watched.
             Detection::ByMonitors(_) => self.me() >= self.nodes() && subject < self.nodes(),
             Detection::ByProtocol { .. } => false,
         };
@@ -275,8 +268,10 @@ impl<N: Node> Host<'_, N> {
         if self.me() >= self.nodes() {
             fail("it reports a role, but a monitor takes no part in elections".to_owned());
         }
-        let before = std::mem::replace(&mut self.state.role, role);
-        if role == before && role != ElectionRole::Candidate {
+
+        // Repeating a role changes nothing, except that a candidate begins another election.
+        let previous_role = std::mem::replace(&mut self.state.role, role);
+        if role == previous_role && role != ElectionRole::Candidate {
             return;
         }
 
@@ -369,18 +364,26 @@ impl<N: Node> Host<'_, N> {
 
     /// Ends the run if this node has sent too many packets, or set too many timers, in one period.
     fn check_for_storm(&mut self) {
+        /// A storm is counted over this time, or over one interval if that is shorter.
+        const STORM_PERIOD: Span = Span::from_secs(1);
+        /// So many packets and timers of one node are a storm. Even a protocol in Python reaches
+        /// that number within seconds.
+        const STORM_SIZE: u64 = 20_000;
+        /// In a large cluster, a node may also send this many packets to each other node.
+        const STORM_SIZE_PER_NODE: u64 = 100;
+
         let now = self.state.last_event;
         let period = self.own.interval.min(STORM_PERIOD);
-        let activity = &mut self.state.activity;
-        if now >= activity.until {
-            *activity = Activity { until: now + period, ..Activity::default() };
+        let storm_count = &mut self.state.storm_count;
+        if now >= storm_count.until {
+            *storm_count = StormCount { until: now + period, ..StormCount::default() };
         }
         if let Some(sent) = self.packet_sent {
-            activity.oldest_packet_age = activity.oldest_packet_age.max(now - sent);
+            storm_count.oldest_packet_age = storm_count.oldest_packet_age.max(now - sent);
         }
 
         // After a pause, a node answers the packets of many periods at once.
-        let Activity { oldest_packet_age, packets, timers, .. } = *activity;
+        let StormCount { oldest_packet_age, packets, timers, .. } = *storm_count;
         let periods = 1 + oldest_packet_age.nanos() / period.nanos();
         let limit_per_period = STORM_SIZE + STORM_SIZE_PER_NODE * u64::from(self.nodes());
         if packets + timers >= limit_per_period.saturating_mul(periods) {

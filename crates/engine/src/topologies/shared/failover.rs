@@ -134,7 +134,8 @@ impl Failover {
     ) -> Option<FailoverAction> {
         let previous_role = state.role;
         if previous_role == FailoverRole::Active && active_node >= context.me() {
-            // Of two active nodes, the earlier one stays active and announces that at once.
+            // Of two active nodes, the one with the lower id stays active. That is this node, which
+            // says so at once, unless the announcement names this node itself.
             return (active_node > context.me()).then_some(FailoverAction::AnnounceActive);
         }
 
@@ -143,7 +144,8 @@ impl Failover {
         state.last_announcement = context.now();
         let deadline = self.takeover_deadline(state, context.me()).just_after();
         // A standby keeps the timer that it has, and sets a new one when that expires. So there is
-        // no timer for each announcement.
+        // no timer for each announcement. But a node that was no standby has a timer for something
+        // else, and another active node can move the deadline before the present timer.
         if previous_role != FailoverRole::Standby || deadline < state.next_wake {
             state.wake_at(context, deadline, timer);
         }
@@ -195,7 +197,7 @@ impl Failover {
         FailoverAction::TakeOver
     }
 
-    /// How long a standby waits. Each node before it in the order gets one more interval to take
+    /// Until when a standby waits. Each node before it in the order gets one more interval to take
     /// over first, except for the active node that has fallen silent.
     fn takeover_deadline(&self, state: &FailoverState, me: NodeId) -> Time {
         let earlier = (state.takeover_order.start..me.0)

@@ -1,7 +1,7 @@
 //! When a node sends its heartbeats, and how large they are: the keys that all topologies have.
 //!
-//! The *phase* is the time of a node's first heartbeat. Suppose that it is 0.3 s, the interval is 1
-//! s, and a heartbeat is complete when its reply arrives after 0.1 s:
+//! The *phase* is the time of a node's first heartbeat. Suppose that it is 0.3 s, the interval is
+//! 1 s, and a heartbeat is complete when its reply arrives after 0.1 s:
 //!
 //! ```text
 //! fixed rate     0.3 s, 1.3 s, 2.3 s    the interval counts from when the last one was due
@@ -161,7 +161,7 @@ impl HeartbeatSchedule {
         DueTime(due): DueTime,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) {
-        let next = self.period().next_due(due, context.now());
+        let next = self.jittered_interval().next_due(due, context.now());
         context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
     }
 
@@ -192,8 +192,9 @@ impl HeartbeatSchedule {
         }
     }
 
-    /// Sets the next timer for a node that can stop its heartbeats at any time. Returns when it is
-    /// due.
+    /// Sets one timer in either mode, and returns when it is due. This replaces `start` and the
+    /// `repeat` methods for a node that can stop its heartbeats, such as a leader: `start` may set
+    /// a periodic timer, which would go on.
     pub(crate) fn schedule_next<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -202,7 +203,7 @@ impl HeartbeatSchedule {
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) -> DueTime {
         let next = match self.schedule {
-            IntervalMode::FixedRate => self.period().next_due(due, context.now()),
+            IntervalMode::FixedRate => self.jittered_interval().next_due(due, context.now()),
             IntervalMode::FixedDelay => context.now() + self.interval,
         };
         context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
@@ -216,23 +217,24 @@ impl HeartbeatSchedule {
         member: NodeId,
         due: Time,
     ) -> Time {
-        self.period().with_jitter(due, context.now(), || {
+        self.jittered_interval().with_jitter(due, context.now(), || {
             context.random_at_this_time(RandomPurpose::Jitter, member)
         })
     }
 
-    fn period(&self) -> JitteredInterval {
+    fn jittered_interval(&self) -> JitteredInterval {
         JitteredInterval { interval: self.interval, jitter: self.jitter }
     }
 
-    /// Heartbeats by the schedule of `member`, without replies.
+    /// Describes heartbeats by the schedule of `member` to the fast path. They are the first of the
+    /// topology's kinds of messages, and get no replies, unless the caller overrides these fields.
     pub(crate) fn exchange(&self, member: NodeId, DueTime(due): DueTime) -> Exchange {
         Exchange {
             kind: 0,
             extra_bytes: 0,
             reply: None,
             due,
-            period: self.period(),
+            period: self.jittered_interval(),
             interval_start: self.interval_start(IntervalStart::AfterSending(Span::ZERO)),
             jitter_of: member,
             protocol_timeout: None,
@@ -255,7 +257,7 @@ impl HeartbeatSchedule {
         member: NodeId,
         at: Time,
     ) -> Span {
-        self.period().draw(context.random_at(RandomPurpose::Jitter, member, at))
+        self.jittered_interval().draw(context.random_at(RandomPurpose::Jitter, member, at))
     }
 
     /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].
@@ -282,7 +284,8 @@ impl HeartbeatSchedule {
         HeartbeatSchedule { schedule: IntervalMode::FixedDelay, ..self }
     }
 
-    /// How much jitter lengthens the interval on average, as a share of it.
+    /// How much jitter lengthens the interval on average, as a share of it. At a fixed rate that is
+    /// 0, because jitter moves each heartbeat but not the times at which the later ones are due.
     pub fn mean_jitter(&self) -> f64 {
         let MinMax { min, max } = self.jitter.unwrap_or_default();
         if self.schedule == IntervalMode::FixedDelay { f64::midpoint(min, max) } else { 0.0 }

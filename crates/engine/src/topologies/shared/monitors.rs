@@ -75,8 +75,8 @@ pub(crate) enum MonitorMessage {
     Vote(Vote),
     /// The active monitor, as far as the sender knows.
     ActiveMonitor(NodeId),
-    /// The sender has restarted or has lost its monitor: it asks for votes, or for the active
-    /// monitor.
+    /// With standbys: a member asks which monitor is active. Without: a monitor that has restarted
+    /// asks for the votes of the others.
     RoleRequest,
 }
 
@@ -209,7 +209,8 @@ impl Monitors {
         self.watch_monitors
     }
 
-    /// How many pairs of observer and subject there are per member.
+    /// How many pairs of observer and subject there are per member. With `watch_monitors`, each
+    /// pair also exists in the other direction.
     pub(crate) fn watches_per_member(&self) -> f64 {
         f64::from(self.active_count()) * if self.watch_monitors { 2.0 } else { 1.0 }
     }
@@ -266,10 +267,12 @@ impl Monitors {
     /// How the messages arise. `initiator` is the side that starts an exchange.
     pub(crate) fn traffic_pattern(&self, cluster: Cluster, initiator: Initiator) -> TrafficPattern {
         let members = f64::from(cluster.members);
-        let on_events = match (self.have_standbys(), self.quorum.needs_votes()) {
-            (true, _) => EventTraffic::More("members that lose their monitor ask for another"),
-            (false, true) => EventTraffic::More("monitors exchange votes"),
-            (false, false) => EventTraffic::Nothing,
+        let on_events = if self.have_standbys() {
+            EventTraffic::More("members that lose their monitor ask for another")
+        } else if self.need_votes() {
+            EventTraffic::More("monitors exchange votes")
+        } else {
+            EventTraffic::Nothing
         };
         TrafficPattern {
             initiator,
@@ -324,38 +327,51 @@ impl Monitors {
         sent: Time,
         message: MonitorMessage,
     ) -> Option<RoleChange> {
-        match (message, &self.failover, &mut group.failover_state) {
-            (MonitorMessage::Vote(vote), ..) => {
+        match message {
+            MonitorMessage::Vote(vote) => {
                 self.quorum.count_expiring_vote(&mut group.quorum_state, context, from, sent, vote);
                 self.quorum.schedule_refresh(&mut group.quorum_state, context, T::MONITOR_TIMER);
+                None
             }
-            (MonitorMessage::ActiveMonitor(active_node), Some(failover), Some(failover_state)) => {
+            MonitorMessage::ActiveMonitor(active_node) => {
+                let failover = self.failover.as_ref()?;
+                let failover_state = group.failover_state.as_mut()?;
                 let action = failover.on_active_announced(
                     failover_state,
                     context,
                     active_node,
                     T::MONITOR_TIMER,
                 );
-                return Self::apply_failover(failover_state, context, action);
+                Self::apply_failover(failover_state, context, action)
             }
-            // A member is looking for the active monitor.
-            (MonitorMessage::RoleRequest, _, Some(failover_state))
-                if failover_state.is_active() =>
-            {
-                let me = context.me();
+            MonitorMessage::RoleRequest => {
+                self.answer_role_request(group, context, from);
+                None
+            }
+        }
+    }
+
+    fn answer_role_request<T: MonitoredTopology>(
+        &self,
+        group: &mut MonitorGroupState,
+        context: &mut impl Context<T>,
+        from: NodeId,
+    ) {
+        let me = context.me();
+        if let Some(failover_state) = &group.failover_state {
+            // With standbys, the sender is a member that is looking for the active monitor.
+            if failover_state.is_active() {
                 context.send(from, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
             }
-            // Without standbys, the sender is a monitor that has restarted and knows no votes.
-            (MonitorMessage::RoleRequest, _, None) => {
-                self.quorum.remove_votes_of(&mut group.quorum_state, context, from);
-                for subject in group.quorum_state.considered_dead_by(context.me()) {
-                    let vote = MonitorMessage::Vote(Vote { subject, dead: true });
-                    context.send(from, T::monitor_message(vote));
-                }
-            }
-            _ => (),
+            return;
         }
-        None
+
+        // Without standbys, the sender is a monitor that has restarted and knows no votes.
+        self.quorum.remove_votes_of(&mut group.quorum_state, context, from);
+        for subject in group.quorum_state.considered_dead_by(me) {
+            let vote = MonitorMessage::Vote(Vote { subject, dead: true });
+            context.send(from, T::monitor_message(vote));
+        }
     }
 
     /// The timer has expired: for failover if there are standbys, otherwise for votes.
@@ -385,8 +401,8 @@ impl Monitors {
         member: NodeId,
     ) {
         context.subject_left(member, Time::ZERO);
-        // All monitors know with which members the run begins. Their votes could arrive after the
-        // member has joined.
+        // All monitors know with which members the run begins. So this one counts the votes of the
+        // others at once, because real ones could arrive after the member has joined.
         if let Some(group) = group
             && self.quorum.needs_votes()
             && context.now() == Time::ZERO
@@ -487,6 +503,7 @@ impl MonitorGroupState {
         self.failover_state.as_ref()?.active_node()
     }
 
+    /// Without standbys, every monitor is active.
     pub(crate) fn is_active(&self) -> bool {
         self.failover_state.as_ref().is_none_or(FailoverState::is_active)
     }

@@ -47,15 +47,16 @@ pub(crate) struct Vote {
 /// The votes that one observer knows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct QuorumState {
-    /// For each node, who considers it dead, and when that vote expires. Sorted by voter.
+    /// One list for each node in `indices`: who considers it dead, and when that vote expires. Each
+    /// list is sorted by voter.
     votes: Vec<Vec<DeadVote>>,
-    /// The index in `votes` of each node that has ever received a vote.
+    /// The index in `votes` of each node that has ever received a vote, for quick lookups.
     indices: KeyNumbers,
-    /// The nodes that have votes now, each with its index.
+    /// The nodes that have votes now, each with the same index, for visiting them in order.
     subjects: BTreeMap<NodeId, usize>,
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
-    /// When each voter has last withdrawn its vote about each node.
+    /// By `[voter, subject]`: when the last withdrawal of that vote was sent.
     withdrawn: BTreeMap<[NodeId; 2], Time>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
     refresh_scheduled: bool,
@@ -148,7 +149,8 @@ impl Quorum {
     ) {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
 
-        // The usual case: the vote is repeated, and the node is declared dead already.
+        // A shortcut for the usual case: the voter repeats its vote, and the quorum is reached
+        // already. Then only the expiry changes.
         if vote.dead
             && let Some(index) = state.indices.get(vote.subject.0.into())
             && let Some(votes) = state.votes.get_mut(index)
@@ -242,6 +244,7 @@ impl Quorum {
         }
 
         let quorum_reached = votes.len() >= self.size as usize;
+        // A vote that has only lapsed ends no verdict that this observer agrees with.
         let verdict_stands =
             change == VoteChange::Lapsed && position_of(votes, context.me()).is_ok();
         if votes.is_empty() {
@@ -271,6 +274,7 @@ impl Quorum {
     }
 }
 
+/// Where the vote of `voter` is, or else where it would be inserted.
 #[inline]
 fn position_of(votes: &[DeadVote], voter: NodeId) -> Result<usize, usize> {
     votes.binary_search_by_key(&voter, |vote| vote.voter)

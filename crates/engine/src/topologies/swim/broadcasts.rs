@@ -2,8 +2,8 @@
 //!
 //! An *update* is news such as "n3 is suspect". A member attaches updates to the messages that it
 //! sends, each update `limit` times. If not all fit into a message, those that were sent least
-//! often go first. With a limit of 2 and room for 2, the updates a, b, c (the newest) leave as `[c,
-//! b]`, `[a, c]`, and a last message with a and b.
+//! often go first. With a limit of 2 and room for 2, the updates a, b, c (the newest) leave as
+//! `[c, b]`, `[a, c]`, and a last message with a and b.
 //!
 //! Usually the queue is a short list, and `take_from_queue` is the whole algorithm. A long queue is
 //! converted to a [`Backlog`], which chooses the same updates faster.
@@ -22,10 +22,10 @@ use backlog::Backlog;
 const USUAL_UPDATES: usize = 128;
 /// A queue that would fill more messages than this is too slow to sort for each message, so it
 /// becomes a [`Backlog`].
-const LONG_QUEUE: usize = 3;
+const LONG_QUEUE_MESSAGES: usize = 3;
 /// A backlog that fits into this many messages becomes a queue again. Such a queue is still long
 /// enough to be sorted for the next message, so the order of the updates stays the same.
-const SHORT_BACKLOG: usize = 2;
+const SHORT_BACKLOG_MESSAGES: usize = 2;
 
 const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
 
@@ -39,8 +39,8 @@ pub(super) struct BroadcastQueue {
     queue: Vec<Broadcast>,
     /// Replaces `queue` while there are many updates. It gives the same messages, only faster.
     backlog: Option<Box<Backlog>>,
-    /// How many updates were ever added.
-    added: u32,
+    /// The `number` of the update that was last added to `queue`.
+    last_number: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -73,10 +73,11 @@ impl BroadcastQueue {
 
     pub(super) fn add(&mut self, update: Update) {
         if let Some(backlog) = &mut self.backlog {
-            return backlog.add(update, 0);
+            let transmits = 0;
+            return backlog.add(update, transmits);
         }
-        self.added = self.added.wrapping_add(1);
-        let broadcast = Broadcast { update, transmits: 0, number: self.added };
+        self.last_number = self.last_number.wrapping_add(1);
+        let broadcast = Broadcast { update, transmits: 0, number: self.last_number };
         match self.queue.iter_mut().find(|broadcast| broadcast.update.member == update.member) {
             Some(older) => *older = broadcast,
             None => self.queue.push(broadcast),
@@ -92,11 +93,11 @@ impl BroadcastQueue {
         if let Some(backlog) = &mut self.backlog {
             backlog.take_updates(room, taken);
             self.end_backlog_if(|backlog| {
-                backlog.len() <= SHORT_BACKLOG * room || backlog.is_mostly_empty()
+                backlog.len() <= SHORT_BACKLOG_MESSAGES * room || backlog.is_mostly_empty()
             });
         } else {
             self.take_from_queue(limit, room, taken);
-            if self.queue.len() > LONG_QUEUE * room {
+            if self.queue.len() > LONG_QUEUE_MESSAGES * room {
                 self.backlog = Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), limit)));
             }
         }
@@ -118,7 +119,7 @@ impl BroadcastQueue {
     fn end_backlog_if(&mut self, condition: impl Fn(&Backlog) -> bool) {
         if let Some(backlog) = self.backlog.take_if(|backlog| condition(backlog)) {
             self.queue = backlog.broadcasts();
-            self.added =
+            self.last_number =
                 self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
         }
     }

@@ -124,12 +124,13 @@ impl Records {
     pub(super) fn is_old_news(&self, update: &Update) -> bool {
         let stage = match update.status {
             MemberStatus::Alive => Summary::ALIVE,
-            // A suspicion can be news until the known one has all its confirmations.
+            // A suspicion in the same incarnation can be a new confirmation. So it ranks above
+            // `SUSPECT`, and is only old news once the recorded one has all its confirmations.
             MemberStatus::Suspect => Summary::CONFIRMED,
             MemberStatus::Dead | MemberStatus::Forgotten => Summary::DEAD,
         };
         self.summary(update.member)
-            .is_some_and(|known| Summary::new(update.incarnation, stage) <= known)
+            .is_some_and(|recorded| Summary::new(update.incarnation, stage) <= recorded)
     }
 
     pub(super) fn insert(&mut self, member: NodeId, record: MemberRecord) {

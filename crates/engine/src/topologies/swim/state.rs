@@ -29,8 +29,9 @@ pub(crate) struct MemberState {
     /// Lifeguard's local health multiplier: 0 is healthy. Each point makes a probe one interval
     /// longer.
     pub(super) health_score: u8,
-    /// The number of members, without the forgotten ones.
-    pub(super) members: u32,
+    /// The number of members, without the forgotten ones. Timeouts and retransmissions scale with
+    /// it.
+    pub(super) remembered_members: u32,
     /// False from a restart until a push-pull has told it which members there are.
     pub(super) has_joined: bool,
     /// The dead member to which it is opening a connection.
@@ -51,7 +52,7 @@ pub(super) struct Probe {
     pub(super) target: NodeId,
     pub(super) probe_number: u32,
     pub(super) started: Time,
-    /// When the probe has failed.
+    /// When the probe fails, unless an ack has arrived.
     pub(super) deadline: Time,
     /// The incarnation of the target when the probe started.
     pub(super) incarnation: u64,
@@ -132,7 +133,8 @@ impl MemberState {
         (u16::from(self.health_score) + points).min(u16::from(MAX_HEALTH_SCORE)) as u8
     }
 
-    /// Returns false if the target had answered already, or the helper had sent a nack.
+    /// As a helper: stops waiting for the target. Returns false if the target had answered already,
+    /// or the helper had sent a nack.
     pub(super) fn end_relayed_probe(&mut self, relayed_probe: RelayedProbe) -> bool {
         let position = self.relayed_probes.iter().position(|open| *open == relayed_probe);
         let Some(position) = position else { return false };
@@ -151,9 +153,10 @@ impl MemberState {
 
     /// Forgets the members that have been dead for longer than `gossip_to_dead`, with their
     /// incarnations.
-    pub(super) fn forget_long_dead(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
+    pub(super) fn forget_long_dead(&mut self, all_members: u32, gossip_to_dead: Span, now: Time) {
         let long_dead = self.members_with(|record| record.is_long_dead(gossip_to_dead, now));
-        self.members = all - long_dead.len() as u32;
+        // `long_dead` includes those that were forgotten before.
+        self.remembered_members = all_members - long_dead.len() as u32;
         for member in long_dead {
             self.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
         }

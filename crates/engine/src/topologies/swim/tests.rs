@@ -21,7 +21,7 @@ fn config(members: u32) -> Swim {
         gossip_fanout: 3,
         retransmit_mult: 4,
         suspicion_mult: 4,
-        timeout: None,
+        detector_timeout: None,
         suspicion_max_mult: 6,
         lifeguard: true,
         push_pull_interval: Span::ZERO,
@@ -502,7 +502,7 @@ fn dead_members_receive_gossip_for_a_while_and_count_as_members_as_long() {
         node.start_probe(millis);
         node.receive(millis, N1, ack(1));
         node.start_probe(millis);
-        (output.contains("to n2"), node.state.members)
+        (output.contains("to n2"), node.state.remembered_members)
     };
     assert_eq!(sent(29_000), (true, 3));
     assert_eq!(sent(31_000), (false, 2));
@@ -589,7 +589,11 @@ fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
             .with_updates(payload_id, updates.len());
         reply.has_joined = has_joined;
         let expected = if returns { ("trust n2", 3) } else { ("", 2) };
-        assert_eq!((&*node.receive(40_000, N1, reply), node.state.members), expected, "{case}");
+        assert_eq!(
+            (&*node.receive(40_000, N1, reply), node.state.remembered_members),
+            expected,
+            "{case}"
+        );
     }
 }
 
