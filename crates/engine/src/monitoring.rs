@@ -26,6 +26,7 @@
 //! - A *scan* checks all deadlines of an observer at a fixed interval, instead of with timers.
 //! - A *pause guard* keeps an observer from suspecting others just after its own pause.
 //! - In a *recovery*, a dead subject sends heartbeats again, but not yet enough to be trusted.
+//! - The *scorer* compares opinions with the truth. *Evidence* tells it why a subject was silent.
 
 mod channels;
 mod check_times;
@@ -81,21 +82,22 @@ impl DetectorId {
     }
 }
 
-/// What an observer knows of a subject.
-struct WatchedSubject<M> {
-    history: M,
+/// What an observer knows of a subject. `H` is what the detector remembers of its heartbeats.
+struct WatchedSubject<H> {
+    history: H,
     /// When the newest heartbeat was sent. Before the first one: when watching began.
     newest_sent: Time,
     /// The pending check. Any other scheduled check is outdated and does nothing.
     next_check: Time,
     opinion: Opinion,
     has_heartbeat: bool,
+    /// Every pair that can be watched has a slot, also while its observer does not watch.
     is_watched: bool,
 }
 
-impl<M> WatchedSubject<M> {
+impl<H> WatchedSubject<H> {
     /// A trusted subject of which nothing has been heard since `start`.
-    fn new(detector: &impl Detector<History = M>, start: Time) -> Self {
+    fn new(detector: &impl Detector<History = H>, start: Time) -> Self {
         WatchedSubject {
             history: detector.start(start),
             newest_sent: start,
@@ -106,7 +108,7 @@ impl<M> WatchedSubject<M> {
         }
     }
 
-    fn unwatched(detector: &impl Detector<History = M>) -> Self {
+    fn unwatched(detector: &impl Detector<History = H>) -> Self {
         WatchedSubject { is_watched: false, ..WatchedSubject::new(detector, Time::ZERO) }
     }
 }
@@ -257,7 +259,8 @@ impl<D: Detector> FailureDetector<D> {
 
         // The rate limit needs the old state of the pair, so it is updated first.
         let was_watched = self.subjects[slot].is_watched;
-        self.update_verdict_queue(pair.observer, ids.subject, slot, true, now);
+        let will_watch = true;
+        self.update_verdict_queue(pair.observer, ids.subject, slot, will_watch, now);
         self.subjects[slot] = WatchedSubject::new(&self.observers.policy.detector, now);
         if let Some(channels) = &mut self.channels {
             channels.start(&self.observers.policy.detector, slot, now);
@@ -279,14 +282,16 @@ impl<D: Detector> FailureDetector<D> {
         self.observers.scorer.reset_opinion(ids, now);
         self.observers.facts.log(now, Event::WatchingEnded(ids));
 
-        self.update_verdict_queue(pair.observer, ids.subject, slot, false, now);
+        let will_watch = false;
+        self.update_verdict_queue(pair.observer, ids.subject, slot, will_watch, now);
         if self.subjects[slot].is_watched {
             self.observers.scorer.unwatched(ids.subject, now);
         }
         self.subjects[slot] = WatchedSubject::unwatched(&self.observers.policy.detector);
     }
 
-    /// Updates the counts of watched and untrusted subjects on which the rate limit depends.
+    /// Updates the counts of watched and untrusted subjects on which the rate limit depends. Call
+    /// this just before the slot is overwritten, which forgets the opinion in it.
     fn update_verdict_queue(
         &mut self,
         observer: NodeIndex,
@@ -358,7 +363,8 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let counts_from = self.observers.counts_from(pair.observer, sent, now);
         let detector = &self.observers.policy.detector;
-        // The lookup takes time, so it is only made for detectors that need it.
+        // The lookup takes time, so it is only made for detectors that need it. For the others,
+        // `Time::ZERO` says that the subject has never restarted.
         let last_started = if detector.resets_after_restart() {
             self.observers.scorer.last_started(self.node_order.node_at(pair.subject))
         } else {
@@ -381,13 +387,7 @@ impl<D: Detector> FailureDetector<D> {
             &mut subject.history,
             HeartbeatArrival { sent, arrived: now, counts_from, exchange_started },
         );
-
-        let opinion = subject.opinion;
-        self.log_deadline(pair, slot, now);
-        match opinion {
-            Opinion::Trusted => self.schedule_check(pair, slot, now),
-            _ => self.heartbeat_from_untrusted(pair, slot, sent, now),
-        }
+        self.react_to_heartbeat(pair, slot, sent, now)
     }
 
     /// A heartbeat has arrived on one of several channels.
@@ -416,12 +416,25 @@ impl<D: Detector> FailureDetector<D> {
         subject.newest_sent =
             if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
         subject.has_heartbeat = true;
+        self.react_to_heartbeat(pair, slot, sent, now)
+    }
 
-        let opinion = subject.opinion;
+    /// The detector has recorded a heartbeat, which may have moved the deadline or may restore
+    /// trust. Returns the time of the next check if it is earlier than the pending one.
+    #[inline(always)]
+    fn react_to_heartbeat(
+        &mut self,
+        pair: IndexPair,
+        slot: usize,
+        sent: Time,
+        now: Time,
+    ) -> Option<Time> {
         self.log_deadline(pair, slot, now);
-        match opinion {
+        match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
-            _ => self.heartbeat_from_untrusted(pair, slot, sent, now),
+            Opinion::Suspected | Opinion::Dead => {
+                self.heartbeat_from_untrusted(pair, slot, sent, now)
+            }
         }
     }
 
@@ -532,12 +545,15 @@ impl<D: Detector> FailureDetector<D> {
         let WatchedSubject { history, newest_sent, opinion, is_watched, .. } =
             &mut self.subjects[slot];
         let detector = &self.observers.policy.detector;
-        if !*is_watched || *newest_sent != sent || detector.silent_since(history) != counts_from {
+        let was_counted =
+            *is_watched && *newest_sent == sent && detector.silent_since(history) == counts_from;
+        if !was_counted {
             return None;
         }
 
         detector.next_heartbeat_announced(history, period);
         match opinion {
+            // The check that confirms the suspicion is pending already.
             Opinion::Suspected => None,
             Opinion::Trusted | Opinion::Dead => self.schedule_check(pair, slot, now),
         }
@@ -589,16 +605,17 @@ impl<D: Detector> FailureDetector<D> {
         let subject = &self.subjects[slot];
         let opinion = subject.opinion;
         let deadline = self.deadline(pair, slot, &subject.history);
-        let is_closed = opinion == Opinion::Trusted
+        let has_lost_connection = opinion == Opinion::Trusted
             && self.closed_connections.is_closed(pair, subject.newest_sent);
         let is_overdue = match self.observers.policy.check {
+            // On a grid, a deadline only counts as passed from the next grid point on.
             CheckSchedule::Grid(_) => {
                 now >= self.observers.check_times.first_check_after(pair.observer, deadline)
             }
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
         };
         // The only check of a suspected subject is the one that confirms the suspicion.
-        let is_due = opinion == Opinion::Suspected || is_overdue || is_closed;
+        let is_due = opinion == Opinion::Suspected || is_overdue || has_lost_connection;
 
         // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
         if is_due
@@ -615,7 +632,7 @@ impl<D: Detector> FailureDetector<D> {
                 None
             }
             // A heartbeat has moved the deadline since this check was scheduled.
-            _ if !is_due => self.schedule_check(pair, slot, now),
+            Opinion::Trusted | Opinion::Dead if !is_due => self.schedule_check(pair, slot, now),
             Opinion::Trusted => self.suspect(pair, slot, now),
             Opinion::Dead => {
                 // It has fallen silent during its recovery, or has not started in time.
@@ -665,11 +682,12 @@ impl<D: Detector> FailureDetector<D> {
     /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
     fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
         let evidence = self.evidence_of_silence(pair, slot);
-        self.observers.report_suspicion(pair.observer, pair.ids(&self.node_order), &evidence, now);
+        let ids = pair.ids(&self.node_order);
+        self.observers.report_suspicion(pair.observer, ids, &evidence, now);
         self.log_reason_for_suspicion(pair, slot, now);
         self.subjects[slot].opinion = Opinion::Suspected;
 
-        let Some(check) = self.observers.confirmed_at(pair.ids(&self.node_order), now) else {
+        let Some(check) = self.observers.confirmed_at(ids, now) else {
             self.declare_or_enqueue(pair, slot, now);
             return None;
         };
@@ -733,16 +751,14 @@ impl<D: Detector> FailureDetector<D> {
         let subject = &mut self.subjects[slot];
         // Also true if watching began after the crash.
         let subject_restarted = subject.newest_sent >= crashed;
-        if observer_restarted
-            || !subject.is_watched
-            || subject.opinion != Opinion::Trusted
-            || subject_restarted
-        {
+        let is_trusted = subject.is_watched && subject.opinion == Opinion::Trusted;
+        if observer_restarted || subject_restarted || !is_trusted {
             return None;
         }
 
-        // Heartbeats from before the crash may still arrive. They do not count any more.
         let guarded_until = self.observers.pause_guards.active_until(pair.observer, now);
+        // Heartbeats from before the crash may still arrive. The crash takes the place of the
+        // newest heartbeat, so that `record_heartbeat` ignores them as overtaken.
         subject.newest_sent = crashed;
         subject.has_heartbeat = true;
         subject.next_check = guarded_until.unwrap_or(Time::NEVER);
@@ -779,6 +795,7 @@ impl<D: Detector> FailureDetector<D> {
             self.declare(IndexPair { observer, subject: self.node_order.index_of(subject) }, now);
         }
 
+        // Deaths that were queued just now and still wait have been delayed by the limit.
         if let Some(queues) = &self.observers.verdict_queues
             && self.observers.facts.records_events()
         {
@@ -898,8 +915,8 @@ impl<D: Detector> FailureDetector<D> {
         Some(self.tables.opinion(entry))
     }
 
-    /// The initial delay is over. Observers that consider the subject dead give it one timeout to
-    /// answer. Returns their checks.
+    /// The `initial_delay` after the start of a subject is over. Observers that consider it dead
+    /// give it one timeout to answer. Returns their checks.
     pub(crate) fn restart_timeouts(&mut self, subject: NodeIndex, now: Time) -> Vec<(Check, Time)> {
         if self.observers.rejoins.is_awaited(subject, now) {
             return Vec::new(); // It has left or started again in the meantime.
@@ -991,7 +1008,8 @@ impl<D: Detector> FailureDetector<D> {
             let slot = self.slot(IndexPair { observer, subject })?;
             Some(AffectedLog { index: slot, relevant_from: self.silent_from(slot) })
         };
-        // A message from the observer matters only if the subject answers requests.
+        // The receiver may have waited for the message as a heartbeat. The sender only misses it
+        // if it was a request, whose reply would have been the heartbeat.
         let of_sender =
             if self.observers.missing_messages.polls_subjects() { log_of(from, to) } else { None };
         let of_receiver = log_of(to, from);
@@ -1048,9 +1066,10 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Dead => !is_up,
             Opinion::Suspected => false,
             Opinion::Trusted => {
+                let was_heard_since_start =
+                    subject.has_heartbeat && (last_started..now).contains(&subject.newest_sent);
                 is_up
-                    && subject.has_heartbeat
-                    && (last_started..now).contains(&subject.newest_sent)
+                    && was_heard_since_start
                     && !self.closed_connections.is_closed(pair, subject.newest_sent)
                     && self.observers.pause_guards.active_until(pair.observer, now).is_none()
             }
@@ -1114,8 +1133,8 @@ impl<D: Detector> FailureDetector<D> {
         self.reset_recovery(slot);
     }
 
-    /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new
-    /// check, if one is needed.
+    /// The fast path has counted heartbeats, of which the last arrives at `arrived`. All are in
+    /// time, so a check until then is cancelled. Returns the time of a new check, if one is needed.
     pub(crate) fn check_after_counting(
         &mut self,
         QuietPair { pair, slot }: QuietPair,

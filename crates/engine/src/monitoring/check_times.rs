@@ -1,4 +1,12 @@
-//! When an observer notices that a deadline has passed: at once, or with its next scan.
+//! When an observer notices that a deadline has passed.
+//!
+//! The [`CheckSchedule`] has three modes. For a deadline at 10 s:
+//!
+//! - `Timer`: just after 10 s.
+//! - `Scan`: with the observer's next scan. Each observer can have its own *phase*: one that scans
+//!   every 4 s from 1 s on notices it at 13 s.
+//! - `Grid` (`bucket` in a scenario): at the next multiple of a width, which is the same moment for
+//!   all observers. With a width of 3 s, that is 12 s.
 
 use hbsim_base::units::{Span, Time};
 

@@ -1,8 +1,8 @@
 //! Remembers messages that did not arrive, to find the cause of wrong opinions.
 //!
-//! For example, the last heartbeat that an observer got was sent at 10 s, and those of 11 s and 12
-//! s were lost. When the observer suspects the subject, [`MissingMessageLog::since`] finds two lost
-//! messages in that silence, so the scorer blames packet loss.
+//! For example, the last heartbeat that an observer got was sent at 10 s, and those of 11 s and
+//! 12 s were lost. When the observer suspects the subject, [`MissingMessageLog::since`] finds two
+//! lost messages in that silence, so the scorer blames packet loss.
 //!
 //! An *action* is something that a node does on a timer, such as sending a heartbeat. A *slot* is
 //! the index of a watched pair. Pairs in gossip tables have none.
@@ -23,12 +23,14 @@ const MAX_REMEMBERED: usize = 32;
 /// nodes relay heartbeats, any lost message can be the cause, so they are stored per node. Nothing
 /// is stored where nothing goes missing.
 pub(super) struct MissingMessageLog {
+    /// Whether there is a log for each node, and not for each pair.
     by_node: bool,
+    /// Whether heartbeats are replies to the requests of observers.
     polls_subjects: bool,
     nodes: usize,
     pairs: usize,
-    /// For each reason, one log per pair or node. Empty until the first message is dropped for that
-    /// reason.
+    /// For each [`DropReason`], one log per pair or node. Empty until the first message is dropped
+    /// for that reason.
     logs: [Vec<Log>; 4],
     /// For each node, when it should have acted while it was paused. Empty until a node is paused.
     delayed_actions: Vec<Vec<Time>>,
@@ -90,7 +92,8 @@ impl MissingMessageLog {
     }
 
     /// Records a missing message. It can matter to two `pairs`: the one in which the receiver is
-    /// the observer, and the one in which the sender is.
+    /// the observer, and the one in which the sender is. If logs are kept by node, `pairs` is
+    /// ignored, and the message goes into the logs of its two ends.
     pub(super) fn record(
         &mut self,
         message: MissingMessage,
@@ -128,23 +131,23 @@ impl MissingMessageLog {
         self.last_queued_actions[node] = Some(due);
     }
 
-    /// Counts the missing messages that could have ended the silence, sent at `from` or later.
-    pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, from: Time) -> MissingCounts {
-        let count = |reason| self.count(reason, pair, slot, from, |_| true);
+    /// Counts the missing messages that could have ended the silence, sent at `start` or later.
+    pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> MissingCounts {
+        let count = |reason| self.count(reason, pair, slot, start, |_| true);
         let waiting_for = |node| {
-            self.count(DropReason::ReceiverPaused, pair, slot, from, |message| message.to == node)
+            self.count(DropReason::ReceiverPaused, pair, slot, start, |message| message.to == node)
         };
 
         // A paused subject neither sends its heartbeats nor answers requests.
         let delayed =
-            self.delayed_actions_of(pair.subject).filter(|due| *due >= from).count() as u32;
+            self.delayed_actions_of(pair.subject).filter(|due| *due >= start).count() as u32;
         let unanswered = if self.polls_subjects { waiting_for(pair.subject) } else { 0 };
         let receiver_paused = waiting_for(pair.observer);
 
         // A message that waits behind the requests of clients counts as queued, too.
         let sender = if self.polls_subjects { pair.observer } else { pair.subject };
         let last_queued = self.last_queued_actions.get(sender.as_usize());
-        let was_busy = matches!(last_queued, Some(&Some(due)) if due >= from);
+        let was_busy = matches!(last_queued, Some(&Some(due)) if due >= start);
 
         MissingCounts {
             lost: count(DropReason::Lost),
@@ -152,62 +155,64 @@ impl MissingMessageLog {
             queued: count(DropReason::Queued) + u32::from(was_busy),
             receiver_paused,
             not_sent: delayed + unanswered,
-            observer_paused: receiver_paused > 0 || self.observer_missed_polls(pair, slot, from),
+            observer_paused: receiver_paused > 0 || self.observer_missed_polls(pair, slot, start),
         }
     }
 
     /// Whether the observer was paused when it should have sent a request, and no later message was
     /// lost, queued or blocked. Otherwise it has sent requests again since, and the pause is not
     /// the cause.
-    fn observer_missed_polls(&self, pair: IndexPair, slot: Option<usize>, from: Time) -> bool {
+    fn observer_missed_polls(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> bool {
         if !self.polls_subjects {
             return false;
         }
-        let Some(last) = self.delayed_actions_of(pair.observer).max().filter(|due| *due >= from)
-        else {
+        let Some(last_due) = self.delayed_actions_of(pair.observer).max() else { return false };
+        if last_due < start {
             return false;
-        };
-        let dropped_later = |reason| self.count(reason, pair, slot, last.just_after(), |_| true);
-        [DropReason::Lost, DropReason::Queued, DropReason::Blocked].map(dropped_later) == [0; 3]
+        }
+
+        let none_later =
+            |reason| self.count(reason, pair, slot, last_due.just_after(), |_| true) == 0;
+        [DropReason::Lost, DropReason::Queued, DropReason::Blocked].into_iter().all(none_later)
     }
 
     fn delayed_actions_of(&self, node: NodeIndex) -> impl Iterator<Item = Time> {
         self.delayed_actions.get(node.as_usize()).into_iter().flatten().copied()
     }
 
-    /// Counts the messages dropped for `reason` since `from` that matter to the pair and match
+    /// Counts the messages dropped for `reason` since `start` that matter to the pair and match
     /// `includes`.
     fn count(
         &self,
         reason: DropReason,
         pair: IndexPair,
         slot: Option<usize>,
-        from: Time,
+        start: Time,
         includes: impl Fn(&MissingMessage) -> bool,
     ) -> u32 {
         let logs = &self.logs[reason as usize];
         if !self.by_node {
             let Some(slot) = slot else { return 0 };
-            return count_in(logs.get(slot), from, includes);
+            return count_in(logs.get(slot), start, includes);
         }
 
         // A message between the two nodes is in the logs of both, and must only count once.
-        let of_observer = count_in(logs.get(pair.observer.as_usize()), from, &includes);
-        let of_subject = count_in(logs.get(pair.subject.as_usize()), from, |message| {
+        let of_observer = count_in(logs.get(pair.observer.as_usize()), start, &includes);
+        let of_subject = count_in(logs.get(pair.subject.as_usize()), start, |message| {
             includes(message) && message.from != pair.observer && message.to != pair.observer
         });
         of_observer + of_subject
     }
 }
 
-/// Counts the messages in a log that were sent at `from` or later, and match `includes`.
+/// Counts the messages in a log that were sent at `start` or later, and match `includes`.
 #[inline]
-fn count_in(log: Option<&Log>, from: Time, includes: impl Fn(&MissingMessage) -> bool) -> u32 {
+fn count_in(log: Option<&Log>, start: Time, includes: impl Fn(&MissingMessage) -> bool) -> u32 {
     let Some(log) = log else { return 0 };
-    if log.latest < from {
+    if log.latest < start {
         return 0;
     }
-    log.messages.iter().filter(|message| message.sent >= from && includes(message)).count() as u32
+    log.messages.iter().filter(|message| message.sent >= start && includes(message)).count() as u32
 }
 
 /// Appends to a list of at most [`MAX_REMEMBERED`] items. Drops irrelevant items before the list

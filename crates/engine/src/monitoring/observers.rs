@@ -197,7 +197,10 @@ impl<D: Detector> Observers<D> {
         queues.enqueue(observer, pair.subject, now);
         self.schedule_verdicts(observer, now);
 
-        if self.verdict_queues.as_ref().is_some_and(|queues| queues.next_verdict(observer) > now) {
+        // If verdicts are due now, `declare_deaths` finds out whether this one is delayed.
+        if let Some(queues) = &self.verdict_queues
+            && queues.next_verdict(observer) > now
+        {
             self.facts.log(now, Event::VerdictDelayed(pair));
         }
     }
@@ -233,8 +236,8 @@ impl<D: Detector> Observers<D> {
         let silent_from = silent_from.max(self.scorer.last_started(subject));
         let mut missing = self.missing_messages.since(pair, slot, silent_from);
 
-        // Where other nodes relay heartbeats, most blocked messages have nothing to do with this
-        // pair.
+        // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
+        // from anybody. They only count if a partition has separated this pair.
         if self.missing_messages.is_by_node()
             && !self.facts.partitions.borrow().blocked_since(observer, subject, silent_from)
         {

@@ -85,8 +85,8 @@ impl VerdictQueues {
     /// queue is empty or an earlier one is planned.
     pub(super) fn plan_verdict(&mut self, observer: NodeIndex, earliest: Time) -> Option<Time> {
         let queue = &mut self.by_observer[observer];
-        let time = queue.earliest_verdict(&self.limit).max(earliest);
-        if queue.waiting.is_empty() || time >= queue.next_verdict.min(Time::AFTER_ANY_RUN) {
+        let time = queue.permitted_from(&self.limit).max(earliest);
+        if queue.waiting.is_empty() || time >= queue.next_verdict || time >= Time::AFTER_ANY_RUN {
             return None;
         }
         queue.next_verdict = time;
@@ -94,7 +94,8 @@ impl VerdictQueues {
     }
 
     /// The planned time has come. Removes the next subject to declare dead, if the limit permits
-    /// that now. An observer whose pause guard is active declares none.
+    /// that now. An observer whose pause guard is active declares none. In any case the plan is
+    /// used up, so `plan_verdict` must follow the last call.
     pub(super) fn take_next(
         &mut self,
         observer: NodeIndex,
@@ -144,7 +145,7 @@ impl VerdictQueue {
     }
 
     /// When the limit permits the next death.
-    fn earliest_verdict(&self, limit: &VerdictLimit) -> Time {
+    fn permitted_from(&self, limit: &VerdictLimit) -> Time {
         if let Some(alarm) = &limit.alarm
             && alarm.is_raised(self.untrusted, self.watched)
         {
@@ -152,15 +153,15 @@ impl VerdictQueue {
             return self.last_declared.map_or(Time::ZERO, |last| last.saturating_add(interval));
         }
 
-        // The token bucket has its first token `burst - 1` intervals before it is full.
         let Some(steady) = &limit.steady_rate else { return Time::ZERO };
+        // The token bucket has its first token `burst - 1` intervals before it is full.
         let burst_time = steady.interval().times(u64::from(steady.burst - 1));
         Time::from_nanos(self.bucket_full_at.nanos().saturating_sub(burst_time.nanos()))
     }
 
     /// Removes and returns the next subject to declare dead, if the limit permits it now.
     fn take_next(&mut self, limit: &VerdictLimit, now: Time) -> Option<NodeId> {
-        if self.earliest_verdict(limit) > now {
+        if self.permitted_from(limit) > now {
             return None;
         }
 

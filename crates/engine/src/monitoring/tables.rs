@@ -61,6 +61,7 @@ pub(crate) struct Tables<D: Detector> {
 struct Table {
     /// A subject that is not in this set is dead, unless `waiting` says that it is only suspected.
     trusted: EntrySet,
+    /// By entry.
     waiting: BTreeMap<usize, Waiting>,
     /// The subjects that have missed a deadline without any heartbeat since the run began. The
     /// scorer counts wrong opinions about them as effects of the start. `None` stands for the empty
@@ -138,6 +139,7 @@ impl Table {
         let mut subjects = EntrySet::with_words(words.len());
         subjects.insert_words(words);
 
+        // A silence that began with the run means that no heartbeat has come yet.
         if silence.since == Time::ZERO {
             match &mut self.never_heard {
                 Some(never_heard) => never_heard.insert_all(&subjects),
@@ -153,10 +155,10 @@ impl Table {
 }
 
 impl<D: Detector> Tables<D> {
-    pub(super) fn new(policy: &MonitoringPolicy<D>, count: usize) -> Tables<D> {
+    pub(super) fn new(policy: &MonitoringPolicy<D>, observers: usize) -> Tables<D> {
         Tables {
-            by_observer: (0..count).map(|_| Table::empty()).collect(),
-            deadlines: Deadlines::new(policy, count),
+            by_observer: (0..observers).map(|_| Table::empty()).collect(),
+            deadlines: Deadlines::new(policy, observers),
             max_heartbeats: None,
         }
     }
@@ -188,7 +190,8 @@ impl<D: Detector> Tables<D> {
 
     /// Lets the detectors of a sweep share one copy of [`LastMessages`]. That requires a fixed
     /// timeout and no `max_latency`, so that all accept the same messages. Call this before any
-    /// observer starts.
+    /// observer starts. From then on, each message must reach the detectors in this order, because
+    /// only the first of a group stores it.
     pub(crate) fn share_messages(detectors: &mut [FailureDetector<D>]) {
         let can_share = |one: &&mut FailureDetector<D>| {
             matches!(one.tables.deadlines, Deadlines::ByMessage(_))
@@ -262,8 +265,9 @@ impl<D: Detector> Tables<D> {
         now: Time,
     ) -> Option<Time> {
         if now > sent.saturating_add(observers.policy.max_latency) {
-            return None;
+            return None; // The message has travelled too long to count.
         }
+
         let counts_from = observers.counts_from(observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
@@ -329,8 +333,9 @@ impl<D: Detector> Tables<D> {
 
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let Some(row) = self.deadlines.row(observer) else { return earliest };
-        earliest
-            .min(row.update(&detector, subjects.iter(), |history| detector.trusted_again(history)))
+        let earliest_of_trusted =
+            row.update(&detector, subjects.iter(), |history| detector.trusted_again(history));
+        earliest.min(earliest_of_trusted)
     }
 
     /// A heartbeat with this deadline has come from a subject that is not trusted. Returns whether
@@ -421,6 +426,9 @@ impl<D: Detector> Tables<D> {
         let afterwards = if guarded_until.is_some() { Overdue::Keep } else { Overdue::Clear };
         let earliest =
             self.deadlines.find_overdue(observer, &detector, now, afterwards, note_overdue);
+
+        // This check is done. If the guard holds overdue subjects back, the next is at its end.
+        // Otherwise, `schedule_check` below plans the next one.
         table.next_check = match guarded_until {
             Some(until) if !overdue.is_empty() => until,
             _ => Time::NEVER,
@@ -474,11 +482,13 @@ impl<D: Detector> Tables<D> {
                 return observers.scorer.declare_all(observer, silent, is_since_start, now);
             };
 
-            // The shortcut needs subjects that were all heard before, or all never heard. They only
-            // mix if the detector learns, or the observer was paused.
+            // `declare_all` takes one `is_since_start` for all subjects. So they must all have been
+            // heard before, or none of them. The two kinds only mix if the detector learns, or the
+            // observer was paused.
             let heard = silent.without(never_heard);
-            let is_since_start = heard != *silent;
-            if heard.is_empty() || !is_since_start {
+            let were_all_heard = heard == *silent;
+            if were_all_heard || heard.is_empty() {
+                let is_since_start = !were_all_heard;
                 return observers.scorer.declare_all(observer, silent, is_since_start, now);
             }
         }
@@ -574,8 +584,8 @@ impl<D: Detector> Tables<D> {
             Some(row) => {
                 row.update(&detector, [entry.number], |history| *history = detector.start(now))
             }
-            // For a fixed timeout, that is the same as a heartbeat. No other detector sees it,
-            // because a run with restarts has only one.
+            // For a fixed timeout, a new start is the same as a heartbeat. Shared messages would
+            // pass that heartbeat on to other detectors, but a run with restarts has only one.
             None => {
                 let entries = observers.facts.followed.count(observers.cluster.members);
                 let subject = EntrySet::of(entries, [entry.number]);
@@ -633,8 +643,10 @@ impl<D: Detector> Tables<D> {
 
         // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
         let matters_from = since.min(observers.scorer.spreading_since(now));
+        // A silence begins with a heartbeat, unless it has lasted since the observer started.
         let last_heartbeat = (since > table.started).then_some(since);
-        let evidence = observers.evidence_from(indices, None, last_heartbeat, matters_from);
+        let slot = None; // Pairs in tables have none.
+        let evidence = observers.evidence_from(indices, slot, last_heartbeat, matters_from);
         SilenceEvidence { is_since_start, ..evidence }
     }
 

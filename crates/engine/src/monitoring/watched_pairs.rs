@@ -20,7 +20,7 @@ pub(crate) struct WatchedPairs {
     by_members: MemberWatches,
     /// For each node that is not a member, in the order of their ids.
     by_others: Vec<SubjectRange>,
-    /// The subjects that members have chosen, if each member watches only a few.
+    /// By slot: the subjects that members have chosen, if each member watches only a few.
     chosen_subjects: Vec<NodeId>,
     pair_count: usize,
 }
@@ -31,7 +31,7 @@ enum MemberWatches {
     Nobody,
     /// All nodes in a range of ids.
     Range {
-        first: u32,
+        first_id: u32,
         count: u32,
     },
     /// At most this many nodes.
@@ -52,10 +52,9 @@ impl MemberWatches {
 /// Which nodes a node that is not a member watches.
 #[derive(Clone, Copy)]
 struct SubjectRange {
-    /// The observer's first slot.
-    offset: usize,
-    /// The id of its first subject.
-    first: u32,
+    first_slot: usize,
+    /// The id of the first subject.
+    first_id: u32,
     count: u32,
     /// Whether the range is exactly all members. Their slots follow the order of [`NodeIndex`].
     all_members: bool,
@@ -71,9 +70,10 @@ impl WatchedPairs {
             Watches::Some(max) => MemberWatches::Chosen(*max),
             Watches::AllMembers => MemberWatches::Table,
             Watches::Groups(_) => {
+                // All members watch the same nodes, so the first member stands for all.
                 let Range { start, end } = watches.subjects_in_group(NodeId(0));
                 if start < end {
-                    MemberWatches::Range { first: start, count: end - start }
+                    MemberWatches::Range { first_id: start, count: end - start }
                 } else {
                     MemberWatches::Nobody
                 }
@@ -91,8 +91,8 @@ impl WatchedPairs {
         for other in cluster.members..cluster.nodes() {
             let range = watches.subjects_in_group(NodeId(other));
             by_others.push(SubjectRange {
-                offset: pair_count,
-                first: range.start,
+                first_slot: pair_count,
+                first_id: range.start,
                 count: range.end - range.start,
                 all_members: range == (0..cluster.members),
             });
@@ -113,6 +113,13 @@ impl WatchedPairs {
         (first..self.cluster.nodes()).map(NodeIndex)
     }
 
+    /// The subjects of an observer that is not a member; `None` for a member.
+    #[inline(always)]
+    fn range_of_other(&self, observer: NodeIndex) -> Option<SubjectRange> {
+        let other = observer.0.checked_sub(self.cluster.members)?;
+        Some(self.by_others[other as usize])
+    }
+
     /// The slot of a pair, if it has one.
     #[inline(always)]
     pub(crate) fn slot(
@@ -121,34 +128,33 @@ impl WatchedPairs {
         observer: NodeIndex,
         subject: NodeIndex,
     ) -> Option<usize> {
-        if let Some(other) = observer.0.checked_sub(self.cluster.members) {
-            let row = self.by_others[other as usize];
-            if row.all_members {
-                return (subject.0 < row.count).then(|| row.offset + subject.as_usize());
+        if let Some(range) = self.range_of_other(observer) {
+            if range.all_members {
+                return (subject.0 < range.count).then(|| range.first_slot + subject.as_usize());
             }
 
             // An id below the range wraps around, so one comparison checks both ends.
-            let number = node_order.node_at(subject).0.wrapping_sub(row.first);
-            return (number < row.count).then(|| row.offset + number as usize);
+            let number = node_order.node_at(subject).0.wrapping_sub(range.first_id);
+            return (number < range.count).then(|| range.first_slot + number as usize);
         }
 
         match self.by_members {
             MemberWatches::Nobody | MemberWatches::Table => None,
-            MemberWatches::Range { first, count } => {
-                let number = node_order.node_at(subject).0.wrapping_sub(first);
+            MemberWatches::Range { first_id, count } => {
+                let number = node_order.node_at(subject).0.wrapping_sub(first_id);
                 (number < count).then(|| observer.as_usize() * count as usize + number as usize)
             }
             MemberWatches::Chosen(max) => {
                 let subject = node_order.node_at(subject);
-                let offset = observer.as_usize() * max as usize;
-                let chosen = &self.chosen_subjects[offset..offset + max as usize];
-                chosen.iter().position(|node| *node == subject).map(|number| offset + number)
+                let first_slot = observer.as_usize() * max as usize;
+                let chosen = &self.chosen_subjects[first_slot..first_slot + max as usize];
+                chosen.iter().position(|node| *node == subject).map(|number| first_slot + number)
             }
         }
     }
 
-    /// The slot of a pair. If members choose their subjects, it assigns one that is new, or else
-    /// one that is no longer watched.
+    /// The slot of a pair. If members choose their subjects, a pair without a slot gets one of its
+    /// observer's: one that was never used, or else one whose subject is no longer watched.
     pub(crate) fn slot_or_insert(
         &mut self,
         node_order: &NodeOrder,
@@ -161,10 +167,11 @@ impl WatchedPairs {
         if existing.is_some() || !node_order.is_member(observer) {
             return existing;
         }
-        let offset = observer.as_usize() * max as usize;
-        let mut slots = offset..offset + max as usize;
-        let new = slots.clone().find(|slot| self.chosen_subjects[*slot] == FREE);
-        let slot = new.or_else(|| slots.find(|slot| !is_watched(*slot)))?;
+
+        let first_slot = observer.as_usize() * max as usize;
+        let mut slots = first_slot..first_slot + max as usize;
+        let unused = slots.clone().find(|slot| self.chosen_subjects[*slot] == FREE);
+        let slot = unused.or_else(|| slots.find(|slot| !is_watched(*slot)))?;
         self.chosen_subjects[slot] = node_order.node_at(subject);
         Some(slot)
     }
@@ -175,11 +182,8 @@ impl WatchedPairs {
         node_order: &'a NodeOrder,
         observer: NodeIndex,
     ) -> impl Iterator<Item = (usize, NodeIndex)> + 'a {
-        let (offset, count) = match observer.0.checked_sub(self.cluster.members) {
-            Some(other) => {
-                let row = self.by_others[other as usize];
-                (row.offset, row.count)
-            }
+        let (first_slot, count) = match self.range_of_other(observer) {
+            Some(range) => (range.first_slot, range.count),
             None => {
                 let count = self.by_members.slots_per_member();
                 (observer.as_usize() * count as usize, count)
@@ -187,7 +191,7 @@ impl WatchedPairs {
         };
 
         (0..count).filter_map(move |number| {
-            let slot = offset + number as usize;
+            let slot = first_slot + number as usize;
             Some((slot, self.subject_at(node_order, observer, number, slot)?))
         })
     }
@@ -200,16 +204,15 @@ impl WatchedPairs {
         number: u32,
         slot: usize,
     ) -> Option<NodeIndex> {
-        if let Some(other) = observer.0.checked_sub(self.cluster.members) {
-            let row = self.by_others[other as usize];
-            if row.all_members {
+        if let Some(range) = self.range_of_other(observer) {
+            if range.all_members {
                 return Some(NodeIndex(number));
             }
-            return Some(node_order.index_of(NodeId(row.first + number)));
+            return Some(node_order.index_of(NodeId(range.first_id + number)));
         }
 
         let subject = match self.by_members {
-            MemberWatches::Range { first, .. } => NodeId(first + number),
+            MemberWatches::Range { first_id, .. } => NodeId(first_id + number),
             MemberWatches::Chosen(_) if self.chosen_subjects[slot] != FREE => {
                 self.chosen_subjects[slot]
             }

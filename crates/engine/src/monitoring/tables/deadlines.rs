@@ -1,7 +1,7 @@
 //! Until when each observer trusts each of the subjects in its table.
 //!
-//! With a fixed timeout of 3 s, all subjects in a message that arrives at 1 s have the deadline 4
-//! s, so it is enough to remember the message. A detector that learns, such as phi accrual, needs a
+//! With a fixed timeout of 3 s, all subjects in a message that arrives at 1 s are trusted until
+//! 4 s, so it is enough to remember the message. A detector that learns, such as phi, needs a
 //! *history* of the heartbeats of each subject (the type `H`), and gives each its own deadline.
 //!
 //! An *entry* is the position of a subject in the table. A deadline is *pending* until a check
@@ -58,7 +58,7 @@ impl<H> Deadlines<H> {
     ) -> Time {
         let deadline = deadline_after(detector, now);
         match self {
-            Deadlines::ByMessage(messages) => messages.start(observer, subjects, now),
+            Deadlines::ByMessage(messages) => messages.start_if_writer(observer, subjects, now),
             Deadlines::BySubject(rows) => {
                 let mut histories = Vec::from_iter((0..entries).map(|_| detector.start(now)));
                 if let Some(count) = max_heartbeats {
@@ -88,7 +88,7 @@ impl<H> Deadlines<H> {
     ) -> Time {
         match self {
             Deadlines::ByMessage(messages) => {
-                messages.add(observer, subjects, arrival.arrived);
+                messages.add_if_writer(observer, subjects, arrival.arrived);
                 deadline_after(detector, arrival.arrived)
             }
             Deadlines::BySubject(rows) => {
@@ -99,7 +99,7 @@ impl<H> Deadlines<H> {
         }
     }
 
-    /// The histories of an observer, if it has any.
+    /// The histories of an observer; `None` if deadlines are stored by message.
     #[inline]
     pub(super) fn row(&mut self, observer: NodeIndex) -> Option<&mut Row<H>> {
         match self {
@@ -122,21 +122,14 @@ impl<H> Deadlines<H> {
         afterwards: Overdue,
         mut found: impl FnMut(&[u64], Silence),
     ) -> Time {
-        let mut earliest = Time::NEVER;
         match self {
             Deadlines::ByMessage(messages) => {
-                messages.visit_overdue(observer, afterwards, |since, words| {
-                    let deadline = deadline_after(detector, since);
-                    if deadline < now {
-                        found(words, Silence { since, deadline });
-                    } else {
-                        earliest = deadline;
-                    }
-                    deadline < now
-                })
+                let deadline_after = |arrived| deadline_after(detector, arrived);
+                messages.find_overdue(observer, now, afterwards, deadline_after, found)
             }
             Deadlines::BySubject(rows) => {
                 let Row { histories, deadlines } = &mut rows[observer];
+                let mut earliest = Time::NEVER;
                 for entry in 0..deadlines.len() {
                     let deadline = deadlines[entry];
                     if deadline >= now {
@@ -153,9 +146,9 @@ impl<H> Deadlines<H> {
                         deadlines[entry] = Time::NEVER;
                     }
                 }
+                earliest
             }
         }
-        earliest
     }
 }
 

@@ -12,22 +12,33 @@
 //! second detector with a timeout of 5 s would keep the first message pending until 6 s. A message
 //! is *outdated*, and can be removed, if it is pending for no detector, or if newer messages have
 //! all of its subjects.
+//!
+//! Each detector has a view of the shared messages, a [`LastMessages`]. The event loop tells all
+//! detectors of a message, one after the other, but the message must be stored only once. So the
+//! first view is the *writer*, and the others rely on it to have stored the message before their
+//! turn comes.
 
 use std::cell::RefCell;
+use std::ops::Range;
 use std::rc::Rc;
 
 use hbsim_base::units::Time;
 
 use super::Overdue;
+use crate::event_log::Silence;
 use crate::node_order::NodeIndex;
 use crate::protocol::entry_set::{EntrySet, for_each_word};
 use crate::protocol::prefetch::prefetch;
 
-/// Outdated messages are removed after this many new ones. About 25 are not outdated, so this
-/// takes little memory and little time.
+/// Outdated messages are removed after this many new ones.
 const MESSAGES_BETWEEN_CLEANUPS: usize = 16;
-/// The memory for each subject: a bit in each of these messages.
-pub(super) const BYTES_PER_ENTRY: usize = 6;
+/// Roughly how many messages a cleanup leaves. This is no limit, and only serves to estimate
+/// memory. For example, if each message has news of a random fifth of 250 subjects, the last 25
+/// messages cover all but 250 × 0.8²⁵ ≈ 1 of them.
+const USUAL_MESSAGES_AFTER_CLEANUP: usize = 25;
+/// The memory for each subject: one bit in each message that is stored just before a cleanup.
+pub(super) const BYTES_PER_ENTRY: usize =
+    (USUAL_MESSAGES_AFTER_CLEANUP + MESSAGES_BETWEEN_CLEANUPS).div_ceil(8);
 
 /// One detector's view of the last messages of all observers.
 pub(super) struct LastMessages {
@@ -35,14 +46,13 @@ pub(super) struct LastMessages {
     /// The bit of the detector that owns this view.
     own_bit: DetectorMask,
     /// The bits of all detectors that share the messages.
-    all: DetectorMask,
+    all_bits: DetectorMask,
 }
 
 /// A bit for each of the detectors that share the messages.
 type DetectorMask = u64;
-/// All detectors are told of each message, but it must be stored only once. So only the first
-/// detector writes, and the others read.
-const FIRST_DETECTOR: DetectorMask = 1;
+/// The bit of the first detector, whose view stores the messages for all.
+const WRITER: DetectorMask = 1;
 
 /// The last messages of one observer, the oldest first. A subject belongs to the newest one that
 /// has its bit.
@@ -53,14 +63,12 @@ struct Messages {
     /// Message `n` begins at `n * words_per_message`.
     words: Vec<u64>,
     words_per_message: usize,
-    /// How many have been added since outdated ones were removed.
-    added: usize,
+    added_since_cleanup: usize,
 }
 
 #[derive(Clone, Copy)]
 struct Header {
-    /// When it arrived.
-    time: Time,
+    arrived: Time,
     /// The detectors that have not cleared this message yet.
     pending_for: DetectorMask,
     /// False once all of its subjects have been found in newer messages.
@@ -68,21 +76,28 @@ struct Header {
 }
 
 impl LastMessages {
-    /// The most detectors that can share them.
+    /// The most detectors that can share the messages.
     pub(super) const MAX_DETECTORS: usize = DetectorMask::BITS as usize;
 
-    /// The views of this many detectors, which must learn of each message in this order.
+    /// The views of this many detectors. The first is the writer, so its detector must learn of
+    /// each message before the others.
     pub(super) fn shared_by(detectors: usize, observers: usize) -> Vec<LastMessages> {
         let by_observer = Rc::new(RefCell::new(vec![Messages::default(); observers]));
-        let bits = (0..detectors).map(|number| FIRST_DETECTOR << number);
-        let all = bits.clone().sum();
-        bits.map(|own_bit| LastMessages { by_observer: Rc::clone(&by_observer), own_bit, all })
+        let bits = (0..detectors).map(|number| WRITER << number);
+        let all_bits = bits.clone().sum();
+        bits.map(|own_bit| LastMessages { by_observer: Rc::clone(&by_observer), own_bit, all_bits })
             .collect()
     }
 
     #[inline(always)]
+    fn is_writer(&self) -> bool {
+        self.own_bit == WRITER
+    }
+
+    /// Loads the [`Messages`] of an observer into the processor's cache, without their contents.
+    #[inline(always)]
     pub(super) fn prefetch(&self, observer: NodeIndex) {
-        if self.own_bit == FIRST_DETECTOR {
+        if self.is_writer() {
             prefetch(&self.by_observer.borrow()[observer]);
         }
     }
@@ -90,7 +105,7 @@ impl LastMessages {
     /// Loads the memory into which the next message of an observer will go.
     #[inline(always)]
     pub(super) fn prefetch_next(&self, observer: NodeIndex) {
-        if self.own_bit == FIRST_DETECTOR {
+        if self.is_writer() {
             let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
             if let Some(header) = headers.last()
                 && let Some(word) = words.last()
@@ -101,105 +116,127 @@ impl LastMessages {
         }
     }
 
-    /// An observer starts to watch these subjects, and forgets all earlier messages.
-    pub(super) fn start(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
-        if self.own_bit == FIRST_DETECTOR {
+    /// An observer starts to watch these subjects, and forgets all earlier messages. The start
+    /// counts as a message with news of all of them.
+    pub(super) fn start_if_writer(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
+        if self.is_writer() {
             self.by_observer.borrow_mut()[observer] =
                 Messages { words_per_message: subjects.words().len(), ..Messages::default() };
+            self.add_if_writer(observer, subjects, now);
         }
-        self.add(observer, subjects, now);
     }
 
-    /// An observer has received heartbeats of these subjects.
+    /// Stores a message with heartbeats of these subjects, as pending for all detectors. For any
+    /// other view than the writer, the message is there already.
     #[inline]
-    pub(super) fn add(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
-        if self.own_bit != FIRST_DETECTOR {
+    pub(super) fn add_if_writer(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
+        if !self.is_writer() {
             return;
         }
         let messages = &mut self.by_observer.borrow_mut()[observer];
-        messages.headers.push(Header { time: now, pending_for: self.all, has_subjects: true });
-        // For the two words of a sample, this is faster than a call of `extend_from_slice`.
+        messages.headers.push(Header {
+            arrived: now,
+            pending_for: self.all_bits,
+            has_subjects: true,
+        });
+        // A set usually has two words, for which this loop is faster than `extend_from_slice`.
         for word in subjects.words() {
             messages.words.push(*word);
         }
 
-        messages.added += 1;
-        if messages.added == MESSAGES_BETWEEN_CLEANUPS {
+        messages.added_since_cleanup += 1;
+        if messages.added_since_cleanup == MESSAGES_BETWEEN_CLEANUPS {
             messages.remove_outdated();
         }
     }
 
-    /// Calls `visit` with the arrival time and the subjects of each pending message, the oldest
-    /// first. `visit` returns whether the message is overdue. The first that is not ends the
-    /// search, because all later messages have later deadlines.
+    /// Calls `found` with the subjects of each pending message whose deadline has passed, the
+    /// oldest first. Returns the earliest deadline that has not passed, or [`Time::NEVER`].
+    ///
+    /// `deadline_after` gives the deadline for an arrival time. `afterwards` says whether the
+    /// overdue messages stay pending for this detector.
     #[inline(always)]
-    pub(super) fn visit_overdue(
+    pub(super) fn find_overdue(
         &mut self,
         observer: NodeIndex,
+        now: Time,
         afterwards: Overdue,
-        mut visit: impl FnMut(Time, &[u64]) -> bool,
-    ) {
+        deadline_after: impl Fn(Time) -> Time,
+        mut found: impl FnMut(&[u64], Silence),
+    ) -> Time {
         let messages = &mut self.by_observer.borrow_mut()[observer];
         let length = messages.words_per_message;
-        let oldest = messages.keep_newest_of_each_subject(self.own_bit);
-        for number in oldest..messages.headers.len() {
+
+        // An old message must not make a subject overdue of which there is newer news. That holds
+        // for every timeout, so it does no harm that the other detectors see the compacted bits.
+        let pending = messages.compact_pending(self.own_bit);
+
+        for number in pending {
             let header = &mut messages.headers[number];
-            let words = &messages.words[number * length..][..length];
-            if header.has_subjects && !visit(header.time, words) {
-                return;
+            if header.has_subjects {
+                let since = header.arrived;
+                let deadline = deadline_after(since);
+                if deadline >= now {
+                    return deadline; // Newer messages have no earlier deadlines.
+                }
+                found(&messages.words[number * length..][..length], Silence { since, deadline });
             }
             if let Overdue::Clear = afterwards {
                 header.pending_for &= !self.own_bit;
             }
         }
+        Time::NEVER
     }
 }
 
 impl Messages {
-    /// Removes each subject from all but its newest message, as far back as one of these detectors
-    /// waits for them. Returns the number of the oldest such message.
+    /// Compacts the messages that are pending for any of `detectors`, and returns their numbers.
+    ///
+    /// To *compact* is to leave each subject only in its newest message. For example, the messages
+    /// `{n0, n1}`, `{n2}`, `{n1, n2}` become `{n0}`, `{}`, `{n1, n2}`.
     #[inline]
-    fn keep_newest_of_each_subject(&mut self, detectors: DetectorMask) -> usize {
+    fn compact_pending(&mut self, detectors: DetectorMask) -> Range<usize> {
         let length = self.words_per_message;
         let mut in_newer = EntrySet::with_words(length);
         let in_newer = &mut in_newer.words_mut()[..length];
 
-        // Go from the newest message back, and collect the subjects seen so far in `in_newer`. Old
-        // messages are cleared first, so nothing is pending before the first cleared one.
-        let mut oldest = self.headers.len();
-        while oldest > 0 && self.headers[oldest - 1].pending_for & detectors != 0 {
-            oldest -= 1;
-            let words = &mut self.words[oldest * length..][..length];
-            let mut any_left = 0;
-            for_each_word(length, |word| {
-                words[word] &= !in_newer[word];
-                in_newer[word] |= words[word];
-                any_left |= words[word];
+        // Go from the newest message back, and collect the subjects seen so far in `in_newer`.
+        // Detectors clear old messages first, so the pending ones are the last of the list. This
+        // loop thus finds where they begin, and no second pass is needed for that.
+        let mut pending = self.headers.len()..self.headers.len();
+        while pending.start > 0 && self.headers[pending.start - 1].pending_for & detectors != 0 {
+            pending.start -= 1;
+            let words = &mut self.words[pending.start * length..][..length];
+            let mut remaining_bits = 0;
+            for_each_word(length, |index| {
+                words[index] &= !in_newer[index];
+                in_newer[index] |= words[index];
+                remaining_bits |= words[index];
             });
-            self.headers[oldest].has_subjects = any_left != 0;
+            self.headers[pending.start].has_subjects = remaining_bits != 0;
         }
-        oldest
+        pending
     }
 
-    /// Removes the messages for which no detector waits, or whose subjects are all in newer ones.
+    /// Keeps only the messages that are pending for some detector and still have subjects, and
+    /// moves them to the front.
     #[inline(never)]
     fn remove_outdated(&mut self) {
         let length = self.words_per_message;
         let mut kept = 0;
-        let oldest = self.keep_newest_of_each_subject(DetectorMask::MAX);
-        for number in oldest..self.headers.len() {
+        for number in self.compact_pending(DetectorMask::MAX) {
             if !self.headers[number].has_subjects {
                 continue;
             }
             self.headers[kept] = self.headers[number];
-            for_each_word(length, |word| {
-                self.words[kept * length + word] = self.words[number * length + word]
+            for_each_word(length, |index| {
+                self.words[kept * length + index] = self.words[number * length + index]
             });
             kept += 1;
         }
 
         self.headers.truncate(kept);
         self.words.truncate(kept * length);
-        self.added = 0;
+        self.added_since_cleanup = 0;
     }
 }
