@@ -18,8 +18,11 @@
 //! # Terms
 //!
 //! - A *subject* is a node that an observer watches, and the two are a *pair*.
+//! - A *vote* is one observer's call to mark a subject down. The *verdict* is the result for the
+//!   whole cluster.
 //! - The *authority* says whose votes mark a subject down: any observer's, a majority's, or only
 //!   those that the protocol casts itself.
+//! - A node that *hangs* is up, but does no work. It is *frozen* if its protocol stands still, too.
 //! - A crash is *open* until its node works again. Hangs and planned leaves are stored like
 //!   crashes.
 //! - A detection is *final* once a late heartbeat can no longer withdraw it.
@@ -248,7 +251,7 @@ impl Scorer {
         self.uptime.is_down(node) || self.open_crashes.contains(node)
     }
 
-    /// A status of a node begins or ends.
+    /// Notes in the history, if there is one, that a status of a node begins (`true`) or ends.
     pub(crate) fn record(&mut self, node: NodeId, status: Status, begins: bool, now: Time) {
         match &mut self.history {
             Some(history) if begins => history.begin(node, status, now),
@@ -257,7 +260,7 @@ impl Scorer {
         }
     }
 
-    /// A fault of the scenario begins at these nodes.
+    /// A fault of the scenario begins. It hits `node`, and the nodes that its effect names.
     pub(crate) fn fault_started(&mut self, effect: &FaultEffect, node: Option<NodeId>, now: Time) {
         let is_partition = matches!(effect, FaultEffect::Partition(_));
         self.outcome.partitions += u64::from(is_partition && now >= self.count_from);
@@ -266,10 +269,12 @@ impl Scorer {
         if disturbed.len() >= MAX_EXAMPLES {
             return;
         }
+
+        // A member outside the sample is no example, because nobody has opinions about it.
+        let can_be_example =
+            |node: &NodeId| node.0 >= self.counted_nodes || self.followed.entry_of(*node).is_some();
         let hit = node.into_iter().chain(effect.named_nodes());
-        let followed = hit
-            .filter(|node| node.0 >= self.counted_nodes || self.followed.entry_of(*node).is_some());
-        for node in followed.take(MAX_EXAMPLES_PER_FAULT) {
+        for node in hit.filter(can_be_example).take(MAX_EXAMPLES_PER_FAULT) {
             if !disturbed.contains(&node) {
                 disturbed.push(node);
             }
@@ -295,7 +300,7 @@ impl Scorer {
     pub(crate) fn reset_opinion(&mut self, pair: Pair, now: Time) {
         self.finalize_detection_by(pair, now);
         self.trust(pair, now);
-        self.end_verdict(pair, now);
+        self.remove_vote(pair, now);
         self.drop_opinion(pair, now);
         if self.has_failed(pair.subject) {
             let opinions = self.subjects.get_or_default(pair.subject);
@@ -303,12 +308,12 @@ impl Scorer {
         }
     }
 
-    /// The opinion of an observer no longer counts. Its verdict for the cluster still does if the
+    /// The opinion of an observer no longer counts. Its vote still does if the
     /// protocol has the authority.
     fn drop_opinion(&mut self, pair: Pair, now: Time) {
         self.opinions.remove(pair);
         if self.authority.counts_opinions() {
-            self.end_verdict(pair, now);
+            self.remove_vote(pair, now);
         }
     }
 
@@ -324,14 +329,14 @@ impl Scorer {
         if self.declaring_observers.contains(observer) { self.subjects.nodes() } else { Vec::new() }
     }
 
-    /// A node changes its role. When a node becomes the leader, verdicts by crashed nodes end.
+    /// A node changes its role. When a node becomes the leader, the votes of crashed nodes end.
     pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
             assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
             for crashed in self.open_crashes() {
                 self.finalize_detection(crashed, now);
             }
-            self.drop_verdicts_of_crashed(now);
+            self.recount_without_crashed_voters(now);
             // If it leads already, a further term begins, to which clients return.
             self.record(node, Status::Leading, false, now);
         }
@@ -444,8 +449,8 @@ impl Scorer {
     pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
         self.assert_can_have_opinion(pair);
         if !self.counts(pair.subject) {
-            // An observer has lost another one. In a hierarchy, that is the coordinator of a
-            // region.
+            // The subject is itself an observer, and opinions about it are not judged. In a
+            // hierarchy, it is a coordinator, so its whole region has fallen silent.
             if let Some(silences) = &mut self.outcome.silent_regions
                 && let Some(last_report) = evidence.last_heartbeat
                 && now >= self.count_from
@@ -455,14 +460,14 @@ impl Scorer {
             return;
         }
 
-        self.note_evidence(evidence, now);
+        self.note_if_first_timeout(evidence, now);
         let is_wrong = !self.has_failed(pair.subject);
         let belief = if is_wrong { Belief::WronglyDead } else { Belief::Dead };
         let opinion = LastOpinion { belief, since: now };
         match self.opinions.get_mut(pair) {
-            Some(last) if last.belief != Belief::Trusted => return,
+            Some(last) if last.belief != Belief::Trusted => return, // The opinion is not new.
             Some(last) => {
-                if last.is_recent(now) && now >= self.count_from {
+                if last.would_flap(now) && now >= self.count_from {
                     self.outcome.flaps += self.followed.weight_of(pair.subject);
                 }
                 *last = opinion;
@@ -491,13 +496,15 @@ impl Scorer {
         }
     }
 
+    /// Remembers when an observer gives up on a subject of which it has never heard.
     #[inline]
-    fn note_evidence(&mut self, evidence: &SilenceEvidence, now: Time) {
+    fn note_if_first_timeout(&mut self, evidence: &SilenceEvidence, now: Time) {
         if evidence.is_since_start {
             self.first_timeout_expired = Some(now);
         }
     }
 
+    /// Stores the cause of a new wrong opinion. `count_wrong_opinion` needs it when that ends.
     fn begin_wrong_opinion(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
         if *evidence == SilenceEvidence::REPORTED_BY_OTHER || !self.wants_evidence() {
             return;
@@ -568,7 +575,8 @@ impl Scorer {
         Time::from_nanos(now.nanos().saturating_sub(self.time_to_spread.nanos()))
     }
 
-    /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.
+    /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead. If
+    /// the heartbeat was on its way when a wrong opinion began, this notes how late it is.
     #[inline]
     pub(crate) fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
         if self.wants_evidence()
@@ -576,10 +584,11 @@ impl Scorer {
                 self.opinions.get(pair)
             && sent < since
         {
-            let details = &mut self.subjects.get_or_default(pair.subject).details;
-            let mut known = details.remove(pair.observer).unwrap_or(Box::new(Details::REPORTED));
-            known.late.get_or_insert(now - since);
-            details.insert(pair.observer, known);
+            let by_observer = &mut self.subjects.get_or_default(pair.subject).details;
+            let mut details =
+                by_observer.remove(pair.observer).unwrap_or(Box::new(Details::REPORTED));
+            details.late.get_or_insert(now - since);
+            by_observer.insert(pair.observer, details);
         }
     }
 
@@ -591,10 +600,10 @@ impl Scorer {
         if before.belief == Belief::WronglyDead {
             self.count_wrong_opinion(pair, since, now, WrongOpinionEnd::Corrected);
         } else {
-            self.withdraw_detection(pair, since);
+            self.keep_detection_if_final(pair, since);
         }
         if self.authority.counts_opinions() {
-            self.end_verdict(pair, now);
+            self.remove_vote(pair, now);
         }
     }
 
@@ -610,6 +619,9 @@ impl Scorer {
     }
 
     /// Counts a wrong opinion that has lasted from `start` to `end`.
+    ///
+    /// Suppose that the warm-up ends at 60 s. An opinion from 40 s to 50 s adds nothing. One from
+    /// 50 s to 70 s adds 10 s of wrong time and its end, but not to the number of wrong opinions.
     #[inline(always)]
     fn count_wrong_opinion(&mut self, pair: Pair, start: Time, end: Time, ending: WrongOpinionEnd) {
         let is_from_warm_up = start < self.count_from;
@@ -645,8 +657,8 @@ impl Scorer {
     }
 
     fn record_wrong_opinion(&mut self, wrong_opinion: WrongOpinion, weight: u64) {
-        // Results must be the same with and without the list. So they only depend on the causes if
-        // these are always known.
+        // With tables, causes are only known while there is room in the list. Results must be the
+        // same with and without the list, so such causes go into neither the counts nor the digest.
         if !self.has_tables() {
             self.outcome.wrong_opinions_by_cause[wrong_opinion.cause as usize] += weight;
             wrong_opinion.add_to(&mut self.outcome.digest);
@@ -660,14 +672,14 @@ impl Scorer {
 /// Verdicts: which nodes the cluster has marked down, and whether that is a false positive.
 impl Scorer {
     /// An observer declares a subject dead for the cluster. The subject is marked down until all
-    /// verdicts have been withdrawn, so a new leader continues the verdict of the previous one.
+    /// votes have been withdrawn, so a new leader continues the verdict of the previous one.
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer, ());
         self.subjects.get_or_default(pair.subject);
         self.add_vote(pair, now);
     }
 
-    /// The verdict of one observer begins.
+    /// An observer votes against a subject, which may mark the subject down.
     #[inline(always)]
     fn add_vote(&mut self, pair: Pair, now: Time) {
         if let Some(history) = &mut self.history
@@ -681,7 +693,7 @@ impl Scorer {
         self.update_verdict(pair.subject, now);
     }
 
-    /// Marks a subject down if it has enough verdicts now, or up if it no longer has.
+    /// Marks a subject down if it has enough votes now, or up if it no longer has.
     #[inline]
     fn update_verdict(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(subject) else { return };
@@ -750,19 +762,18 @@ impl Scorer {
         }
     }
 
-    /// An observer withdraws its verdict. This also ends the verdicts of observers that have
-    /// crashed.
+    /// An observer withdraws its vote. This also ends the votes of observers that have crashed.
     pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
         self.drop_votes_of_crashed(pair.subject);
-        self.end_verdict(pair, now);
+        self.remove_vote(pair, now);
     }
 
-    /// The verdict of one observer ends.
+    /// An observer no longer votes against a subject, which may mark the subject up.
     #[inline]
-    fn end_verdict(&mut self, pair: Pair, now: Time) {
-        let had_declared = self.votes.remove(pair);
+    fn remove_vote(&mut self, pair: Pair, now: Time) {
+        let had_voted = self.votes.remove(pair);
         self.update_verdict(pair.subject, now);
-        if had_declared && self.is_mutual(pair) {
+        if had_voted && self.is_mutual(pair) {
             self.split_brain.set_pairs(self.split_brain.pairs() - 1, now);
         }
     }
@@ -782,8 +793,8 @@ impl Scorer {
         self.split_brain.set_pairs(self.split_brain.pairs() - pairs, now);
     }
 
-    /// Verdicts by crashed observers end.
-    fn drop_verdicts_of_crashed(&mut self, now: Time) {
+    /// Drops the votes of crashed observers against all subjects, and updates the verdicts.
+    fn recount_without_crashed_voters(&mut self, now: Time) {
         for subject in self.subjects.nodes() {
             self.drop_votes_of_crashed(subject);
             self.update_verdict(subject, now);
@@ -802,6 +813,8 @@ impl Scorer {
     fn mark_down(&mut self, subject: NodeId, now: Time) {
         self.record(subject, Status::MarkedDown, true, now);
         self.request_restart(subject);
+
+        // A flicker continues the last false positive. Any other verdict makes its duration final.
         let is_new_event = !self.is_flicker(subject, now);
         if is_new_event {
             self.close_false_positive(subject);
@@ -810,8 +823,8 @@ impl Scorer {
         }
 
         let is_alive = !self.has_failed(subject);
-        let reason =
-            (is_alive && is_new_event).then(|| self.reason_for_false_positive(subject, now));
+        let is_new_false_positive = is_alive && is_new_event;
+        let reason = is_new_false_positive.then(|| self.reason_for_false_positive(subject, now));
         let opinions = self.subjects.get_or_default(subject);
         opinions.marked_down_since = Some(now);
         if is_new_event {
@@ -824,7 +837,7 @@ impl Scorer {
             crash.marked_up.set_running(false, now);
         }
 
-        if reason.is_some() && self.counts(subject) && now >= self.count_from {
+        if is_new_false_positive && self.counts(subject) && now >= self.count_from {
             self.count_false_positive(subject, now);
         }
     }
@@ -848,7 +861,9 @@ impl Scorer {
 
         // Twice the time to spread: once for the start of a silence, and once for its end.
         let recent = self.spreading_since(self.spreading_since(now));
-        // The search also counts. If it finds no recent vote, it has seen all the old ones.
+
+        // Look at the votes that have stood since the last verdict. The search stops at the first
+        // recent one. If there is none, it has visited them all, and `old_votes` is their number.
         let mut old_votes = 0;
         let has_recent_vote = self.votes.has_voter(subject, |observer| {
             match self.considered_dead_since(Pair { observer, subject }) {
@@ -865,9 +880,9 @@ impl Scorer {
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
         let opinions = self.subjects.get_or_default(subject);
         opinions.false_positives += 1;
-        let case = (opinions.falsely_down_since.unwrap_or(now), subject);
-        let first = self.outcome.first_false_positive.get_or_insert(case);
-        *first = case.min(*first);
+        let start_and_node = (opinions.falsely_down_since.unwrap_or(now), subject);
+        let first = self.outcome.first_false_positive.get_or_insert(start_and_node);
+        *first = start_and_node.min(*first);
 
         // A node that has stayed marked down after its restart has no reason yet.
         let Reason { cause, is_at_start } = opinions
@@ -975,12 +990,16 @@ impl Scorer {
             let pair = Pair { observer: node, subject };
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);
             self.finalize_detection_by(pair, now);
-            // Its correct opinions stay. A wrong one also stays if no other observer is left to
-            // correct it. But a majority only consists of the living.
-            if !self.has_failed(subject) && !self.uptime.has_last_observer(subject) {
+
+            // A correct opinion outlives its observer. So does a wrong one, if no other observer is
+            // left to correct it.
+            let opinion_stays =
+                self.has_failed(subject) || self.uptime.has_at_most_one_observer(subject);
+            if !opinion_stays {
                 self.drop_opinion(pair, now);
             } else if self.authority == Authority::Majority {
-                self.end_verdict(pair, now);
+                // Only the living count towards a majority.
+                self.remove_vote(pair, now);
             }
         }
 
@@ -1024,13 +1043,13 @@ impl Scorer {
 
     /// An observer starts to watch a subject.
     pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
-        self.uptime.watched(subject, now);
+        self.uptime.add_observer(subject, now);
         self.note_observers_of(subject, now);
     }
 
     /// An observer stops watching a subject.
     pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
-        self.uptime.unwatched(subject, now);
+        self.uptime.remove_observer(subject, now);
         self.note_observers_of(subject, now);
     }
 
@@ -1043,7 +1062,8 @@ impl Scorer {
         }
     }
 
-    /// A node has crashed or restarted.
+    /// A node has crashed or restarted. That may also change whether other failed nodes have a
+    /// living observer.
     fn note_observers_after_change_of(&mut self, node: NodeId, now: Time) {
         self.note_observers_of(node, now);
         if self.uptime.may_be_last_observer(node) {
@@ -1095,6 +1115,8 @@ impl Scorer {
                 }
             }
         }
+
+        // If the node is still marked down, that is false downtime from now on.
         if let Some(opinions) = self.subjects.get_mut(node)
             && opinions.marked_down_since.is_some()
         {
@@ -1124,8 +1146,9 @@ impl Scorer {
         }
     }
 
-    /// An observer trusts a subject that it has considered dead since `detected`.
-    fn withdraw_detection(&mut self, pair: Pair, detected: Time) {
+    /// An observer trusts a subject that it has considered dead since `detected`. That withdraws
+    /// its detection, unless the detection is final: then the open crash keeps a copy.
+    fn keep_detection_if_final(&mut self, pair: Pair, detected: Time) {
         let detection = Detection { watched_since: self.watched_since(pair), at: Some(detected) };
         if let Some(crash) = self.open_crashes.get_mut(pair.subject)
             && crash.final_until.is_some_and(|until| detected <= until)
@@ -1170,7 +1193,8 @@ impl Scorer {
             }
         }
 
-        // If an observer has detected the crash twice, the first time counts.
+        // `forgotten` has the final detections of observers that have trusted the node since. If
+        // such an observer has detected the crash again, the earlier detection replaces the later.
         let mut by_observer = BTreeMap::from_iter(detections);
         by_observer.extend(&crash.forgotten);
         by_observer
@@ -1208,7 +1232,8 @@ impl Scorer {
 
         let declared = crash.declared.or(self.marked_down_since(crash.node));
         crash.declared = declared.map(|time| time.max(crash.at));
-        // If a late heartbeat has withdrawn that verdict, the crash had to be detected after all.
+        // A node that was marked down before its crash needed no detection. But if a late heartbeat
+        // has withdrawn that verdict, the crash had to be detected after all.
         crash.already_declared &= crash.declared == Some(crash.at);
         if open.kind == FailureKind::Leave {
             return self.count_leave(&crash);
@@ -1245,11 +1270,8 @@ impl Scorer {
         self.absent.insert(node);
         self.joining.remove(&node);
         self.restarts.set_too_slow(node, false);
-        self.open_failure(
-            node,
-            if has_left { FailureKind::Leave } else { FailureKind::NotCounted },
-            now,
-        );
+        let kind = if has_left { FailureKind::Leave } else { FailureKind::NotCounted };
+        self.open_failure(node, kind, now);
     }
 
     pub(crate) fn absence_ended(&mut self, node: NodeId, now: Time) {
@@ -1363,7 +1385,7 @@ impl Scorer {
     ) {
         let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
         let entries = self.load_opinions(observer, entries);
-        let needed = self.votes_needed_by_all();
+        let votes_needed = self.votes_needed_by_all();
         let mut wrong = 0;
         let mut flaps = 0;
         let mut split_pairs = self.split_brain.pairs();
@@ -1372,7 +1394,7 @@ impl Scorer {
         let opinions = self.opinions.of_observer(observer);
         for &entry in &entries {
             let subject = self.followed.member_at(entry);
-            if needed.is_none() || self.open_crashes.contains(subject) {
+            if votes_needed.is_none() || self.open_crashes.contains(subject) {
                 follow_ups.push((subject, FollowUp::SlowPath));
                 continue;
             }
@@ -1381,7 +1403,7 @@ impl Scorer {
             let opinion = LastOpinion { belief: Belief::WronglyDead, since: now };
             match opinions.get_mut(column_of(entry)) {
                 Some(last) => {
-                    flaps += weight * u64::from(last.is_recent(now));
+                    flaps += weight * u64::from(last.would_flap(now));
                     *last = opinion;
                 }
                 None => _ = opinions.insert(column_of(entry), opinion),
@@ -1390,13 +1412,14 @@ impl Scorer {
 
             self.votes.insert(pair);
             split_pairs += u64::from(self.votes.contains(pair.reversed()));
-            if Some(self.votes.count(subject)) == needed {
+            // The verdict can only change with the vote that reaches the needed number.
+            if Some(self.votes.count(subject)) == votes_needed {
                 follow_ups.push((subject, FollowUp::UpdateVerdict));
             }
         }
 
         self.declaring_observers.get_or_default(observer);
-        self.note_evidence(&evidence, now);
+        self.note_if_first_timeout(&evidence, now);
         self.split_brain.set_pairs(split_pairs, now);
         if now >= self.count_from {
             self.outcome.false_suspicions_without_cause += wrong;
@@ -1420,7 +1443,7 @@ impl Scorer {
     /// evidence is wanted.
     pub(crate) fn trust_all(&mut self, observer: NodeId, entries: &EntrySet, now: Time) {
         let entries = self.load_opinions(observer, entries);
-        let needed = self.votes_needed_by_all();
+        let votes_needed = self.votes_needed_by_all();
         let mut wrong = 0;
         let mut nanos = 0;
         let mut split_pairs = self.split_brain.pairs();
@@ -1430,7 +1453,11 @@ impl Scorer {
         for &entry in &entries {
             let subject = self.followed.member_at(entry);
             let last = match opinions.get_mut(column_of(entry)) {
-                Some(last) if last.became_wrong_after(self.count_from) && needed.is_some() => last,
+                Some(last)
+                    if last.became_wrong_after(self.count_from) && votes_needed.is_some() =>
+                {
+                    last
+                }
                 _ => {
                     follow_ups.push((subject, FollowUp::SlowPath));
                     continue;
@@ -1447,7 +1474,8 @@ impl Scorer {
                 self.subjects.get_or_default(subject).wrong_opinion_count += 1;
             }
 
-            if Some(self.votes.count(subject)) == needed {
+            // The verdict can only change if the subject has no vote to spare.
+            if Some(self.votes.count(subject)) == votes_needed {
                 follow_ups.push((subject, FollowUp::UpdateVerdict));
             }
             self.votes.remove(pair);

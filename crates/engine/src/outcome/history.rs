@@ -2,8 +2,8 @@
 //! the fast path.
 //!
 //! For example, a node that is paused from 10 s to 20 s may have the periods `Paused` for 10..20
-//! and `MarkedDown` for 15..21. The same facts are also kept as four changes, at 10, 15, 20 and 21
-//! s, each with all statuses that hold from then on.
+//! and `MarkedDown` for 15..21. The same facts are also kept as four changes, at 10, 15, 20 and
+//! 21 s, each with all statuses that hold from then on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -111,8 +111,8 @@ struct NodeHistory {
     periods: Vec<(Status, Range<Time>)>,
     /// The positions of the periods that have not ended.
     open: Vec<usize>,
-    /// The number of partitions that cut the node off.
-    partitions: u32,
+    /// The number of partitions that cut the node off now.
+    isolating_partitions: u32,
 }
 
 impl History {
@@ -188,6 +188,7 @@ impl History {
         if self.surges.remove(&id).is_none() {
             self.surges.insert(id, factor);
         }
+        // Surges add up: the factors 2 and 3 together give 1 + 1 + 2 = 4 times the usual rate.
         let extra: f64 = self.surges.values().map(|factor| factor - 1.0).sum();
         self.load_factors.push((now, 1.0 + extra));
     }
@@ -196,15 +197,14 @@ impl History {
     /// process.
     pub(crate) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
         let history = self.nodes.entry(node).or_default();
-        history.partitions += u32::from(status == Status::CutOff);
+        history.isolating_partitions += u32::from(status == Status::CutOff);
         if let Status::Crashed { .. } = status {
-            history.end(
-                |other| !matches!(other, Status::CutOff | Status::Degraded(_) | Status::MarkedDown),
-                now,
-            );
+            let ends_with_process =
+                |other| !matches!(other, Status::CutOff | Status::Degraded(_) | Status::MarkedDown);
+            history.end(ends_with_process, now);
         }
 
-        if history.open.iter().all(|position| history.periods[*position].0 != status) {
+        if !history.open_statuses().any(|open| open == status) {
             history.open.push(history.periods.len());
             history.periods.push((status, now..Time::AFTER_ANY_RUN));
         }
@@ -214,10 +214,10 @@ impl History {
     /// A status ends, unless another partition still cuts the node off.
     pub(crate) fn end(&mut self, node: NodeId, status: Status, now: Time) {
         let Some(history) = self.nodes.get_mut(&node) else { return };
-        history.partitions -= u32::from(status == Status::CutOff);
+        history.isolating_partitions -= u32::from(status == Status::CutOff);
         match status {
-            Status::CutOff if history.partitions > 0 => (),
-            // Of several crashes, another one than the first can end last.
+            Status::CutOff if history.isolating_partitions > 0 => (),
+            // Crashes can overlap, so the one that ends may have other fields than the open period.
             Status::Crashed { .. } => {
                 history.end(|other| matches!(other, Status::Crashed { .. }), now)
             }
@@ -228,22 +228,23 @@ impl History {
 }
 
 impl NodeHistory {
+    fn open_statuses(&self) -> impl Iterator<Item = Status> {
+        self.open.iter().map(|position| self.periods[*position].0)
+    }
+
     fn change(&self, node: NodeId, time: Time) -> StatusChange {
-        StatusChange {
-            time,
-            node,
-            statuses: self.open.iter().map(|position| self.periods[*position].0).collect(),
-        }
+        StatusChange { time, node, statuses: self.open_statuses().collect() }
     }
 
     /// Ends the open periods for whose status `ends` is true.
     fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
         self.open.retain(|position| {
             let (status, period) = &mut self.periods[*position];
-            if ends(*status) {
+            let is_over = ends(*status);
+            if is_over {
                 period.end = now;
             }
-            period.end != now
+            !is_over
         });
     }
 }

@@ -40,9 +40,10 @@ impl LastOpinion {
         belief == Belief::WronglyDead && since > time
     }
 
-    /// Whether it is a flap if an observer that trusts a subject declares it dead now.
+    /// For the belief `Trusted`: whether trust was restored so recently that it is a flap to
+    /// declare the subject dead again now.
     #[inline]
-    pub(super) fn is_recent(self, now: Time) -> bool {
+    pub(super) fn would_flap(self, now: Time) -> bool {
         now - self.since <= FLAP_WITHIN
     }
 }

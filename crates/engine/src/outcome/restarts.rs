@@ -24,8 +24,8 @@ pub(crate) struct RestartLog {
     new_verdicts: Vec<NodeId>,
     /// The nodes that an action has killed, and since when they are down.
     killed: BTreeMap<NodeId, Time>,
-    /// Whether the last verdict that has killed a node was a false positive.
-    false_verdicts: BTreeMap<NodeId, bool>,
+    /// The nodes that had really failed at their last restart, not counting repeated ones.
+    killed_for_failure: BTreeSet<NodeId>,
     /// The nodes for whose start an observer has waited in vain, until an action kills them.
     too_slow: BTreeSet<NodeId>,
 }
@@ -37,7 +37,7 @@ impl RestartLog {
             count_from,
             new_verdicts: Vec::new(),
             killed: BTreeMap::new(),
-            false_verdicts: BTreeMap::new(),
+            killed_for_failure: BTreeSet::new(),
             too_slow: BTreeSet::new(),
         }
     }
@@ -47,6 +47,7 @@ impl RestartLog {
         self.counts = Some(Restarts::default());
     }
 
+    /// Queues a node that is marked down for its restart, if restarts are enabled.
     pub(super) fn add_verdict(&mut self, node: NodeId, is_starting: bool) {
         if self.counts.is_some() {
             self.new_verdicts.push(node);
@@ -91,10 +92,13 @@ impl RestartLog {
         now: Time,
     ) {
         let is_repeated = self.too_slow.remove(&node) || is_repeated;
-        // The first restart of a loop decides what its reason is. A loop can also begin with a slow
-        // start.
+        // A repeated restart keeps the reason of the restart that began its loop.
         if !is_repeated {
-            self.false_verdicts.insert(node, !has_failed);
+            if has_failed {
+                self.killed_for_failure.insert(node);
+            } else {
+                self.killed_for_failure.remove(&node);
+            }
         }
 
         let is_unnecessary = !is_repeated && !has_failed;
@@ -108,10 +112,10 @@ impl RestartLog {
         }
     }
 
-    /// Whether an action is killing a node because of a false positive. A node without an entry in
-    /// `false_verdicts` was only ever killed for starting slowly, which is a mistake, too.
+    /// Whether an action has killed a node because of a false positive. If the node was only ever
+    /// killed for starting slowly, that is a mistake, too.
     pub(crate) fn is_killed_by_mistake(&self, node: NodeId) -> bool {
-        self.is_killed(node) && self.false_verdicts.get(&node).is_none_or(|is_false| *is_false)
+        self.is_killed(node) && !self.killed_for_failure.contains(&node)
     }
 
     /// A node runs again.

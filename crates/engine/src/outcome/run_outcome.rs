@@ -1,4 +1,11 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
+//!
+//! The [`Scorer`](super::Scorer) fills in an [`Outcome`], and the metrics are computed from it. The
+//! other types here are its parts.
+//!
+//! A *wrong opinion* is that of one observer, and a *false positive* is a verdict of the cluster.
+//! If three of five voters consider a living node dead, that is three wrong opinions and one false
+//! positive. The `digest` is a hash of the results, by which two runs can be compared.
 
 use std::collections::BTreeMap;
 
@@ -169,6 +176,23 @@ pub struct WrongOpinion {
     pub late: Option<Span>,
 }
 
+impl WrongOpinion {
+    /// Adds the wrong opinion to a digest.
+    pub(crate) fn add_to(&self, digest: &mut Digest) {
+        digest.add(u64::from(self.pair.observer.0) << 32 | u64::from(self.pair.subject.0));
+        digest.add_time(Some(self.start));
+        digest.add_time(Some(self.end));
+        digest.add((self.cause as u64) << 8 | self.ending as u64);
+        digest.add_time(self.last_heartbeat);
+        let MissingCounts { lost, blocked, queued, receiver_paused, not_sent, observer_paused } =
+            self.missing;
+        digest.add(u64::from(lost) << 32 | u64::from(blocked));
+        digest.add(u64::from(queued) << 32 | u64::from(receiver_paused));
+        digest.add(u64::from(not_sent) << 1 | u64::from(observer_paused));
+        digest.add_time(self.late.map(|late| Time::ZERO + late));
+    }
+}
+
 /// A crash and its detection. Opinions that a late heartbeat withdrew do not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct CrashRecord {
@@ -337,7 +361,8 @@ pub struct Outcome {
     /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions
     /// from the warm-up.
     pub wrong_opinion_nanos: u128,
-    /// Wrong opinions whose end is known, including those from the warm-up.
+    /// The same as `wrong_opinions_ended`, plus those that began in the warm-up and ended after it.
+    /// So this is the count that goes with `wrong_opinion_nanos`.
     pub wrong_opinion_ends: u64,
     /// The time during which both nodes of a pair were up, summed over all pairs.
     pub pair_nanos: u128,
@@ -451,23 +476,6 @@ impl Durations {
     /// Their sum in seconds, and their number.
     pub fn seconds_and_count(self) -> (f64, f64) {
         (self.nanos as f64 / 1e9, self.count as f64)
-    }
-}
-
-impl WrongOpinion {
-    /// Adds the wrong opinion to a digest.
-    pub(crate) fn add_to(&self, digest: &mut Digest) {
-        digest.add(u64::from(self.pair.observer.0) << 32 | u64::from(self.pair.subject.0));
-        digest.add_time(Some(self.start));
-        digest.add_time(Some(self.end));
-        digest.add((self.cause as u64) << 8 | self.ending as u64);
-        digest.add_time(self.last_heartbeat);
-        let MissingCounts { lost, blocked, queued, receiver_paused, not_sent, observer_paused } =
-            self.missing;
-        digest.add(u64::from(lost) << 32 | u64::from(blocked));
-        digest.add(u64::from(queued) << 32 | u64::from(receiver_paused));
-        digest.add(u64::from(not_sent) << 1 | u64::from(observer_paused));
-        digest.add_time(self.late.map(|late| Time::ZERO + late));
     }
 }
 

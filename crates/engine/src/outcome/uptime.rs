@@ -27,12 +27,13 @@ pub(crate) struct Uptime {
     /// The number of pairs of an observer and a subject that are both up.
     pairs_up: u64,
     /// Whether a pair only counts while its observer watches its subject.
+    /// Otherwise, the topology gives the number of pairs in advance.
     pairs_are_watched: bool,
     /// How many observers that are up watch each subject; empty if the topology does not use
     /// detectors.
     observer_counts: Vec<u32>,
     /// The number of subjects without an observer.
-    unwatched: u64,
+    unwatched_subjects: u64,
     /// How many of them are up.
     unwatched_up: u32,
     elects_leader: bool,
@@ -46,7 +47,7 @@ pub(crate) struct Uptime {
     unwatched_node_nanos: u128,
     /// The sum of `pairs_up` over time.
     pair_nanos: u128,
-    /// The sum of `unwatched` over time.
+    /// The sum of `unwatched_subjects` over time.
     unmonitored_nanos: u128,
 }
 
@@ -54,7 +55,8 @@ impl Uptime {
     pub(super) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Uptime {
         let subjects = properties.subjects(cluster);
         let pairs = properties.counted_pairs(cluster);
-        // Only observers with a detector for individual nodes say whom they watch.
+        // Only observers with a detector for individual nodes say whom they watch. Where they do,
+        // all subjects begin without an observer. Elsewhere, observers are not counted.
         let unwatched = match properties.watches {
             Watches::Groups(_) | Watches::Some(_) => subjects,
             Watches::Nobody | Watches::AllMembers => 0,
@@ -67,7 +69,7 @@ impl Uptime {
             pairs_up: pairs.unwrap_or(0),
             pairs_are_watched: pairs.is_none(),
             observer_counts: vec![0; unwatched as usize],
-            unwatched: unwatched.into(),
+            unwatched_subjects: unwatched.into(),
             unwatched_up: unwatched,
             elects_leader: properties.elects_leader,
             count_from,
@@ -104,8 +106,9 @@ impl Uptime {
         self.pairs_up += pairs + self.watched_pairs_of(node);
     }
 
-    /// Whether a subject would be without an observer if one of them crashed.
-    pub(super) fn has_last_observer(&self, subject: NodeId) -> bool {
+    /// Whether the crash of an observer would leave a subject without any. False where observers
+    /// are not counted.
+    pub(super) fn has_at_most_one_observer(&self, subject: NodeId) -> bool {
         self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1)
     }
 
@@ -120,21 +123,21 @@ impl Uptime {
     }
 
     /// An observer starts to watch a subject.
-    pub(super) fn watched(&mut self, subject: NodeId, now: Time) {
+    pub(super) fn add_observer(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
         self.observer_counts[subject.index()] = observers + 1;
-        self.unwatched -= u64::from(observers == 0);
+        self.unwatched_subjects -= u64::from(observers == 0);
         self.unwatched_up -= u32::from(observers == 0 && !self.down[subject.index()]);
         self.pairs_up += u64::from(self.pairs_are_watched && !self.down[subject.index()]);
     }
 
     /// An observer stops watching a subject.
-    pub(super) fn unwatched(&mut self, subject: NodeId, now: Time) {
+    pub(super) fn remove_observer(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
         self.observer_counts[subject.index()] = observers - 1;
-        self.unwatched += u64::from(observers == 1);
+        self.unwatched_subjects += u64::from(observers == 1);
         self.unwatched_up += u32::from(observers == 1 && !self.down[subject.index()]);
         self.pairs_up -= u64::from(self.pairs_are_watched && !self.down[subject.index()]);
     }
@@ -167,7 +170,8 @@ impl Uptime {
     /// Whether the crash or the restart of `node` can have changed [`Self::has_living_observer`]
     /// for nodes that it does not watch.
     pub(super) fn may_be_last_observer(&self, node: NodeId) -> bool {
-        // A node that hangs is up, so its last observer is the second member.
+        // Where any other member can observe, a crashed node needs one member that is up. A hung
+        // node is up itself, so it needs two. With more than two, nothing has changed for either.
         !self.cluster.is_member(node) || self.subjects_up <= 2
     }
 
@@ -189,6 +193,6 @@ impl Uptime {
             self.unwatched_node_nanos += nanos * u128::from(self.unwatched_up);
         }
         self.pair_nanos += nanos * u128::from(self.pairs_up);
-        self.unmonitored_nanos += nanos * u128::from(self.unwatched);
+        self.unmonitored_nanos += nanos * u128::from(self.unwatched_subjects);
     }
 }
