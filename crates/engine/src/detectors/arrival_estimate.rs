@@ -5,8 +5,8 @@
 //! agree: an offset between two clocks makes all heartbeats late by the same amount.
 //!
 //! For example, with an interval of 1 s, heartbeats 0, 1 and 3 arrive at 10.0 s, 11.2 s and 13.1 s.
-//! The schedule starts with the first arrival, so their *lateness* is 0 s, 0.2 s and 0.1 s, and 0.1
-//! s on average. Heartbeat 4 is then expected at 10 s + 4 × 1 s + 0.1 s = 14.1 s.
+//! The schedule starts with the first arrival, so their *lateness* is 0 s, 0.2 s and 0.1 s, and
+//! 0.1 s on average. Heartbeat 4 is then expected at 10 s + 4 × 1 s + 0.1 s = 14.1 s.
 
 use hbsim_base::units::{Span, Time};
 
@@ -22,8 +22,9 @@ pub struct ArrivalEstimate {
     first_arrival: Time,
     /// The number of the newest heartbeat.
     newest_number: i64,
-    /// When the newest heartbeat was due to be sent, in nanoseconds after the start of the run.
-    newest_due: i64,
+    /// When the newest heartbeat was due to be sent, in nanoseconds after the start of the run. It
+    /// only serves to number the heartbeats.
+    newest_send_due: i64,
     /// How late the last heartbeats arrived, compared with the schedule. Empty until the first one.
     lateness: Window,
 }
@@ -39,7 +40,7 @@ impl ArrivalEstimate {
             last_arrival: now,
             first_arrival: now,
             newest_number: 0,
-            newest_due: 0,
+            newest_send_due: 0,
             lateness: Window::default(),
         }
     }
@@ -61,26 +62,28 @@ impl ArrivalEstimate {
         let sent = nanos_of(arrival.sent);
         if self.has_no_heartbeat() {
             self.first_arrival = arrival.counts_from;
-            self.newest_due = sent;
+            self.newest_send_due = sent;
             self.lateness.push(0, max_values);
             return None;
         }
 
         // Heartbeats can be lost or overtaken, so their number follows from their timestamp.
-        let steps = intervals_in(sent - self.newest_due, interval);
+        // `steps` is usually 1. It is 2 after one loss, and negative for an overtaken heartbeat.
+        let steps = intervals_in(sent - self.newest_send_due, interval);
         let number = self.newest_number + steps;
         if steps >= 0 {
             self.newest_number = number;
-            self.newest_due += steps * value_of(interval);
-            self.newest_due += (sent - self.newest_due) / SCHEDULE_SMOOTHING;
+            self.newest_send_due += steps * value_of(interval);
+            self.newest_send_due += (sent - self.newest_send_due) / SCHEDULE_SMOOTHING;
         }
 
+        // These two times count from the first arrival.
         let due = number.saturating_mul(value_of(interval));
         let arrived = nanos_of(arrival.counts_from) - nanos_of(self.first_arrival);
-        let late = arrived.saturating_sub(due);
-        let unexpected = late as f64 - self.lateness.mean();
-        self.lateness.push(late, max_values);
-        Some(unexpected)
+        let lateness = arrived.saturating_sub(due);
+        let later_than_expected = lateness as f64 - self.lateness.mean();
+        self.lateness.push(lateness, max_values);
+        Some(later_than_expected)
     }
 
     /// When the next heartbeat is expected. Before the first one: one interval after monitoring

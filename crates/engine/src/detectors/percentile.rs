@@ -10,8 +10,8 @@
 //! long window and a long `hold` make the timeout steadier, but slower to adapt. Narrow `min` and
 //! `max` limit both the benefit and the damage.
 //!
-//! For example, with a median of 10 ms and a 95th percentile of 25 ms, a timeout of 4 s becomes 6
-//! s. With a 95th percentile of 12 ms, it becomes 3 s.
+//! For example, with a median of 10 ms and a 95th percentile of 25 ms, a timeout of 4 s becomes
+//! 6 s. With a 95th percentile of 12 ms, it becomes 3 s.
 
 mod latency_window;
 
@@ -30,7 +30,7 @@ const RAISE_BY: f64 = 0.5;
 /// The timeout is lowered by `LOWER_BY` if the percentile is less than this many medians.
 const LOWER_BELOW: f64 = 1.5;
 const LOWER_BY: f64 = 0.25;
-/// Experiments do not wait for more changes. The defaults need four.
+/// `time_to_learn` allows for at most this many changes of the timeout. The defaults need four.
 const MAX_STEPS_TO_LEARN: f64 = 32.0;
 
 hbsim_base::table! {
@@ -96,12 +96,12 @@ impl Percentile {
     }
 
     /// The new timeout, given the high percentile and the median of the latencies in nanoseconds.
-    fn adapted(&self, timeout: Span, slow: u64, median: u64) -> Span {
-        let slow = slow as f64;
+    fn adapted(&self, timeout: Span, percentile: u64, median: u64) -> Span {
+        let percentile = percentile as f64;
         let median = median as f64;
-        if slow > RAISE_ABOVE * median {
+        if percentile > RAISE_ABOVE * median {
             timeout.scaled(1.0 + RAISE_BY).min(self.max)
-        } else if slow < LOWER_BELOW * median {
+        } else if percentile < LOWER_BELOW * median {
             timeout.scaled(1.0 - LOWER_BY).max(self.min)
         } else {
             timeout
@@ -144,15 +144,15 @@ impl Detector for Percentile {
         }
 
         let latency = now.max(arrival.exchange_started) - arrival.exchange_started;
-        history.latencies.forget_until(now, self.window);
+        history.latencies.remove_expired(now, self.window);
         history.latencies.push(now, latency.nanos());
         if now < end_of_hold {
             return;
         }
 
-        let slow = history.latencies.quantile(PERCENTILE);
+        let percentile = history.latencies.quantile(PERCENTILE);
         let median = history.latencies.quantile(0.5);
-        let timeout = self.adapted(history.timeout, slow, median);
+        let timeout = self.adapted(history.timeout, percentile, median);
         if timeout != history.timeout {
             history.timeout = timeout;
             history.last_change = now;

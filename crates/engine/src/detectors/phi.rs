@@ -135,8 +135,9 @@ impl Phi {
         Span::from_nanos((nanos + 0.5) as u64).min(Span::LONGEST)
     }
 
-    /// The assumed intervals before the first real one: two that differ by half an interval, as in
-    /// Akka, or a single one, as in Cassandra.
+    /// The assumed intervals before the first real one. For a `first_estimate` of 1 s, they are
+    /// 0.75 s and 1.25 s, as in Akka. For the exponential distribution both are 1 s, and only one
+    /// is learned, as in Cassandra.
     fn initial_intervals(&self) -> [i64; 2] {
         let mean = self.first_estimate;
         let offset = if self.distribution.has_deviation() { mean.nanos() / 4 } else { 0 };
@@ -171,7 +172,7 @@ impl Detector for Phi {
     }
 
     fn limit_heartbeats(&self, history: &mut IntervalHistory, count: u64) {
-        // The first heartbeat can add two intervals.
+        // The first heartbeat can add two intervals, so `count` heartbeats add up to `count + 1`.
         if history.window.len() == 0 && count < self.window.into() {
             history.window = Window::that_never_fills();
         }
@@ -239,8 +240,8 @@ impl DetectorFacts for Phi {
     /// The timeout after a long time without faults. Each interval is a random number of heartbeat
     /// intervals (because of losses) plus the difference of two latencies.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        /// Above this many standard deviations per interval, overtaking heartbeats are too rare to
-        /// matter.
+        /// If an interval is at least this many standard deviations long, heartbeats overtake each
+        /// other too rarely to matter.
         const MIN_DEVIATIONS_PER_INTERVAL: f64 = 3.0;
         /// Above this many standard deviations, a limit is reached too rarely to matter.
         const RARE_DEVIATIONS: f64 = 5.0;
@@ -272,14 +273,16 @@ impl DetectorFacts for Phi {
     }
 
     fn needs_history_bytes_for(&self, heartbeats: f64) -> bool {
+        // The engine adds a safety margin of 3 to the count that it gives to `limit_heartbeats`.
         heartbeats + 3.0 >= self.window.into()
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
         // Every heartbeat but the first adds an interval; the first adds the one or two assumed
         // ones.
-        let initial = if self.distribution.has_deviation() { 1.0 } else { 0.0 };
-        Window::bytes(self.window, if heartbeats > 0.0 { heartbeats + initial } else { 0.0 })
+        let second_assumed = if self.distribution.has_deviation() { 1.0 } else { 0.0 };
+        let intervals = if heartbeats > 0.0 { heartbeats + second_assumed } else { 0.0 };
+        Window::bytes(self.window, intervals)
     }
 
     fn timeout_key(&self) -> TimeoutKey {

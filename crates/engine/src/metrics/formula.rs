@@ -3,6 +3,10 @@
 //! An *exposure* is the denominator of a rate: 6 false positives in an exposure of 3 node-days are
 //! a rate of 2 per node and day. A *burst* is a group of events with one cause, such as all false
 //! positives of one partition. Bursts make an interval wider.
+//!
+//! A crash without a detection time either counts as *infinite* or is left out. Suppose that the
+//! slowest detection of all runs took 5 s. An undetected crash a minute before the end of its run
+//! is infinite. One 2 s before the end is left out, because its observers had too little time.
 
 use hbsim_base::statistics;
 use hbsim_base::statistics::{Bursts, Estimate, Interval, PooledSamples};
@@ -79,13 +83,15 @@ impl DetectedBy {
 
     /// The detection time in seconds for each crash of a run that was detected.
     pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
-        run.crashes_to_detect().filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
+        run.crashes_to_detect()
+            .filter_map(|crash| Some(self.time_to_detect(crash)?.seconds()))
+            .collect()
     }
 
     /// The detection times in seconds of each run, with infinity for undetected crashes.
     pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
-        let longest = self.longest(runs);
-        let sample = |crash: &CrashRecord, end: Time| match self.of(crash) {
+        let longest = self.slowest_detection(runs);
+        let sample = |crash: &CrashRecord, end: Time| match self.time_to_detect(crash) {
             Some(duration) => Some(duration.seconds()),
             None => self.is_infinite(crash, end, longest).then_some(f64::INFINITY),
         };
@@ -98,11 +104,13 @@ impl DetectedBy {
 
     /// The crashes whose detection time is infinite: how each ended, and how long it lasted.
     pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
-        let longest = self.longest(runs);
+        let longest = self.slowest_detection(runs);
         let mut failures = Vec::new();
         for run in runs {
             for crash in run.crashes_to_detect() {
-                if self.of(crash).is_none() && self.is_infinite(crash, run.outcome.end, longest) {
+                if self.time_to_detect(crash).is_none()
+                    && self.is_infinite(crash, run.outcome.end, longest)
+                {
                     failures.push((crash.outcome(), crash.length(run.outcome.end)));
                 }
             }
@@ -110,22 +118,28 @@ impl DetectedBy {
         failures
     }
 
-    /// Whether a crash without a duration counts as infinite. It is left out if the node came back
-    /// unnoticed, or if its observers had too little time before the end of the run: less than the
-    /// longest duration of all runs.
+    /// Whether a crash that these observers did not detect counts as infinite, instead of being
+    /// left out. `longest` is the slowest detection of all runs.
     fn is_infinite(self, crash: &CrashRecord, end: Time, longest: Option<Span>) -> bool {
         match crash.restarted {
+            // A node that was back before the cluster noticed is no failure of the detector.
             Some(_) => crash.outcome() != CrashOutcome::Unnoticed,
+            // The crash has lacked a living observer, so the end of the run is no excuse.
             None if crash.outcome() == CrashOutcome::Unobserved => true,
+            // The observers have had enough time, or they have never detected any crash.
             None => longest.is_none_or(|longest| end > crash.at + longest),
         }
     }
 
-    fn longest(self, runs: &[RunRecord]) -> Option<Span> {
-        runs.iter().flat_map(RunRecord::crashes_to_detect).filter_map(|crash| self.of(crash)).max()
+    fn slowest_detection(self, runs: &[RunRecord]) -> Option<Span> {
+        runs.iter()
+            .flat_map(RunRecord::crashes_to_detect)
+            .filter_map(|crash| self.time_to_detect(crash))
+            .max()
     }
 
-    fn of(self, crash: &CrashRecord) -> Option<Span> {
+    /// The time from the crash until its detection, if it was detected.
+    fn time_to_detect(self, crash: &CrashRecord) -> Option<Span> {
         crash.detection(self.detection_time(crash))
     }
 }
@@ -136,10 +150,13 @@ pub(crate) struct DetectionTimes {
 }
 
 impl DetectionTimes {
-    /// The durations in these runs.
     pub(crate) fn of(records: &[RunRecord]) -> DetectionTimes {
         let pooled = |observers: DetectedBy| PooledSamples::new(observers.samples(records));
         DetectionTimes { pooled: DetectedBy::ALL.map(pooled) }
+    }
+
+    fn by(&self, observers: DetectedBy) -> &PooledSamples {
+        &self.pooled[observers as usize]
     }
 }
 
@@ -170,7 +187,7 @@ impl MetricFormula {
     pub(crate) fn estimate(
         self,
         runs: &[RunRecord],
-        samples: &DetectionTimes,
+        detection_times: &DetectionTimes,
         bursts: Bursts,
     ) -> Option<Estimate> {
         match self {
@@ -182,7 +199,7 @@ impl MetricFormula {
             }
             MetricFormula::Rate(events) => statistics::rate(&per_run(runs, events), bursts),
             MetricFormula::Recurrence(events) => {
-                let rate = MetricFormula::Rate(events).estimate(runs, samples, bursts)?;
+                let rate = MetricFormula::Rate(events).estimate(runs, detection_times, bursts)?;
                 let Interval { low, high } = rate.interval?;
                 let interval = Interval { low: 1.0 / high, high: 1.0 / low };
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
@@ -196,15 +213,15 @@ impl MetricFormula {
             }
             MetricFormula::Sum(value) => statistics::sum(&per_run(runs, value), bursts),
             MetricFormula::Maximum(value) => {
-                let longest = runs.iter().map(value).reduce(f64::max)?;
-                let interval = Some(Interval { low: longest, high: f64::INFINITY });
-                Some(without_interval_at_zero(Estimate { value: longest, interval }))
+                let highest = runs.iter().map(value).reduce(f64::max)?;
+                let interval = Some(Interval { low: highest, high: f64::INFINITY });
+                Some(without_interval_at_zero(Estimate { value: highest, interval }))
             }
-            MetricFormula::Undetected => without_interval(
-                samples.pooled[DetectedBy::Authority as usize].count_infinite() as f64,
-            ),
+            MetricFormula::Undetected => {
+                without_interval(detection_times.by(DetectedBy::Authority).count_infinite() as f64)
+            }
             MetricFormula::DetectionTime(observers, Statistic::Mean)
-                if samples.pooled[observers as usize].count_infinite() > 0 =>
+                if detection_times.by(observers).count_infinite() > 0 =>
             {
                 without_interval(f64::INFINITY)
             }
@@ -217,7 +234,7 @@ impl MetricFormula {
                 ratio(&sums)
             }
             MetricFormula::DetectionTime(observers, Statistic::Quantile(level)) => {
-                samples.pooled[observers as usize].quantile(level)
+                detection_times.by(observers).quantile(level)
             }
         }
     }
@@ -234,7 +251,7 @@ fn ratio(parts: &[(f64, f64)]) -> Option<Estimate> {
     if contributing > 1 { Some(estimate) } else { without_interval(estimate.value) }
 }
 
-/// Limits the interval to positive values.
+/// Cuts off the part of the interval that is below zero.
 fn not_negative(estimate: Estimate) -> Estimate {
     let interval =
         estimate.interval.map(|interval| Interval { low: interval.low.max(0.0), ..interval });

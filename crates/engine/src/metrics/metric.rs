@@ -1,4 +1,9 @@
-//! The list of all metrics.
+//! The list of all metrics, which are the columns of the results.
+//!
+//! In a line of the list, a variant of [`MetricFormula`] says how the runs are combined, and the
+//! function around it says where the metric has a meaning. For example, `with_leader(Total(…))` is
+//! a sum over all runs, and stays empty unless the topology elects a leader. These functions are
+//! defined below the list.
 
 use hbsim_base::config::{FromValue, Value, ValuePosition, ValueType, closest_match};
 use hbsim_base::error::{Error, printable};
@@ -77,16 +82,16 @@ metrics! {
     // False positives of the cluster.
     FalsePositives "false_positives" =>
         of_false_positives(RareCount(|run| run.outcome.false_positives))
-            .with(|bursts| bursts.false_positives),
+            .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
         of_false_positives(Rate(|run| {
             (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
         }))
         .only_if(|run| !run.possible.one_off_fault)
-        .with(|bursts| bursts.false_positives),
+        .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesPerRun "false_positives_per_run" =>
         of_false_positives(Rate(|run| (run.outcome.false_positives, 1.0)))
-            .with(|bursts| bursts.false_positives),
+            .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesAtStart "false_positives_at_start" =>
         of_false_positives(RareCount(|run| run.outcome.false_positives_at_start)),
     FalsePositivesRelay "false_positives_relay" =>
@@ -110,12 +115,12 @@ metrics! {
     // Wrong opinions of single observers.
     WrongOpinions "wrong_opinions" =>
         always(RareCount(|run| run.outcome.wrong_opinions_total()))
-            .with(|bursts| bursts.wrong_opinions),
+            .allowing_for(|bursts| bursts.wrong_opinions),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
         if_recurring(Rate(|run| {
             (run.recurring_wrong_opinions(), run.pair_s() / SECONDS_PER_DAY)
         }))
-        .with(|bursts| bursts.wrong_opinions),
+        .allowing_for(|bursts| bursts.wrong_opinions),
     WrongOpinionsRelay "wrong_opinions_relay" =>
         wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
     WrongOpinionsPartition "wrong_opinions_partition" =>
@@ -138,10 +143,10 @@ metrics! {
         always(Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64))),
     WrongOpinionRecurrenceMean "wrong_opinion_recurrence_s_mean" =>
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.pair_s())))
-            .with(|bursts| bursts.wrong_opinions),
+            .allowing_for(|bursts| bursts.wrong_opinions),
     GoodPeriodMean "good_period_s_mean" =>
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
-            .with(|bursts| bursts.wrong_opinions),
+            .allowing_for(|bursts| bursts.wrong_opinions),
     QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
 
     // Downtime, and gaps in the monitoring.
@@ -149,7 +154,7 @@ metrics! {
         always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
     FalseDowntime "false_downtime_s" =>
         always(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S))
-            .with(|bursts| bursts.false_downtime_s),
+            .allowing_for(|bursts| bursts.false_downtime_s),
     Flaps "flaps" => always(RareCount(|run| run.outcome.flaps)),
     // Without a leader, no member is monitored. `leaderless_s` already counts this time.
     Unmonitored "unmonitored_s" => always(Sum(|run| run.unmonitored_s()))
@@ -347,12 +352,14 @@ impl Metric {
         self.definition().counts_false_positives
     }
 
-    /// Whether it describes what clients experience. These metrics are listed together.
+    /// Whether it describes what clients experience. These metrics must stand together in the list,
+    /// from `Failovers` to `RejectedWrites`.
     pub fn is_about_clients(self) -> bool {
         (Metric::Failovers as usize..=Metric::RejectedWrites as usize).contains(&(self as usize))
     }
 
-    /// Whether it is a duration. The name of a column contains its unit.
+    /// Whether it is a duration. The name of a column contains its unit: `detection_s_p99` is in
+    /// seconds, but a name that ends in `_per_s` is a rate.
     pub fn is_duration(self) -> bool {
         let name = self.name();
         !name.ends_with("_per_s") && (name.ends_with("_s") || name.contains("_s_"))
@@ -375,13 +382,13 @@ struct Definition {
 }
 
 impl Definition {
-    /// Leaves the metric empty unless it has a meaning in a run.
+    /// Leaves the metric empty unless it has a meaning in a run. Replaces any earlier condition.
     fn only_if(self, applies: fn(&RunRecord) -> bool) -> Definition {
         Definition { applies, ..self }
     }
 
     /// Lets its interval allow for bursts that the runs may have missed.
-    fn with(self, bursts: fn(&PossibleBursts) -> Bursts) -> Definition {
+    fn allowing_for(self, bursts: fn(&PossibleBursts) -> Bursts) -> Definition {
         Definition { bursts, ..self }
     }
 }
@@ -447,17 +454,18 @@ fn in_long_term(formula: MetricFormula) -> Definition {
 }
 
 /// The time from a crash until these observers declare the node dead.
-fn detection(class: DetectedBy, statistic: Statistic) -> Definition {
-    always(MetricFormula::DetectionTime(class, statistic))
+fn detection(observers: DetectedBy, statistic: Statistic) -> Definition {
+    always(MetricFormula::DetectionTime(observers, statistic))
 }
 
-/// The number of false positives with this cause.
+/// The number of false positives with this cause. `CAUSE` is an index into [`Cause::ALL`]. It is a
+/// constant, because a formula is a function pointer, which cannot capture a variable.
 fn false_positives<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
     let definition = of_false_positives(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]));
     match Cause::ALL[CAUSE] {
         Cause::StartUp => definition,
-        _ => definition.with(|bursts| bursts.false_positives),
+        _ => definition.allowing_for(|bursts| bursts.false_positives),
     }
 }
 

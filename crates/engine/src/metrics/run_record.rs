@@ -1,4 +1,7 @@
 //! The results of one run that metrics need.
+//!
+//! Each formula in `metric` reads a [`RunRecord`]. Most of its methods only give these formulas a
+//! number in the right unit, or zeros for a feature that the scenario does not use.
 
 use std::io;
 
@@ -142,7 +145,8 @@ impl RunRecord {
         self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_at_start
     }
 
-    /// Wrong opinions that had not ended when the run ended.
+    /// Wrong opinions whose full duration is unknown, because the run ended or their observer
+    /// crashed.
     pub(crate) fn wrong_opinions_censored(&self) -> u64 {
         self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_ended
     }

@@ -32,13 +32,13 @@ impl LatencyWindow {
     }
 
     /// Removes messages that arrived at `now` − `window` or earlier.
-    pub(super) fn forget_until(&mut self, now: Time, window: Span) {
+    pub(super) fn remove_expired(&mut self, now: Time, window: Span) {
         while let Some((arrived, latency)) = self.arrivals.front().copied() {
             if arrived.saturating_add(window) > now {
                 return;
             }
             self.arrivals.pop_front();
-            self.remove(latency);
+            self.remove_from_chunks(latency);
         }
     }
 
@@ -47,13 +47,14 @@ impl LatencyWindow {
         if self.len() == Self::MAX_VALUES as usize
             && let Some((_, oldest)) = self.arrivals.pop_front()
         {
-            self.remove(oldest);
+            self.remove_from_chunks(oldest);
         }
         self.arrivals.push_back((now, latency));
 
         if self.chunks.is_empty() {
             self.chunks.push(Vec::new());
         }
+        // A latency above all others goes into the last chunk.
         let position = self.chunk_of(latency).min(self.chunks.len() - 1);
         let chunk = &mut self.chunks[position];
         chunk.insert(chunk.partition_point(|other| *other < latency), latency);
@@ -87,7 +88,7 @@ impl LatencyWindow {
     }
 
     /// Removes one value equal to `latency`.
-    fn remove(&mut self, latency: u64) {
+    fn remove_from_chunks(&mut self, latency: u64) {
         let position = self.chunk_of(latency);
         let Some(chunk) = self.chunks.get_mut(position) else { return };
         if let Ok(found) = chunk.binary_search(&latency) {
@@ -137,7 +138,7 @@ mod tests {
                 let latency = u64::from(stream.below(distinct));
                 all.push((now, latency));
                 let at = Time::from_nanos(now * SECOND);
-                latencies.forget_until(at, Span::from_secs(window));
+                latencies.remove_expired(at, Span::from_secs(window));
                 latencies.push(at, latency);
                 if heartbeat % 7 > 0 {
                     continue;

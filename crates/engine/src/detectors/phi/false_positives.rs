@@ -38,12 +38,13 @@ impl IntervalDistribution {
     }
 }
 
-/// Asserts that `found` is within four standard errors of `known`.
-fn assert_close(found: f64, known: f64, error: f64, what: &str) {
-    assert!((found - known).abs() <= 4.0 * error, "{what}: {found} ± {error}, not {known}");
+/// Asserts that `found` is within four standard errors of `expected`.
+fn assert_close(found: f64, expected: f64, error: f64, what: &str) {
+    assert!((found - expected).abs() <= 4.0 * error, "{what}: {found} ± {error}, not {expected}");
 }
 
-struct Known {
+/// What to expect if the detector is told the true mean and standard deviation.
+struct ExactCase {
     distribution: IntervalDistribution,
     threshold: f64,
     /// The share of intervals that exceed the timeout.
@@ -54,43 +55,43 @@ struct Known {
     excess: f64,
 }
 
-const KNOWN_DISTRIBUTIONS: [Known; 6] = [
-    Known {
+const EXACT_CASES: [ExactCase; 6] = [
+    ExactCase {
         distribution: Normal(1.0, 0.1),
         threshold: 1.0,
         share: 0.1,
         recurrence: 10.0,
         excess: 0.047_343_18,
     },
-    Known {
+    ExactCase {
         distribution: Normal(1.0, 0.1),
         threshold: 2.0,
         share: 0.01,
         recurrence: 100.0,
         excess: 0.033_886_63,
     },
-    Known {
+    ExactCase {
         distribution: Normal(1.0, 0.1),
         threshold: 3.0,
         share: 0.001,
         recurrence: 1000.0,
         excess: 0.027_685_78,
     },
-    Known {
+    ExactCase {
         distribution: Exponential(1.0),
         threshold: 1.0,
         share: 0.1,
         recurrence: 10.0,
         excess: 1.0,
     },
-    Known {
+    ExactCase {
         distribution: Exponential(1.0),
         threshold: 2.0,
         share: 0.01,
         recurrence: 100.0,
         excess: 1.0,
     },
-    Known {
+    ExactCase {
         distribution: Exponential(2.0),
         threshold: 3.0,
         share: 0.001,
@@ -102,8 +103,8 @@ const KNOWN_DISTRIBUTIONS: [Known; 6] = [
 #[test]
 fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
     const INTERVALS: u32 = 2_000_000;
-    for (row, case) in (0..).zip(KNOWN_DISTRIBUTIONS) {
-        let Known { distribution, threshold, share, recurrence, excess } = case;
+    for (row, case) in (0..).zip(EXACT_CASES) {
+        let ExactCase { distribution, threshold, share, recurrence, excess } = case;
         let (mean, deviation) = match distribution {
             Normal(mean, deviation) => (mean, deviation),
             Exponential(mean) => (mean, 0.0),
@@ -132,9 +133,9 @@ fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
         let what = format!("{distribution:?} at {threshold}");
         assert_close(count / all, share, (share / all).sqrt(), &what);
         assert_close(time / count, recurrence, recurrence / (share * all).sqrt(), &what);
-        let found: f64 = sum / count;
-        let square: f64 = squares / count;
-        assert_close(found, excess, ((square - found * found) / count).sqrt(), &what);
+        let mean_excess: f64 = sum / count;
+        let variance: f64 = squares / count - mean_excess * mean_excess;
+        assert_close(mean_excess, excess, (variance / count).sqrt(), &what);
     }
 }
 
