@@ -163,14 +163,12 @@ impl Clients {
         }
 
         let mut tally = Tally::new(self.rate.per_second(), &history.load_factors, measured);
-        match (self.target, self.actions.fail_over) {
-            (Target::Leader, _) => {
-                leaders::add_elected(self, history, &timelines, links.usual, &mut tally)
-            }
-            (Target::All, Some(_)) => {
-                leaders::add_standbys(self, history, &timelines, links.usual, &mut tally)
-            }
-            (Target::All, None) => balanced::add(self, &timelines, links.usual, &mut tally),
+        if self.target == Target::Leader {
+            leaders::add_elected(self, history, &timelines, links.usual, &mut tally);
+        } else if self.actions.fail_over.is_some() {
+            leaders::add_standbys(self, history, &timelines, links.usual, &mut tally);
+        } else {
+            balanced::add(self, &timelines, links.usual, &mut tally);
         }
 
         // With backlogs, the failover times from above hold, but the requests are counted anew.
@@ -248,24 +246,22 @@ impl Clients {
         }
 
         let action = context.actions.and_then(|actions| actions.only_for_clients());
-        match (self.target, action) {
-            (Target::Leader, _) if !context.has_leader => {
-                let help = "use the topology \"leader\" or \"lease\"; or delete target, and write \
-                    fail_over = {} in [actions]";
-                table.report("target", "this topology elects no leader", help);
-            }
-            (Target::Leader, Some(action)) => {
-                let reason = format!(
-                    "the action `{action}` has no effect, because clients use the elected leader"
-                );
-                table.report(
-                    "target",
-                    reason,
-                    format!("delete {action} in [actions], or write target = \"all\""),
-                );
-            }
-            _ if self.need_leader() => self.check_with_leader(table),
-            _ => self.check_without_leader(table),
+        if self.target == Target::Leader && !context.has_leader {
+            let help = "use the topology \"leader\" or \"lease\"; or delete target, and write \
+                fail_over = {} in [actions]";
+            table.report("target", "this topology elects no leader", help);
+        } else if self.target == Target::Leader
+            && let Some(action) = action
+        {
+            let reason = format!(
+                "the action `{action}` has no effect, because clients use the elected leader"
+            );
+            let help = format!("delete {action} in [actions], or write target = \"all\"");
+            table.report("target", reason, help);
+        } else if self.need_leader() {
+            self.check_with_leader(table);
+        } else {
+            self.check_without_leader(table);
         }
     }
 

@@ -5,6 +5,9 @@
 //! Keeping the events of every run would cost more than simulating it. Runs are deterministic, so a
 //! command that needs events simulates the run again, and records only the nodes and the time that
 //! it asks about.
+//!
+//! The command describes that with an [`EventFilter`]. The engine passes each [`Event`] to
+//! `EventLog::log`, and the run returns the selected ones as [`RecordedEvents`].
 
 mod lasting_events;
 
@@ -398,6 +401,7 @@ pub(crate) struct EventLog {
     /// The events whose effects still last, such as active faults and opinions. They need no more
     /// memory than the run itself.
     lasting: LastingEvents,
+    /// Whether `filter.from` is reached, and `active_before` has been filled.
     has_begun: bool,
     recorded: RecordedEvents,
 }
@@ -429,7 +433,8 @@ impl EventLog {
             }
             self.record(now, event);
         } else if event.is_crash() {
-            // The crash is not recorded, but the end of the node's opinions is.
+            // A crash ends the opinions of its node. The filter hides this crash, so these opinions
+            // need other events to end them.
             for (_, node) in event.nodes() {
                 for pair in self.lasting.opinions_of(node) {
                     self.record(now, Event::WatchingEnded(pair));
@@ -438,6 +443,7 @@ impl EventLog {
         }
     }
 
+    /// Notes a selected event. Outside the time of the filter, it only updates what lasts.
     fn record(&mut self, at: Time, event: Event) {
         self.begin_if_due(at);
         let logged_event = TimedEvent { at, event };
@@ -459,7 +465,7 @@ impl EventLog {
         if !self.has_begun && now >= self.filter.from {
             self.has_begun = true;
             (self.recorded.active_before, self.recorded.omitted_before) =
-                self.lasting.first(self.filter.max_events / 2);
+                self.lasting.most_important(self.filter.max_events / 2);
         }
     }
 

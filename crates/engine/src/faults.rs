@@ -91,8 +91,9 @@ impl FaultConfig {
         }
     }
 
-    /// How often it starts in the whole cluster, per second, if it can start at any time of a long
-    /// run. Failures at fixed times are only examples.
+    /// How often it starts in the whole cluster, per second. `None` unless it is a failure with an
+    /// `mtbf`, or a disturbance that repeats. A failure at fixed times has no rate, because it only
+    /// shows what happens after a failure, not how often nodes fail.
     pub fn starts_per_s(&self, cluster: &Cluster) -> Option<f64> {
         let timing = match self.failure_timing() {
             Some(timing) if timing.is_random() => timing,
@@ -118,9 +119,9 @@ impl FaultConfig {
 
     /// Whether all nodes have it at the same times.
     fn hits_all_at_once(&self) -> bool {
-        // A fault of the network between fixed nodes is one event.
+        // A network fault has shared occurrences if it names groups, links or a fixed set.
         let is_shared = |nodes: &Option<Target>, timing: &FaultTiming| {
-            nodes.as_ref().is_none_or(|nodes| nodes.set().is_some() && !timing.is_staggered())
+            nodes.as_ref().is_none_or(|nodes| timing.hits_together(nodes))
         };
         match self {
             FaultConfig::Partition(one) if is_shared(&one.isolate, &one.timing) => true,
@@ -174,7 +175,12 @@ impl FaultConfig {
         replay.events.iter().filter(|event| event.kind == kind).map(|event| event.r#for).max()
     }
 
-    /// When a crash, a hang, a leave or a join occurs.
+    /// When the fault occurs and how long it lasts; `None` for the kinds `replay` and `none`.
+    fn timing(&self) -> Option<&FaultTiming> {
+        self.failure_timing().or(self.disturbance_timing())
+    }
+
+    /// The timing of a failure: a crash, a hang, a leave or a join. `None` for other faults.
     pub fn failure_timing(&self) -> Option<&FaultTiming> {
         match self {
             FaultConfig::Crash(crash) => Some(crash.schedule.timing()),
@@ -185,7 +191,7 @@ impl FaultConfig {
         }
     }
 
-    /// When the fault disturbs living nodes or their messages; `None` for a crash.
+    /// The timing of a disturbance, which leaves the nodes alive. `None` for other faults.
     pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
         match self {
             FaultConfig::Pause(pause) => Some(pause.schedule.timing()),
@@ -208,8 +214,8 @@ impl FaultConfig {
 
     // What a fault does in the long term, whatever the duration of a run.
 
-    /// The timing of a fault that occurs again and again. Failures at fixed times are only
-    /// examples.
+    /// The timing of a fault that occurs again and again. As in [`Self::starts_per_s`], failures at
+    /// fixed times do not count. Nor does a failure without an end, which hits a node only once.
     pub(crate) fn recurring_timing(&self) -> Option<&FaultTiming> {
         let timing = match self.failure_timing() {
             Some(timing) if timing.is_random() && timing.duration().is_some() => timing,
@@ -231,7 +237,7 @@ impl FaultConfig {
         if let FaultConfig::Replay(log) = self {
             return log.offset.is_some().then_some(log.period);
         }
-        let timing = self.failure_timing().or(self.disturbance_timing())?;
+        let timing = self.timing()?;
         if timing.is_random() { None } else { timing.period() }
     }
 

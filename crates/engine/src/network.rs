@@ -147,7 +147,8 @@ impl<'a> Network<'a> {
         self
     }
 
-    /// Whether links without an override are `StableLink`s.
+    /// Whether the fast path can calculate the links without an override: there are no redundant
+    /// channels, and no bursts of loss.
     pub fn is_stable(&self) -> bool {
         self.channels.is_empty() && self.default_link.is_stable()
     }
@@ -165,12 +166,13 @@ impl<'a> LinkModel<'a> {
         LinkModel { latency, loss: 0.0, bursts: None, transport: Transport::Udp }
     }
 
-    /// Whether messages can only be delayed or lost independently.
+    /// Whether each message is delayed or lost independently: there are no bursts, and no TCP.
     fn is_plain(&self) -> bool {
         self.is_stable() && self.transport == Transport::Udp
     }
 
-    /// Whether a message arrives independently of earlier ones that have arrived.
+    /// Whether a message is independent of earlier ones as long as none is lost. That also holds
+    /// with TCP, but not with bursts.
     fn is_stable(&self) -> bool {
         self.bursts.is_none()
     }
@@ -227,8 +229,13 @@ pub(crate) struct MessageKey {
 }
 
 impl MessageKey {
-    /// The index of the message in the link's random streams. Kind and position use the highest
-    /// bits, which no time reaches.
+    /// The index of the message in the link's random streams. The time grows from the lowest bit
+    /// upwards. Kind and position are reversed, so they grow from the highest bit downwards:
+    ///
+    /// ```text
+    /// bit 63                                          bit 0
+    /// | kind (3 bits) | position →                   ← time |
+    /// ```
     #[inline]
     fn stream_index(self) -> u64 {
         /// `u64::reverse_bits` of 0 to 255. The lookup is faster, and covers most messages.
@@ -252,7 +259,8 @@ impl MessageKey {
     }
 }
 
-/// The id of part `which` of an entity. The first part has the id of the entity.
-fn derived_id(entity: u64, which: u64) -> u64 {
-    if which == 0 { entity } else { mix(entity ^ mix(which)) }
+/// The id of the random streams of one part of an entity, such as one channel of a link. Part 0
+/// keeps the id of the entity.
+fn derived_id(entity: u64, part: u64) -> u64 {
+    if part == 0 { entity } else { mix(entity ^ mix(part)) }
 }

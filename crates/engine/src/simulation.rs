@@ -105,8 +105,8 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
         SimulationState::new(topology, properties, setup, facts, detectors, !control.no_fast_path);
     let simulate = || {
         let mut event_loop = EventLoop::start(state);
-        event_loop.run(control)?;
-        Some(output::collect(event_loop.state, &event_loop.receive_queues))
+        let has_finished = event_loop.run(control);
+        has_finished.then(|| output::collect(event_loop.state, &event_loop.receive_queues))
     };
     catch_unwind(AssertUnwindSafe(simulate)).unwrap_or_else(|mut panic| {
         if let Some(event_log) = event_log {
@@ -161,9 +161,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         event_loop
     }
 
-    /// The whole run: take the next event, let time pass, and let a node act. Returns `None` if the
+    /// The whole run: take the next event, let time pass, and let a node act. Returns false if the
     /// run was stopped.
-    fn run(&mut self, control: &RunControl) -> Option<()> {
+    fn run(&mut self, control: &RunControl) -> bool {
         let mut fast_path = FastPath::new(&self.state);
         let mut reported = ReportedProgress::default();
 
@@ -185,13 +185,14 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             if reported.is_outdated(self.state.counters.events) {
                 reported.update(self.state.counters.events, self.state.share_done(), control);
                 if control.must_stop() {
-                    return None;
+                    return false;
                 }
             }
         }
 
-        reported.update(self.state.counters.events, 1.0, control);
-        Some(())
+        let share_done = 1.0;
+        reported.update(self.state.counters.events, share_done, control);
+        true
     }
 
     #[inline(always)]
@@ -582,16 +583,16 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
         let node_state = &state.node_states[node_index];
-        let periodic_timer = match state.agenda.periodic_timers.last_timer() {
+        let periodic_timer = match state.agenda.periodic_timers.taken_timer() {
             Some(timer) if node_state.generation() == 0 => timer,
             // The ring only has timers of the first process, which has crashed.
-            _ => return state.agenda.periodic_timers.remove_last(node_index),
+            _ => return state.agenda.periodic_timers.remove_taken(node_index),
         };
 
-        let mut position = TimerPosition::Ring(state.agenda.periodic_timers.last_position());
+        let mut position = TimerPosition::Ring(state.agenda.periodic_timers.taken_position());
         if node_state.has(NodeFlag::ClockDrifts) {
             // The clock runs at another rate, so the timer can no longer share the ring.
-            state.agenda.periodic_timers.remove_last(node_index);
+            state.agenda.periodic_timers.remove_taken(node_index);
             let next = state.now + state.real_duration(node_index, periodic_timer.interval);
             if let Some(number) = state.agenda.periodic_timers.add(next, periodic_timer) {
                 position = TimerPosition::Separate(number);
@@ -673,9 +674,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
 
         let node_state = &state.node_states[in_flight.to];
+        // The host itself answers one kind of message in some topologies, even during a pause.
         let needs_process =
             state.properties.process.host_message != Some(T::message_kind(&in_flight.message));
-        // An application only opens its port when it has started.
+        // An application only opens its port when it has started. Until then, new connections are
+        // refused, both for the messages that the host answers and for those to the application.
         let is_port_closed = state.setup.network.connections.is_per_request
             && (!needs_process || state.needs_application(&in_flight.message))
             && node_state.is_up()
@@ -737,12 +740,12 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     fn refusal_arrived(&mut self, in_flight: InFlight<T::Message>) {
         let [from, to] = self.state.sender_and_receiver(&in_flight);
         if !self.state.partitions().blocks(to, from) {
-            self.connection_refused(in_flight);
+            self.process_refusal(in_flight);
         }
     }
 
     /// The sender handles the answer "connection refused".
-    fn connection_refused(&mut self, in_flight: InFlight<T::Message>) {
+    fn process_refusal(&mut self, in_flight: InFlight<T::Message>) {
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         let is_up = self.state.node_states[from].is_up();
         if is_up && !self.state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
@@ -846,7 +849,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     fn start_fault(&mut self, fault_id: FaultId, target: FaultTarget, effect: &'a FaultEffect) {
         let state = &mut self.state;
 
-        // The plan cannot know who leads, so such a target is looked up now.
+        // The plan cannot know who leads, so such a target is looked up now. Without a leader, the
+        // fault does not start.
         let leader = state.leaders.as_ref().and_then(Leaders::leader);
         let node = match (target, leader) {
             (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
@@ -854,7 +858,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 Some(NodeId((leader.0 + others + 1) % state.setup.cluster.members))
             }
             (FaultTarget::Network, _) => None,
-            (_, None) => return, // There is no leader.
+            (FaultTarget::Leader | FaultTarget::Follower(_), None) => return,
         };
         let affected = node.map(|node| (node, state.node_order.index_of(node)));
 
@@ -871,7 +875,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             state.update_optimizations();
         }
 
-        // Another crash or pause of the same node changes nothing.
+        // Step 1: change the state of the node. A second crash or pause of it has no effect.
         let has_effect = match (effect, affected) {
             (FaultEffect::Crash { refuses_connections }, Some((_, node_index))) => {
                 state.node_states[node_index].crash(*refuses_connections)
@@ -889,6 +893,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             return;
         }
 
+        // Step 2: record the fault.
         state.log(Event::FaultStarted(active_fault(fault_id, node, &effect_at_node)));
         state.add_to_history(fault_id, node, &effect_at_node, true);
         if let FaultId::Planned(_) = fault_id {
@@ -897,6 +902,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             }
         }
 
+        // Step 3: its consequences.
         match (effect, affected) {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
                 self.node_crashed(node, node_index, *refuses_connections)
@@ -932,7 +938,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             self.stall_started(node, node_index);
         }
 
-        // A node that fails while it is marked down gets no new verdict.
+        // A node that fails while it is marked down gets no new verdict, which would trigger its
+        // restart. So look for restarts now.
         if let Some(restarts) = &mut self.restarts {
             restarts.follow_verdicts(&mut self.state);
         }
@@ -945,7 +952,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let Some((node, effect)) = state.faults.by_id.remove(&fault_id) else { return };
         let affected = node.map(|node| (node, state.node_order.index_of(node)));
 
-        // A node stays down or paused while another crash or pause is active.
+        // Step 1: change the state of the node. It stays down or paused while another crash or
+        // pause is active. If it resumes, `paused_node` gets the events that have waited.
         let mut paused_node = None;
         let has_ended = match (effect, affected) {
             (FaultEffect::Crash { .. }, Some((_, node_index))) => {
@@ -969,10 +977,12 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             return;
         }
 
+        // Step 2: record the end.
         let effect_at_node = effect.with_node(node, state.setup.cluster.members);
         state.log(Event::FaultEnded(active_fault(fault_id, node, &effect_at_node)));
         state.add_to_history(fault_id, node, &effect_at_node, false);
 
+        // Step 3: its consequences.
         match (effect, affected) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => {
                 self.node_restarted(node, node_index)
@@ -984,10 +994,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 let observers = state.observers_of(node);
                 for scorer in scorers(&mut state.detectors) {
                     scorer.node_recovered(node, &observers, state.now);
-                    // During the hang, a pause of the application may have begun or ended without
-                    // any effect.
+                    // A pause of the application that began or ended during the hang was not
+                    // recorded. So record now whether the application is still paused.
                     let stall = Status::Paused(PauseScope::Application);
-                    scorer.record(node, stall, paused_node.is_none(), state.now);
+                    let is_still_paused = paused_node.is_none();
+                    scorer.record(node, stall, is_still_paused, state.now);
                 }
                 state.set_frozen(node, false);
                 if let Some(paused_node) = paused_node {
@@ -1098,7 +1109,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
         // The new process remembers nothing of the old one.
         self.nodes[node_index] = self.start_node(node_index);
-        self.tell_of_absences(node_index);
+        self.tell_new_process_of_absences(node_index);
         if is_member {
             self.member_started(node, node_index);
         }
@@ -1204,7 +1215,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                 ScheduledEvent::Arrival { channel, in_flight } => {
                     self.message_reached_host(channel, in_flight, due_at)
                 }
-                ScheduledEvent::ConnectionRefused(in_flight) => self.connection_refused(in_flight),
+                ScheduledEvent::ConnectionRefused(in_flight) => self.process_refusal(in_flight),
                 event => self.handle_event_out_of_line(event),
             }
         }
@@ -1268,7 +1279,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             return;
         }
 
-        self.leave(node_index);
+        self.leave_at_stall_limit(node_index);
         let node = self.state.node_order.node_at(node_index);
         self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), BLOCKED_IO);
     }
@@ -1279,12 +1290,12 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let state = &self.state;
         let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
         if is_member && state.properties.process.stall_limit.is_some_and(|limit| pause >= limit) {
-            self.leave(node_index);
+            self.leave_at_stall_limit(node_index);
         }
     }
 
     /// A node tells its observers that it leaves because of the stall limit.
-    fn leave(&mut self, node_index: NodeIndex) {
+    fn leave_at_stall_limit(&mut self, node_index: NodeIndex) {
         // The silence begins after this message, and the stall is its cause.
         let silent_from = self.state.now.just_after();
         for detector in &mut self.state.detectors {
@@ -1364,7 +1375,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
 
         if stops_at == self.state.now {
-            self.stop(node);
+            self.stop_as_planned(node);
         } else {
             self.state.schedule(stops_at, ScheduledEvent::Membership(node, MembershipStep::Stop));
         }
@@ -1373,13 +1384,14 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// The node joins, unless a crash keeps it down.
     fn absence_ended(&mut self, node: NodeId) {
         // The absence can be shorter than the drain.
-        self.stop(node);
+        self.stop_as_planned(node);
         let state = &mut self.state;
         state.faults.absences.end(node);
         for scorer in scorers(&mut state.detectors) {
             scorer.absence_ended(node, state.now);
         }
 
+        // These two crashes keep the old process down. The new one starts when no crash is left.
         self.end_fault(FaultId::Action(node));
         self.end_fault(FaultId::Stop(node));
 
@@ -1398,7 +1410,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 
     /// A new process gets the list of the present members, so it does not wait for those that are
     /// away.
-    fn tell_of_absences(&mut self, node_index: NodeIndex) {
+    fn tell_new_process_of_absences(&mut self, node_index: NodeIndex) {
         let state = &self.state;
         let has_stopped = |node: &NodeId| state.faults.by_id.contains_key(&FaultId::Stop(*node));
         for member in Vec::from_iter(state.faults.absences.nodes().filter(has_stopped)) {
@@ -1461,14 +1473,15 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         // Steps that are left over from an earlier leave or start are recognized by their times.
         let is_stop_due =
             state.faults.absences.of(node).is_some_and(|absence| absence.stops_at == now);
-        let has_started = state.faults.ready_times.get(&node) == Some(&now);
+        let is_ready_due = state.faults.ready_times.get(&node) == Some(&now);
 
         match step {
             MembershipStep::Announce => self.announce_leave(node, node_index),
-            MembershipStep::Stop if is_stop_due => self.stop(node),
-            MembershipStep::Ready if has_started && state.node_states[node_index].is_up() => {
+            MembershipStep::Stop if is_stop_due => self.stop_as_planned(node),
+            MembershipStep::Ready if is_ready_due && state.node_states[node_index].is_up() => {
                 self.application_started(node)
             }
+            // The application has not started within `start_within`, so the node is restarted.
             MembershipStep::TooSlow(started) => {
                 let is_same_start =
                     state.faults.ready_times.get(&node) == Some(&(started + state.setup.startup));
@@ -1493,6 +1506,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                     }
                 }
             }
+            // These are left over, or the node has crashed while it was starting.
             MembershipStep::Stop | MembershipStep::Ready => (),
         }
     }
@@ -1541,7 +1555,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    fn stop(&mut self, node: NodeId) {
+    /// Ends the process of a node that is absent, unless it has been stopped already.
+    fn stop_as_planned(&mut self, node: NodeId) {
         self.start_once(FaultId::Stop(node), node, STOPPED);
     }
 }

@@ -36,7 +36,7 @@ use crate::outcome::load::{Backlogs, Work};
 use crate::protocol::NodeId;
 pub use collapse::Collapse;
 use collapse::CollapseTracker;
-use server::{Attempts, Batch, Limits, Server};
+use server::{Attempts, Batch, Server, ServerLimits};
 
 /// The timeout of clients has this many whole steps. Times are then right to 2.5 % of it.
 const STEPS_PER_TIMEOUT: u64 = 20;
@@ -45,13 +45,14 @@ const SHORTEST_STEP: Span = Span::from_millis(5);
 
 /// The members as their clients see them.
 pub(super) struct Servers {
+    /// One server for each member, by its number.
     all: Vec<Server>,
     /// The indices of the nodes that a step must visit, in ascending order. All other nodes are in
     /// service and serve each request at once.
     affected: Vec<usize>,
     /// What each node in service gets per second, by the number of retries before.
     rates_per_node: Vec<f64>,
-    limits: Limits,
+    limits: ServerLimits,
     links: Links,
     /// The requests of all clients per second, without surges.
     usual_rate: f64,
@@ -110,7 +111,7 @@ impl Backlogs for Servers {
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work {
         self.advance(history, now);
         let server = &mut self.all[node.index()];
-        server.receive(&self.rates_per_node, self.in_service);
+        server.set_arrival_rates(&self.rates_per_node, self.in_service);
         server.work_after((now - self.now).seconds(), self.limits)
     }
 }
@@ -134,9 +135,9 @@ impl Servers {
             all: vec![Server::new(attempts); clients.members as usize],
             affected: Vec::new(),
             rates_per_node: vec![0.0; attempts],
-            limits: Limits {
+            limits: ServerLimits {
                 capacity: clients.capacity_per_s(),
-                backlog: clients.backlog.map_or(0.0, f64::from),
+                max_backlog: clients.backlog.map_or(0.0, f64::from),
             },
             links,
             usual_rate: clients.rate.per_second(),
@@ -259,10 +260,10 @@ impl Servers {
             *rate = share * self.rate / self.in_service.max(1) as f64;
         }
         // The retries after failures at one node are divided among the others. They are added for
-        // all nodes here, and `Server::receive` subtracts a node's own retries again.
+        // all nodes here, and `set_arrival_rates` subtracts a node's own retries again.
         for server in affected {
             let others = server.others_among(self.in_service).max(1) as f64;
-            for (rate, retried) in self.rates_per_node.iter_mut().zip(&server.retried) {
+            for (rate, retried) in self.rates_per_node.iter_mut().zip(&server.retry_rates) {
                 *rate += retried / others;
             }
         }
@@ -275,7 +276,7 @@ impl Servers {
         let mut strained = 0;
         for node in &self.affected {
             let server = &mut self.all[*node];
-            server.receive(&self.rates_per_node, self.in_service);
+            server.set_arrival_rates(&self.rates_per_node, self.in_service);
             self.keeps_up &= server.keeps_up(self.limits);
             strained += usize::from(server.is_strained(self.limits));
         }
@@ -330,6 +331,7 @@ impl Servers {
         let others = server.others_among(self.in_service);
 
         for (retries, requests) in attempts.iter().enumerate() {
+            let is_first_attempt = retries == 0;
             let later_attempts = &mut server.to_retry[retries + 1..];
             let can_retry = !later_attempts.is_empty() && retries < others;
             if can_retry {
@@ -343,10 +345,14 @@ impl Servers {
                     requests * libm::pow(self.links.usual.failing, later_attempts.len() as f64);
                 outcome.failed[*cause as usize] += lost * measured_share;
                 outcome.retried -= lost * measured_share;
-                outcome.retried += if retries == 0 { requests * measured_share } else { 0.0 };
+                if is_first_attempt {
+                    outcome.retried += requests * measured_share;
+                }
             } else {
                 outcome.failed[*cause as usize] += requests * measured_share;
-                outcome.retried -= if retries == 0 { 0.0 } else { requests * measured_share };
+                if !is_first_attempt {
+                    outcome.retried -= requests * measured_share;
+                }
                 // Only failures that the cluster brings upon itself count towards a collapse.
                 if matches!(cause, FailureCause::Overload | FailureCause::FalsePositive) {
                     self.collapse.add_failed(*requests);

@@ -82,18 +82,24 @@ pub(super) fn add_elected(
 
     // A real cluster has a leader already, so the requests before the first election are left out.
     // They do count if a fault began earlier, because it may have delayed that election.
-    let mut faults = Vec::from_iter(history.partitions().map(|past| past.period.start));
-    for node in timelines {
-        faults.extend(node.seen_by_all(ALWAYS).iter().next().map(|(fault, _)| fault.start));
-        faults.extend(node.degraded.iter().next().map(|(fault, _)| fault.start));
-    }
     if let Some(first) = terms.first()
-        && faults.iter().all(|fault| first.leads.start <= *fault)
+        && !has_fault_before(first.leads.start, history, timelines)
     {
         tally.begin_at(first.leads.start);
     }
 
-    add_terms(clients, &terms, 1.0, usual, tally);
+    let share_of_requests = 1.0;
+    add_terms(clients, &terms, share_of_requests, usual, tally);
+}
+
+/// Whether a partition, a disruption or a degradation begins before `time`.
+fn has_fault_before(time: Time, history: &History, timelines: &[NodeTimeline]) -> bool {
+    let mut starts = Vec::from_iter(history.partitions().map(|past| past.period.start));
+    for node in timelines {
+        starts.extend(node.seen_by_all(ALWAYS).iter().next().map(|(fault, _)| fault.start));
+        starts.extend(node.degraded.iter().next().map(|(fault, _)| fault.start));
+    }
+    starts.iter().any(|start| *start < time)
 }
 
 /// Adds the results for nodes that each have a standby, and an equal share of the requests.
@@ -131,6 +137,8 @@ pub(super) fn add_standbys(
             if verdict.start < leads_since {
                 continue; // The standby still leads.
             }
+
+            // The failover starts with the verdict, unless the monitors must wait for a majority.
             let start = match (&monitor_majority, node.node) {
                 (Some(majority), Some(id)) => majority.start_of_failover(id, verdict, &disruptions),
                 _ => Some(verdict.start),
@@ -184,7 +192,7 @@ fn end_of_lead(node: &NodeTimeline, replaced: Range<Time>, fail_over: FailOver) 
     if let Some((down, _)) = node.down.overlapping(replaced.clone()).next() {
         end = end.min(down.start);
     }
-    if let Some(stop) = self_stops(node, fail_over.stop_after, replaced).next() {
+    if let Some(stop) = periods_without_writes(node, fail_over.stop_after, replaced).next() {
         end = end.min(stop.start);
     }
     end
@@ -192,7 +200,7 @@ fn end_of_lead(node: &NodeTimeline, replaced: Range<Time>, fail_over: FailOver) 
 
 /// The periods that overlap `range` in which a node accepts no writes, because it has been cut off
 /// for longer than `stop_after`. Without that limit, there are none.
-fn self_stops(
+fn periods_without_writes(
     node: &NodeTimeline,
     stop_after: Option<Span>,
     range: Range<Time>,
@@ -279,23 +287,12 @@ impl<'a> ClientGroup<'a> {
             self.record_late_writes(term, next_term_start, used.clone());
         }
 
-        // The old leader refuses requests once it has stepped down. If fencing tokens or a majority
-        // reject its writes, requests already fail when the next term starts.
-        let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
-        let refuses_from =
-            if is_fenced { term.leads.end.min(next_term_start) } else { term.leads.end };
-        // If the leader is down at that moment, the refusals after its restart have the same cause.
-        // Otherwise, a working leader was deposed, which is a false positive.
-        let cause =
-            term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
-        let mut refusing = Disruptions::default();
-        refusing.push(overlap(&(refuses_from..FOREVER), &used), Disruption::refused(cause));
-
         // Where disruptions overlap, the node's own faults take precedence over a missing majority,
         // and that takes precedence over the refusals.
         let of_node = self
             .partition_disruptions(term.node, used.clone())
             .overlaid_with(term.node.seen_by_all(used.clone()));
+        let refusing = self.refusals(term, next_term_start, &used);
         let in_minority = term.without_majority.within(used.clone()).collect();
         let mut disruptions = refusing.overlaid_with(in_minority).overlaid_with(of_node);
 
@@ -320,6 +317,23 @@ impl<'a> ClientGroup<'a> {
         self.disruptions.extend(disruptions.iter());
     }
 
+    /// The part of `used` in which the leader of `term` refuses requests, because it is deposed.
+    fn refusals(&self, term: &Term<'_>, next_term_start: Time, used: &Range<Time>) -> Disruptions {
+        // The old leader refuses requests once it has stepped down. If fencing tokens or a majority
+        // reject its writes, requests already fail when the next term starts.
+        let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
+        let refuses_from =
+            if is_fenced { term.leads.end.min(next_term_start) } else { term.leads.end };
+
+        // If the leader is down at that moment, the refusals after its restart have the same cause.
+        // Otherwise, a working leader was deposed, which is a false positive.
+        let cause =
+            term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
+        let mut refusing = Disruptions::default();
+        refusing.push(overlap(&(refuses_from..FOREVER), used), Disruption::refused(cause));
+        refusing
+    }
+
     /// When the clients turn from the leader of `term` to the leader of the next term.
     fn switch_time(&self, term: &Term<'_>, next: Option<&Term<'_>>) -> Time {
         let Some(next) = next else { return FOREVER };
@@ -334,8 +348,8 @@ impl<'a> ClientGroup<'a> {
         }
 
         // Local clients stay until their leader steps down and the partition ends.
-        let willing = learned.max(term.leads.end);
-        term.node.cut_off.wait_out(willing)
+        let stepped_down_and_learned = learned.max(term.leads.end);
+        term.node.cut_off.wait_out(stepped_down_and_learned)
     }
 
     /// When partitions keep a node from serving these clients in a period. Outside clients cannot
@@ -348,7 +362,7 @@ impl<'a> ClientGroup<'a> {
                 .within(period.clone())
                 .map(|(outage, ())| (outage, Disruption::PAUSE))
                 .collect(),
-            Side::Local => self_stops(node, stop_after, period.clone())
+            Side::Local => periods_without_writes(node, stop_after, period.clone())
                 .map(|stop| (overlap(&stop, &period), Disruption::refused(FailureCause::Pause)))
                 .collect(),
         }

@@ -1,9 +1,9 @@
 //! When a node cannot serve requests, and why.
 //!
 //! A *disruption* is a period in which a node does not reply at once. Not every attempt in it
-//! fails: if a node is paused from 10 s to 15 s and clients wait for 1 s, only the attempts from 10
-//! s to 14 s fail. An *episode* is a series of disruptions without a break, such as a crash and the
-//! start that follows it.
+//! fails: if a node is paused from 10 s to 15 s and clients wait for 1 s, only the attempts from
+//! 10 s to 14 s fail. An *episode* is a series of disruptions without a break, such as a crash and
+//! the start that follows it.
 
 use std::ops::Range;
 
@@ -61,6 +61,7 @@ pub(super) struct NodeTimeline {
     /// When the cluster has marked the node down. These are no `Periods`, because empty ranges must
     /// be kept: even a verdict that is withdrawn at once starts the actions.
     pub marked_down: Vec<Range<Time>>,
+    /// When the node considers itself the leader.
     pub leading: Vec<Range<Time>>,
 }
 
@@ -89,10 +90,10 @@ impl NodeTimeline {
                         timeline.not_joined.push(period.clone(), ());
                     }
                     timeline.down.push(period.clone(), disruption.cause);
-                    // A process that starts again at once still loses the requests that wait for
-                    // it.
-                    failures
-                        .push(period.start..period.end.max(period.start.just_after()), disruption);
+                    // Even a process that restarts at once loses the requests that wait for it, so
+                    // the period must not be empty.
+                    let end = period.end.max(period.start.just_after());
+                    failures.push(period.start..end, disruption);
                 }
             }
         }

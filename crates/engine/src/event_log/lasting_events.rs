@@ -133,7 +133,7 @@ impl LastingEvents {
 
     /// At most `max_events` of the events in order, and the number of omitted ones. Opinions are
     /// omitted first, because faults and leaders explain more of what follows.
-    pub(super) fn first(&self, max_events: usize) -> (Vec<TimedEvent>, u64) {
+    pub(super) fn most_important(&self, max_events: usize) -> (Vec<TimedEvent>, u64) {
         let mut events: Vec<&TimedEvent> = self.0.values().collect();
         let is_about_pair = |event: &Event| event.nodes().count() > 1;
         events.sort_by_key(|logged_event| (is_about_pair(&logged_event.event), logged_event.at));

@@ -1,5 +1,12 @@
-//! The occurrences of a fault that differ from run to run. A single one can get many living nodes
-//! declared dead, so the 95 % intervals must allow for such an incident even if no run had one.
+//! How often a random fault occurs and how long it lasts, calculated from its settings alone.
+//!
+//! An *incident* is one occurrence of a fault whose number or length differs from run to run. For
+//! example, a monitor pauses about once an hour, usually for a second, but rarely for a minute.
+//! One long pause gets every node declared dead, yet ten runs may contain none.
+//!
+//! The 95 % intervals must allow for that. So `scenario/bursts.rs` in the crate `sim` calls
+//! [`Incidents::of`] for each fault, asks which share of the incidents is long enough to do harm,
+//! and estimates how many false positives one of them can cause. The event loop does not use this.
 
 use std::ops::Range;
 
@@ -12,7 +19,8 @@ use crate::protocol::{Cluster, Latency, NodeRole};
 
 /// Random occurrences of a fault that are alike, such as the pauses of all monitors.
 pub struct Incidents {
-    /// The nodes that one incident hits.
+    /// The nodes of a typical incident; only their number and their roles are meaningful. If the
+    /// fault hits each node on its own, the first node of a role stands for whichever one is hit.
     pub nodes: Vec<Range<u32>>,
     /// How many occur in a second, in the whole cluster.
     pub per_s: f64,
@@ -34,25 +42,25 @@ impl Incidents {
             _ => return Vec::new(),
         };
 
-        let Some(timing) = fault.disturbance_timing().or(fault.failure_timing()) else {
+        let Some(timing) = fault.timing() else {
             return Vec::new();
         };
+        // A fault without an end counts as lasting for the whole run.
         let length = timing.duration().unwrap_or(LatencyDistribution::constant(duration));
         let has_fixed_length = length.quantile(0.0) == length.quantile(1.0);
         if !timing.is_random() && has_fixed_length {
             return Vec::new();
         }
 
+        // A fault that does not repeat occurs once in each run.
         let period = timing.period().unwrap_or(duration);
-        let nodes = match (fault, fault.target()) {
-            (_, Some(target)) if !fault.hits_all_at_once() => {
-                return by_role(target, cluster, period, loss, &length);
-            }
-            (_, Some(target)) => target.candidates(cluster),
-            (FaultConfig::Degrade(Degrade { links: Some(links), .. }), None) => links.from.ranges(),
-            // Each group of a partition can lose the others.
-            (_, None) => std::iter::once(0..cluster.nodes()).collect(),
-        };
+        if let Some(target) = fault.target()
+            && !fault.hits_all_at_once()
+        {
+            return incidents_by_role(target, cluster, period, loss, &length);
+        }
+
+        let nodes = nodes_hit_together(fault, cluster);
         vec![Incidents { nodes, per_s: 1.0 / period.seconds(), loss, length }]
     }
 
@@ -68,6 +76,19 @@ impl Incidents {
     }
 }
 
+/// The nodes of a fault that hits all of them at the same time.
+fn nodes_hit_together(fault: &FaultConfig, cluster: Cluster) -> Vec<Range<u32>> {
+    if let Some(target) = fault.target() {
+        target.candidates(cluster)
+    } else if let FaultConfig::Degrade(Degrade { links: Some(links), .. }) = fault {
+        links.from.ranges()
+    } else {
+        // In a partition between groups, each group can lose the others.
+        std::iter::once(0..cluster.nodes()).collect()
+    }
+}
+
+/// Each event of a replayed log is an incident of a fixed length, which recurs with the log.
 fn incidents_in_log(log: &Replay, cluster: Cluster) -> Vec<Incidents> {
     // With a fixed offset, all runs replay the same events.
     if log.offset.is_some() {
@@ -81,14 +102,14 @@ fn incidents_in_log(log: &Replay, cluster: Cluster) -> Vec<Incidents> {
             ReplayKind::Loss | ReplayKind::Latency => event.loss.unwrap_or_default(),
         };
         let length = LatencyDistribution::constant(event.r#for);
-        incidents.extend(by_role(&log.nodes, cluster, log.period, loss, &length));
+        incidents.extend(incidents_by_role(&log.nodes, cluster, log.period, loss, &length));
     }
     incidents
 }
 
 /// The incidents of a fault that hits each of its nodes on its own, once in each period. There is
 /// one entry for each role that has such nodes.
-fn by_role(
+fn incidents_by_role(
     target: &Target,
     cluster: Cluster,
     period: Span,
@@ -99,10 +120,9 @@ fn by_role(
     for role in NodeRole::ALL {
         let count = cluster.count_in(&target.candidates(cluster), role).min(target.size(&cluster));
         if count > 0 {
-            // The first node of the role stands for whichever one is hit.
-            let example = cluster.range(role).start;
+            let stand_in = cluster.range(role).start;
             incidents.push(Incidents {
-                nodes: std::iter::once(example..example + 1).collect(),
+                nodes: std::iter::once(stand_in..stand_in + 1).collect(),
                 per_s: f64::from(count) / period.seconds(),
                 loss,
                 length: length.clone(),

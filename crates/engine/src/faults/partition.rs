@@ -68,21 +68,21 @@ impl Keyword for BlockedDirection {}
 
 impl Partition {
     fn complete_and_check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        let groups = self.groups().len();
-        if groups == 0 {
+        let group_count = self.groups().len();
+        if group_count == 0 {
             // If only a channel is named, every node is isolated on it.
             self.isolate.get_or_insert_with(Target::all_at_once);
         }
-        if self.direction != BlockedDirection::Both && groups > 2 {
+        if self.direction != BlockedDirection::Both && group_count > 2 {
             let reason = format!(
-                "directions \"in\" and \"out\" need exactly two groups, but there are {groups}"
+                "directions \"in\" and \"out\" need exactly two groups, but there are {group_count}"
             );
             table.report("direction", reason, "name two groups, or write direction = \"both\"");
         }
 
         self.timing.check_nodes(self.isolate.as_ref(), table, context);
         let Some(isolated) = &self.isolate else { return };
-        let are_one_side = isolated.set().is_some() && !self.timing.is_staggered();
+        let are_one_side = self.timing.hits_together(isolated);
         if are_one_side && isolated.size(&context.cluster) == context.cluster.nodes() {
             let help = "isolate fewer nodes, or each on its own: isolate = \"each\"";
             table.report(
@@ -143,9 +143,9 @@ impl Partition {
         let members_in = |side: &[Range<u32>]| -> u32 {
             side.iter().map(|range| range.end.min(members).saturating_sub(range.start)).sum()
         };
-        let sides = Vec::from_iter(self.targets().filter_map(Target::set).map(members_in));
-        let largest = sides.iter().copied().max().unwrap_or(0);
-        let others = members - sides.iter().sum::<u32>();
+        let sizes = Vec::from_iter(self.targets().filter_map(Target::fixed_set).map(members_in));
+        let largest = sizes.iter().copied().max().unwrap_or(0);
+        let others = members - sizes.iter().sum::<u32>();
 
         let most_connected = match self.split() {
             // The nodes that are not isolated are a side of their own.
@@ -164,10 +164,11 @@ impl Partition {
     ) -> impl Iterator<Item = NodeId> {
         let groups = self.groups();
         let is_in_group = |node: u32| {
-            groups.iter().filter_map(Target::set).flatten().any(|range| range.contains(&node))
+            groups.iter().filter_map(Target::fixed_set).flatten().any(|range| range.contains(&node))
         };
 
-        // If the groups are regions, the others are left out on purpose.
+        // If each region is wholly inside or wholly outside the groups, the user has partitioned
+        // regions, and has left out the other observers on purpose.
         let is_undivided = |region: &Region| {
             let mut machines = region.machines.iter().cloned().flatten();
             machines.clone().all(is_in_group) || !machines.any(is_in_group)
@@ -214,11 +215,11 @@ impl FromValue<FaultReadContext<'_>> for Groups {
     ) -> Option<Groups> {
         let ValueKind::List(items) = &value.kind else {
             let reason = format!("expected a list of groups, found {}", value.kind.describe());
-            return position.report_with_help(value, reason, help(context));
+            return position.report_with_help(value, reason, help_for_groups(context));
         };
         if items.len() < 2 {
             let reason = format!("expected at least two groups, found {}", items.len());
-            return position.report_with_help(value, reason, help(context));
+            return position.report_with_help(value, reason, help_for_groups(context));
         }
 
         // Reads all of them first, so that every error is reported.
@@ -244,7 +245,7 @@ impl FromValue<FaultReadContext<'_>> for Groups {
     }
 }
 
-fn help(context: &FaultReadContext<'_>) -> String {
+fn help_for_groups(context: &FaultReadContext<'_>) -> String {
     format!("write groups = {}, or isolate = \"n0\"", example_of_groups(context))
 }
 
@@ -261,8 +262,9 @@ impl Fault for Partition {
             Split::Between(groups) => {
                 // The leader is only known when the fault starts. The engine then puts it here.
                 const PLACE_FOR_LEADER: &[Range<u32>] = &[];
-                let sides =
-                    groups.iter().map(|group| group.set().unwrap_or(PLACE_FOR_LEADER).to_vec());
+                let sides = groups
+                    .iter()
+                    .map(|group| group.fixed_set().unwrap_or(PLACE_FOR_LEADER).to_vec());
                 let occurrences = match groups.iter().find(|group| group.is_leader()) {
                     Some(leader) => self.timing.occurrences(leader, context),
                     None => self.timing.network_occurrences(context),

@@ -28,7 +28,7 @@ pub struct Target {
 #[derive(Clone, Debug, PartialEq)]
 enum Selection {
     /// Nodes with these numbers, affected at the same time. The ranges are sorted and do not touch.
-    /// A list of nodes could be too large before the memory is checked.
+    /// They are ranges because a scenario is read before its need for memory is checked.
     Together(Vec<Range<u32>>),
     /// This many members, chosen anew each time. Each is affected at its own time.
     Random(u32),
@@ -86,7 +86,7 @@ impl<C: HasFaultContext> FromValue<C> for NodeSet {
         let expected = "a set of nodes";
         let target =
             SelectorParser { value, position, context, expected, in_list: false }.target()?;
-        if target.set().is_none() {
+        if target.fixed_set().is_none() {
             let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work \
                 for the nodes of a fault";
             let reason = "a set of nodes can hold only names, ranges and regions";
@@ -99,7 +99,7 @@ impl<C: HasFaultContext> FromValue<C> for NodeSet {
 impl NodeSet {
     /// The nodes.
     pub fn ranges(&self) -> Vec<Range<u32>> {
-        self.0.set().unwrap_or_default().to_vec()
+        self.0.fixed_set().unwrap_or_default().to_vec()
     }
 
     /// The same nodes as the target of a fault.
@@ -142,7 +142,8 @@ impl Target {
         }
     }
 
-    /// If it only names regions, it stands for their members from now on.
+    /// If all selectors are regions, such as `"region:eu"`, removes the monitors and other
+    /// observers of these regions, so that only their members remain.
     pub(super) fn leave_out_observers_of_regions(&mut self, cluster: Cluster) {
         if let Selection::Together(ranges) = &mut self.selection
             && self.names.iter().all(|name| name.starts_with("region:"))
@@ -163,7 +164,7 @@ impl Target {
     }
 
     /// The nodes, if they are a fixed set that is affected at the same time.
-    pub(crate) fn set(&self) -> Option<&[Range<u32>]> {
+    pub(crate) fn fixed_set(&self) -> Option<&[Range<u32>]> {
         match &self.selection {
             Selection::Together(ranges) => Some(ranges),
             _ => None,
@@ -172,7 +173,7 @@ impl Target {
 
     /// All nodes that it can choose.
     pub(super) fn candidates(&self, cluster: Cluster) -> Vec<Range<u32>> {
-        if let Some(set) = self.set() {
+        if let Some(set) = self.fixed_set() {
             return set.to_vec();
         }
         let end = if self.includes_observer(&cluster) { cluster.nodes() } else { cluster.members };
@@ -181,8 +182,8 @@ impl Target {
 
     /// Whether both are fixed sets with a node in common.
     pub(super) fn overlaps(&self, other: &Target) -> bool {
-        let first = self.set().unwrap_or_default();
-        let second = other.set().unwrap_or_default();
+        let first = self.fixed_set().unwrap_or_default();
+        let second = other.fixed_set().unwrap_or_default();
         first.iter().any(|a| second.iter().any(|b| a.start < b.end && b.start < a.end))
     }
 
@@ -234,28 +235,45 @@ impl Target {
 /// What a selector that was written for another topology means in this cluster. `None` if the
 /// cluster has no such nodes.
 ///
-/// Monitors and global monitors stand for each other, because both decide for the cluster.
+/// Monitors and global monitors stand for each other, because both decide for the cluster. For
+/// example, `"m0..m2"` becomes `"g0..g2"` in a cluster that only has global monitors.
 pub fn selector_in(cluster: Cluster, has_leader: bool, selector: &str) -> Option<String> {
     let selector = selector.trim();
+    if selector == "leader" && !has_leader {
+        return None;
+    }
+    let role = role_named_by(selector);
+    if !cluster.range(role).is_empty() {
+        return Some(selector.to_owned());
+    }
+
+    match role {
+        NodeRole::Monitor if cluster.globals > 0 => Some(match selector {
+            "monitors" => "globals".to_owned(),
+            numbered => numbered.replace('m', "g"),
+        }),
+        NodeRole::Global if cluster.monitors > 0 => Some(match selector {
+            "globals" => "monitors".to_owned(),
+            numbered => numbered.replace('g', "m"),
+        }),
+        _ => None,
+    }
+}
+
+/// The role that a selector such as `"monitors"`, `"g0..g2"` or `"c-eu-0"` names; otherwise member.
+fn role_named_by(selector: &str) -> NodeRole {
     let is_numbered = |prefix| {
         let rest = selector.strip_prefix(prefix).unwrap_or_default();
         rest.starts_with(|next: char| next.is_ascii_digit())
     };
-    let role = match selector {
-        "leader" if !has_leader => return None,
-        _ if selector == "monitors" || is_numbered('m') => NodeRole::Monitor,
-        _ if selector == "globals" || is_numbered('g') => NodeRole::Global,
-        _ if selector == "coordinators" || selector.starts_with("c-") => NodeRole::Coordinator,
-        _ => NodeRole::Member,
-    };
-
-    match (role, selector) {
-        _ if !cluster.range(role).is_empty() => Some(selector.to_owned()),
-        (_, "monitors") if cluster.globals > 0 => Some("globals".to_owned()),
-        (_, "globals") if cluster.monitors > 0 => Some("monitors".to_owned()),
-        (NodeRole::Monitor, _) if cluster.globals > 0 => Some(selector.replace('m', "g")),
-        (NodeRole::Global, _) if cluster.monitors > 0 => Some(selector.replace('g', "m")),
-        _ => None,
+    if selector == "monitors" || is_numbered('m') {
+        NodeRole::Monitor
+    } else if selector == "globals" || is_numbered('g') {
+        NodeRole::Global
+    } else if selector == "coordinators" || selector.starts_with("c-") {
+        NodeRole::Coordinator
+    } else {
+        NodeRole::Member
     }
 }
 

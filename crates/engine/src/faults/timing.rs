@@ -185,18 +185,23 @@ impl FaultTiming {
             return occurrences;
         }
 
-        let together = target.set().is_some() || self.is_staggered();
-        self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
+        // With `stagger`, the start is drawn once, and each node adds its own offset.
+        let shares_start = target.fixed_set().is_some() || self.is_staggered();
+        let affected = |occurrence| target.affected_by(occurrence, context);
+        self.draw_occurrences(shares_start, affected, context)
     }
 
-    /// All occurrences of a network fault around these nodes. A fixed set has common occurrences,
-    /// and is returned. Otherwise each occurrence names its node, and the returned set is empty.
+    /// The nodes and the occurrences of a network fault around `target`. There are two cases:
+    ///
+    /// - A fixed set such as `"n0..n4"`, without `stagger`: the set is returned, and each
+    ///   occurrence affects all of it.
+    /// - Anything else, such as `"each"`: the set is empty, and each occurrence names its node.
     pub(crate) fn occurrences_around(
         &self,
         target: &Target,
         context: &FaultContext,
     ) -> (Vec<Range<u32>>, Vec<FaultOccurrence>) {
-        match target.set() {
+        match target.fixed_set() {
             Some(set) if !self.is_staggered() => (set.to_vec(), self.network_occurrences(context)),
             _ => (Vec::new(), self.occurrences(target, context)),
         }
@@ -204,15 +209,15 @@ impl FaultTiming {
 
     /// All occurrences of a fault that affects no single node.
     pub(crate) fn network_occurrences(&self, context: &FaultContext) -> Vec<FaultOccurrence> {
-        let together = true;
-        self.occurrences_at(together, |_| vec![FaultTarget::Network], context)
+        let shares_start = true;
+        self.draw_occurrences(shares_start, |_| vec![FaultTarget::Network], context)
     }
 
-    /// All occurrences, where `affected` gives the targets of each. They start `together`, or each
-    /// target has its own time.
-    fn occurrences_at(
+    /// Draws all occurrences. `affected` gives the targets for the number of an occurrence. If `at`
+    /// is a range, `shares_start` draws one time in it for all targets, instead of one for each.
+    fn draw_occurrences(
         &self,
-        together: bool,
+        shares_start: bool,
         affected: impl Fn(u64) -> Vec<FaultTarget>,
         context: &FaultContext,
     ) -> Vec<FaultOccurrence> {
@@ -233,10 +238,10 @@ impl FaultTiming {
             }
 
             for (position, target) in (0..).zip(affected(occurrence)) {
-                let offset = offset + self.stagger.unwrap_or_default().times(position);
+                let offset_of_target = offset + self.stagger.unwrap_or_default().times(position);
                 let entity =
-                    if together { context.shared_entity() } else { context.entity(target) };
-                let start = Time::ZERO + first.draw(context, entity, occurrence) + offset;
+                    if shares_start { context.shared_entity() } else { context.entity(target) };
+                let start = Time::ZERO + first.draw(context, entity, occurrence) + offset_of_target;
                 if start <= context.end {
                     let end = self.end_time(start, target, occurrence, context);
                     occurrences.push(FaultOccurrence {
@@ -265,6 +270,7 @@ impl FaultTiming {
         let mut last_end = Time::ZERO;
         for occurrence in 0.. {
             let fraction = context.start_fraction(context.entity(target), occurrence);
+            // This turns a uniform random fraction into an exponentially distributed time.
             let uptime = -libm::log1p(-fraction) * mtbf.seconds();
             let start = last_end + Span::from_seconds(uptime);
             if start > context.end {
@@ -285,6 +291,7 @@ impl FaultTiming {
         }
     }
 
+    /// Draws when an occurrence ends; `None` if it lasts until the end of the run.
     fn end_time(
         &self,
         start: Time,
@@ -330,7 +337,8 @@ impl FaultTiming {
         self.at.map_or(Span::ZERO, StartTime::latest) + self.spread
     }
 
-    /// The same phase, without the whole periods before the first start.
+    /// Moves the first start back by whole periods. For example, `at = "25m"` with `every = "10m"`
+    /// becomes `at = "5m"`.
     pub(super) fn in_first_period(&self) -> FaultTiming {
         let FaultTiming { at: Some(at), every: Some(every), .. } = *self else {
             return self.clone();
@@ -350,8 +358,9 @@ impl FaultTiming {
         let StartTimes::Scheduled { first, every: None } = self.start_times() else {
             return false;
         };
-        first.max > measured.start
-            || self.min_duration().is_some_and(|duration| first.min + duration < measured.end)
+        let can_start_late = first.max > measured.start;
+        can_start_late
+            || self.min_duration().is_some_and(|shortest| first.min + shortest < measured.end)
     }
 
     /// The periods in which every run has the fault; endlessly many if it repeats. There are none
@@ -383,20 +392,23 @@ impl FaultTiming {
         self.stagger.is_some()
     }
 
-    /// Whether it starts at random times only.
+    /// Whether these nodes are a fixed set, and `stagger` does not take them one by one.
+    pub(super) fn hits_together(&self, nodes: &Target) -> bool {
+        nodes.fixed_set().is_some() && !self.is_staggered()
+    }
+
+    /// Whether it has an `mtbf`. A random time within the range of `at` does not count.
     pub(crate) fn is_random(&self) -> bool {
         self.mtbf.is_some()
     }
 
     /// About how often each node is affected, for cost estimates.
     pub(crate) fn expected_occurrences(&self, duration: Span) -> f64 {
-        match (self.mtbf, self.every, &self.r#for) {
-            // A random fault that never ends cannot occur again.
-            (Some(_), _, None) => 1.0,
-            (Some(mtbf), _, Some(_)) => duration.seconds() / mtbf.seconds() + 1.0,
-            (None, Some(every), _) => duration.seconds() / every.seconds() + 1.0,
-            (None, None, _) => 1.0,
+        // A random fault that never ends cannot occur again.
+        if self.is_random() && self.r#for.is_none() {
+            return 1.0;
         }
+        self.period().map_or(1.0, |period| duration.seconds() / period.seconds() + 1.0)
     }
 }
 

@@ -129,27 +129,28 @@ impl Empirical {
     }
 
     fn check_keys(&self, table: &TableReader<'_>) {
-        let word = self.format.word();
+        let name = self.format.name();
         let is_table = matches!(self.format, Format::Csv | Format::Tsv);
         if is_table && self.column.is_none() {
             let help = "write column = \"pause_ms\", or column = 3 if there is no heading";
-            table.report("format", format!("format \"{word}\" needs `column`"), help);
+            table.report("format", format!("format \"{name}\" needs `column`"), help);
         }
         if self.column.is_some() && !is_table {
             let help = match self.format {
                 Format::Lines => "write format = \"csv\" or format = \"tsv\" beside it",
                 _ => "leave it out",
             };
-            table.report("column", format!("format \"{word}\" has no columns"), help);
+            table.report("column", format!("format \"{name}\" has no columns"), help);
         }
         if self.unit.is_some() && matches!(self.format, Format::Ping | Format::JvmGc) {
-            table.report("unit", format!("format \"{word}\" contains units"), "leave unit out");
+            table.report("unit", format!("format \"{name}\" contains units"), "leave unit out");
         }
     }
 }
 
 impl Format {
-    fn word(self) -> &'static str {
+    /// The format as a scenario spells it.
+    fn name(self) -> &'static str {
         match self {
             Format::Lines => "lines",
             Format::Csv => "csv",
@@ -180,6 +181,7 @@ impl Format {
                 .iter()
                 .map(|pause| Span::from_seconds(pause.length))
                 .collect()),
+            // This is `Format::Lines`, because `check_keys` refuses a table without a column.
             _ => rows::read_lines(file, text, unit),
         }?;
         if !durations.is_empty() {

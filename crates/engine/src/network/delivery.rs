@@ -1,4 +1,11 @@
-//! Decides what happens to each message of a run.
+//! Decides whether a message is lost, and how long it travels.
+//!
+//! The event loop has three ways to ask. They use the same random numbers, so they agree:
+//!
+//! - [`NetworkState::attempt`] works on any network.
+//! - [`NetworkState::deliver`] is faster, but needs a *plain* network: one model for all links, and
+//!   no bursts, TCP, channels, regions or active degradations.
+//! - [`NetworkState::stable_link`] lets the fast path calculate many messages of a link in advance.
 
 use std::sync::Arc;
 
@@ -25,8 +32,8 @@ pub(crate) struct NetworkState<'a> {
     /// On the default link, a message that exceeds the MTU is lost with a probability of at most
     /// its size times this.
     most_loss_per_byte: f64,
-    latency: RandomSource,
-    loss: RandomSource,
+    latency_random: RandomSource,
+    loss_random: RandomSource,
     /// Whether all links use the default model, and messages can only be delayed or lost
     /// independently.
     is_plain: bool,
@@ -54,7 +61,7 @@ pub(crate) struct SendAttempt {
     pub channel: u8,
     /// How often the message was already sent.
     pub previous_attempts: u8,
-    /// The size of the message. Zero stands for a single packet.
+    /// The size of the message. [`SendAttempt::ONE_PACKET`] if that does not matter.
     pub bytes: u64,
 }
 
@@ -74,8 +81,8 @@ impl<'a> NetworkState<'a> {
             default_loss: Bernoulli::new(network.default_link.loss),
             mtu: network.mtu.into(),
             most_loss_per_byte: network.default_link.loss * most_packets_per_byte(network.mtu),
-            latency: streams.of(RandomPurpose::Latency),
-            loss: streams.of(RandomPurpose::Loss),
+            latency_random: streams.of(RandomPurpose::Latency),
+            loss_random: streams.of(RandomPurpose::Loss),
             is_plain: true,
             extras,
         };
@@ -98,31 +105,33 @@ impl<'a> NetworkState<'a> {
         let index = message_key.stream_index();
 
         let is_lost = if bytes <= self.mtu {
-            self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
+            self.default_loss.is_possible()
+                && self.default_loss.occurs(self.loss_random.at(entity, index))
         } else {
-            // Most draws are above the simple bound, which saves counting the packets.
+            // The message needs several packets, and is lost if any of them is. Most draws are
+            // above a simple bound for that probability, which saves counting the packets.
             let bound = self.most_loss_per_byte * f64::from(bytes as u32);
             exceeds_datagram(bytes)
                 || bound > 0.0
-                    && self.loss.at(entity, index).fraction() < bound
+                    && self.loss_random.at(entity, index).fraction() < bound
                     && self.loses_fragment(entity, index, bytes)
         };
         if is_lost {
             return Delivery::Lost;
         }
-        Delivery::Arrives(self.sampler.latency(self.latency.at(entity, index)))
+        Delivery::Arrives(self.sampler.latency(self.latency_random.at(entity, index)))
     }
 
     #[inline(never)]
     fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
         let packets = packet_count(bytes, self.network.mtu);
-        loses_any(self.network.default_link.loss, packets, self.loss.at(entity, index))
+        loses_any(self.network.default_link.loss, packets, self.loss_random.at(entity, index))
     }
 
     /// What happens to a message on any network. The result is the same as on a plain one, unless
     /// an extra feature affects the link.
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
-        let link_model = self.link(attempt.ends, attempt.channel);
+        let link_model = self.link_model(attempt.ends, attempt.channel);
         let quality = self.quality(attempt.ends, attempt.channel);
         let entity = attempt.stream_id();
         let index = message_key.stream_index();
@@ -130,7 +139,8 @@ impl<'a> NetworkState<'a> {
         // A message of several packets has several chances to be lost.
         let mut loss = quality.loss(link_model.loss);
         let mut bursts = link_model.bursts;
-        if attempt.bytes > self.mtu {
+        let has_several_packets = attempt.bytes > self.mtu;
+        if has_several_packets {
             let transport = link_model.transport;
             if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
                 return Delivery::Lost;
@@ -145,13 +155,13 @@ impl<'a> NetworkState<'a> {
         let lost_in_burst = bursts.is_some_and(|bursts| {
             self.extras.burst_states.loses(&bursts, channel_id, entity, index)
         });
-        if lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss) {
+        if lost_in_burst || loss > 0.0 && self.loss_random.at(entity, index).chance(loss) {
             return Delivery::Lost;
         }
 
-        let mut random = self.latency.at(entity, index);
+        let mut random = self.latency_random.at(entity, index);
         let latency = quality.latency(link_model.latency.sample(&mut random));
-        if attempt.bytes > self.mtu && link_model.transport != Transport::Udp {
+        if has_several_packets && link_model.transport != Transport::Udp {
             let before_last = packet_count(attempt.bytes, self.network.mtu) - 1;
             if loses_any(quality.loss(link_model.loss), before_last, random) {
                 // The receiver reports the gap, and the sender fills it: one more round trip.
@@ -169,12 +179,13 @@ impl<'a> NetworkState<'a> {
         message_key: MessageKey,
     ) -> bool {
         let loss = self.round_trip_loss(attempt.ends, attempt.channel, attempt.bytes);
-        loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
+        loss > 0.0
+            && self.loss_random.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
     }
 
     /// The probability that a message or its acknowledgement is lost, without bursts.
     fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8, bytes: u64) -> f64 {
-        let loss = |ends| self.quality(ends, channel).loss(self.link(ends, channel).loss);
+        let loss = |ends| self.quality(ends, channel).loss(self.link_model(ends, channel).loss);
         let mut outward = loss([from, to]);
         if bytes > self.mtu {
             let packets = packet_count(bytes, self.network.mtu);
@@ -192,23 +203,25 @@ impl<'a> NetworkState<'a> {
         kind: usize,
         position: u32,
     ) -> Option<StableLink<'a>> {
-        let link_model = self.link(ends, 0);
+        // The fast path only runs on networks with a single channel.
+        let channel = 0;
+        let link_model = self.link_model(ends, channel);
         if !link_model.is_stable() {
             return None;
         }
 
-        let quality = self.quality(ends, 0);
+        let quality = self.quality(ends, channel);
         let loss = match link_model.transport {
             Transport::Udp => quality.loss(link_model.loss),
-            Transport::Tcp { .. } => self.round_trip_loss(ends, 0, 0),
+            Transport::Tcp { .. } => self.round_trip_loss(ends, channel, SendAttempt::ONE_PACKET),
         };
         let index_bits = MessageKey { time: Time::ZERO, kind, position }.stream_index();
         Some(StableLink {
             sampler: link_model.latency.sampler(),
-            latency_random: self.latency.by_time(link.stream_id(), index_bits),
+            latency_random: self.latency_random.by_time(link.stream_id(), index_bits),
             quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
             loss: Bernoulli::new(loss),
-            loss_random: self.loss.by_time(link.stream_id(), index_bits),
+            loss_random: self.loss_random.by_time(link.stream_id(), index_bits),
         })
     }
 
@@ -220,7 +233,7 @@ impl<'a> NetworkState<'a> {
     /// The transport of a link.
     #[inline]
     pub(crate) fn transport(&self, ends: [NodeId; 2], channel: u8) -> Transport {
-        self.link(ends, channel).transport
+        self.link_model(ends, channel).transport
     }
 
     /// Whether a link leads from one region to another. A plain network has none.
@@ -277,7 +290,7 @@ impl<'a> NetworkState<'a> {
 
     /// The model of a link.
     #[inline]
-    fn link(&self, [from, to]: [NodeId; 2], channel: u8) -> &'a LinkModel<'a> {
+    fn link_model(&self, [from, to]: [NodeId; 2], channel: u8) -> &'a LinkModel<'a> {
         let network = self.network;
         if let Some(link_model) = network.channels.get(usize::from(channel)) {
             return link_model;
@@ -301,6 +314,9 @@ fn regions_by_node(regions: &[Region]) -> Vec<u32> {
 }
 
 impl SendAttempt {
+    /// A size that always fits into one packet.
+    pub(crate) const ONE_PACKET: u64 = 0;
+
     /// The id of the random streams of this channel.
     fn channel_stream_id(&self) -> u64 {
         derived_id(self.link.stream_id(), u64::from(self.channel))

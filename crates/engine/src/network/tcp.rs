@@ -247,12 +247,12 @@ impl<M> Segment<M> {
 
     /// Whether the sender must send it, for the first time or again.
     #[inline]
-    pub(crate) fn is_waiting(&self) -> bool {
+    pub(crate) fn needs_sending(&self) -> bool {
         matches!(self.state, SegmentState::Unsent | SegmentState::Lost)
     }
 
     /// Marks the segment as reported missing. Returns true only the first time for each reason.
-    pub(crate) fn report(&mut self, reason: DropReason) -> bool {
+    pub(crate) fn mark_reported(&mut self, reason: DropReason) -> bool {
         let before = self.reported;
         self.reported |= 1 << reason as u8;
         self.reported != before
@@ -279,7 +279,7 @@ impl<M: Copy> Stream<M> {
             segment.attempts = 1;
         }
         self.segments.push_back(segment);
-        !segment.is_waiting()
+        !segment.needs_sending()
     }
 
     /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number,
@@ -325,7 +325,7 @@ impl<M: Copy> Stream<M> {
 #[derive(Debug, Default)]
 pub(crate) struct AddedDelay {
     /// The part of the round trip that its retransmission timeout allows for.
-    pub known: Span,
+    pub expected: Span,
     /// When it sends nothing new, because it waits for a late acknowledgement.
     pub silence: Range<Time>,
 }
@@ -338,6 +338,9 @@ pub(crate) struct ConnectionId {
 }
 
 /// All connections that have something to deliver.
+///
+/// Each occupies a slot, which is reused when the connection is idle. An abandoned connection keeps
+/// its slot, but its key leads to its successor.
 #[derive(Debug)]
 pub(crate) struct TcpConnections<M> {
     slots_by_key: BTreeMap<ConnectionKey, u32>,
@@ -361,7 +364,7 @@ impl<M> TcpConnections<M> {
     }
 
     /// The connection with this key. If it had no state, it is open and healthy.
-    pub(crate) fn find(&mut self, key: ConnectionKey) -> ConnectionId {
+    pub(crate) fn find_or_create(&mut self, key: ConnectionKey) -> ConnectionId {
         let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
             if let Some(slot) = self.free_slots.pop() {
                 return slot;
@@ -412,12 +415,13 @@ impl<M> TcpConnections<M> {
         let key = old.key;
 
         self.slots_by_key.remove(&key);
-        let new = self.find(key);
+        let new = self.find_or_create(key);
         self.get(new).unanswered_since = unanswered_since;
         new
     }
 
-    /// Replaces a connection by a new one between the same nodes.
+    /// Gives a connection a new id and phase, so that its packets and timers that are still in the
+    /// event queue do nothing. Its streams stay as they are.
     pub(crate) fn renew(&mut self, id: ConnectionId, phase: ConnectionPhase) -> ConnectionId {
         let epoch = id.epoch.wrapping_add(1);
         let connection = self.get(id);
@@ -431,10 +435,11 @@ impl<M> TcpConnections<M> {
     pub(crate) fn release_if_idle(&mut self, id: ConnectionId) {
         let Connection { key, phase, streams, epoch, unanswered_since, .. } =
             &self.slots[id.slot as usize];
-        if *epoch == id.epoch
-            && unanswered_since.is_none()
-            && streams.iter().all(|stream| stream.segments.is_empty() && stream.stall.is_none())
-        {
+        if *epoch != id.epoch || unanswered_since.is_some() {
+            return;
+        }
+        if streams.iter().all(|stream| stream.segments.is_empty() && stream.stall.is_none()) {
+            // The key of an abandoned connection already belongs to its successor.
             if *phase != ConnectionPhase::Abandoned {
                 self.slots_by_key.remove(key);
             }

@@ -1,4 +1,8 @@
 //! What faults do to nodes and to the network.
+//!
+//! Before a run, each fault in `faults/` turns its settings into a *plan*: a list of times and
+//! [`FaultEvent`]s. For example, a crash of n7 begins at 60 s, and ends at 90 s. The event loop
+//! carries out the plan, and knows a fault only by its [`FaultEffect`].
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -287,8 +291,11 @@ impl NetworkPartition {
     pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
         let sides = [one, other].map(|node| self.side_of(node));
         match self.sides.len() {
+            // One of the two is the isolated node.
             0 => (Some(one) == affected) != (Some(other) == affected),
+            // One is on the named side, and the other is among the rest.
             1 => sides[0] != sides[1],
+            // They are on different sides. A node on no side reaches all others.
             _ => sides[0] != sides[1] && !sides.contains(&None),
         }
     }

@@ -50,22 +50,21 @@ pub struct FollowedMembers {
 #[derive(Clone, Copy, Default, PartialEq)]
 struct Exposure {
     /// Whether it crashes, hangs or is absent. Such a member is always followed.
-    crashes: bool,
-    /// Its longest partition, and its side in it.
-    cut_off: (Span, usize),
-    /// Its longest pause. A mild fault that lasts much longer must not hide it.
-    paused: Span,
-    /// Its longest other fault.
-    disturbed: Span,
+    fails: bool,
+    /// The length of that partition, and the side of the member in it.
+    longest_partition: (Span, usize),
+    /// This is kept apart, so that a mild fault that lasts much longer does not hide it.
+    longest_pause: Span,
+    longest_other_fault: Span,
 }
 
-/// What members must have in common to stand for each other.
+/// What members must have in common to stand for each other. Each group lies within one stratum.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum<Links> {
     /// The binary logarithm of the length of their longest partition. Long ones come first.
     partition_magnitude: Reverse<Option<u32>>,
     side: usize,
-    is_disturbed: bool,
+    has_other_fault: bool,
     links: Links,
 }
 
@@ -97,15 +96,15 @@ impl FollowedMembers {
         let mut strata: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         let mut groups = Vec::new();
         for (member, exposure) in (0..members).map(NodeId).zip(&exposures) {
-            if exposure.crashes {
+            if exposure.fails {
                 groups.push(vec![member]);
                 continue;
             }
-            let (length, side) = exposure.cut_off;
+            let (length, side) = exposure.longest_partition;
             let stratum = Stratum {
                 partition_magnitude: Reverse(length.nanos().checked_ilog2()),
                 side,
-                is_disturbed: exposure.disturbed > Span::ZERO,
+                has_other_fault: exposure.longest_other_fault > Span::ZERO,
                 links: links_of(member),
             };
             strata.entry(stratum).or_default().push(member);
@@ -115,7 +114,7 @@ impl FollowedMembers {
         // is drawn.
         let severity = |member: &NodeId| {
             let exposure = exposures[member.index()];
-            (exposure.paused, exposure.cut_off.0, exposure.disturbed)
+            (exposure.longest_pause, exposure.longest_partition.0, exposure.longest_other_fault)
         };
         let mut random = streams.of(RandomPurpose::FollowedMembers).at(0, 0);
         for mut stratum in strata.into_values() {
@@ -126,6 +125,8 @@ impl FollowedMembers {
 
             let mut start = 0;
             while start < stratum.len() {
+                // Members with equal faults form a group of the largest size. Otherwise the size
+                // grows with `start`, the number of members that are already in groups.
                 let next = &stratum[start..stratum.len().min(start + largest)];
                 let are_alike = severity(&next[0]) == severity(&next[next.len() - 1]);
                 let size =
@@ -204,16 +205,18 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
     for (start, event) in faults.iter().filter(|(start, _)| *start <= end) {
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
         let length = ends.get(fault_id).map_or(end, |time| end.min(*time)) - *start;
-        for (side, member) in affected(*target, effect) {
+        for (side, member) in sides_and_nodes(*target, effect) {
             let Some(exposure) = exposures.get_mut(member as usize) else { continue };
             match effect {
-                FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.crashes = true,
-                FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.crashes = true,
+                FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.fails = true,
+                FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.fails = true,
                 FaultEffect::Partition(_) => {
-                    exposure.cut_off = exposure.cut_off.max((length, side))
+                    exposure.longest_partition = exposure.longest_partition.max((length, side))
                 }
-                FaultEffect::Pause(_) => exposure.paused = exposure.paused.max(length),
-                _ => exposure.disturbed = exposure.disturbed.max(length),
+                FaultEffect::Pause(_) => {
+                    exposure.longest_pause = exposure.longest_pause.max(length)
+                }
+                _ => exposure.longest_other_fault = exposure.longest_other_fault.max(length),
             }
         }
     }
@@ -221,7 +224,7 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
 }
 
 /// The nodes that a fault names, each with its side.
-fn affected(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32)> {
+fn sides_and_nodes(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32)> {
     let sides = match (target, effect) {
         (FaultTarget::Node(node), _) => return vec![(0, node.0)],
         (_, FaultEffect::Partition(partition)) => partition.sides.iter().collect(),

@@ -9,6 +9,9 @@ use super::prefetch::prefetch;
 const MIN_ENTRIES: usize = 32;
 /// The table must also need no more than this many slots for each entry.
 const SLOTS_PER_ENTRY: usize = 8;
+/// A table that must grow reserves one spare slot for this many that it has. Doubling, as `Vec`
+/// does, would waste too much memory in thousands of tables.
+const SLOTS_PER_SPARE_SLOT: usize = 8;
 
 /// A hash map while few nodes have a value, and then a table with a slot for each node.
 ///
@@ -108,9 +111,8 @@ impl<V> NodeMap<V> {
             }
             NodeMap::Table { slots, entries } => {
                 if slots.capacity() <= node.index() {
-                    // Doubling would waste too much in thousands of tables.
                     let missing = node.index() + 1 - slots.len();
-                    slots.reserve_exact(missing + slots.len() / SLOTS_PER_ENTRY);
+                    slots.reserve_exact(missing + slots.len() / SLOTS_PER_SPARE_SLOT);
                 }
                 if slots.len() <= node.index() {
                     slots.resize_with(node.index() + 1, || None);

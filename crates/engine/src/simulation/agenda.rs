@@ -86,7 +86,7 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
             }
             _ => self
                 .periodic_timers
-                .next_timer()
+                .take_next()
                 .map(|(node_index, timer)| NextEvent::RingTimer(node_index, timer)),
         };
         self.find_next_planned();

@@ -18,8 +18,8 @@
 //! At 0 s, the fast path adds 40 heartbeats to the statistics, reports them to the detectors, and
 //! sets the timer to 40 s. The lost heartbeat then goes through the event queue as usual.
 //!
-//! In this file, a function that returns `None` leaves the round to the event queue, which is
-//! always correct.
+//! In this file, a function that gives up (with `None` or false) leaves the round to the event
+//! queue, which is always correct.
 //!
 //! A formula for a whole quiet period would be faster still, but only right on average. Here each
 //! message has the latency that it would have had in the queue. So equal digests show that the
@@ -34,7 +34,7 @@ use super::EventLoop;
 use super::events::{EventOf, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::state::{InFlightUntil, SimulationState};
-use super::tcp::{is_settled, requests_need_handshake};
+use super::tcp::{is_ready_for_request, requests_need_handshake};
 use crate::monitoring::FailureDetector;
 use crate::network::tcp::{CONTROL_KIND, Direction};
 use crate::network::{StableLink, Transport};
@@ -85,7 +85,7 @@ pub(super) fn counts_instead<'a, T: FullTopology>(
     event: &EventOf<T>,
 ) -> bool {
     matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
-        && fast_path.as_mut().is_some_and(|fast_path| fast_path.skip_timer(run, *event).is_some())
+        && fast_path.as_mut().is_some_and(|fast_path| fast_path.skip_timer(run, *event))
 }
 
 impl<'a> FastPath<'a> {
@@ -120,13 +120,13 @@ impl<'a> FastPath<'a> {
     }
 
     /// Counts the rounds of a timer, and schedules it for the first round after them. Returns
-    /// `None` if the event loop must handle the timer.
+    /// false if the event loop must handle the timer.
     #[inline(never)]
     fn skip_timer<T: FullTopology>(
         &mut self,
         run: &mut EventLoop<'a, T, impl Detector>,
         mut event: EventOf<T>,
-    ) -> Option<()> {
+    ) -> bool {
         let (sender, generation, timer) = match event {
             ScheduledEvent::Timer { node_index, generation, timer } => {
                 (node_index, generation, timer)
@@ -135,22 +135,23 @@ impl<'a> FastPath<'a> {
                 let periodic = run.state.agenda.periodic_timers.separate_timer(number);
                 (periodic.node_index, periodic.generation, periodic.timer)
             }
-            _ => return None,
+            _ => return false,
         };
 
         // The event loop knows what a fault does to a timer.
         if run.state.generation_if_up(sender) != Some(generation)
             || !is_unaffected_by_faults(&run.state, sender)
         {
-            return None;
+            return false;
         }
-        let mut exchange = self.exchange(run, sender, timer)?;
+        let Some(mut exchange) = self.exchange(run, sender, timer) else { return false };
 
+        // A sender that still waits for a reply may yet give up on its connection.
         if run.state.setup.network.connections.gives_up_on_late_reply {
             for receiver in &self.receivers {
                 let receiver = run.state.node_order.index_of(*receiver);
-                if !is_settled(&run.tcp, &run.state, sender, receiver) {
-                    return None;
+                if !is_ready_for_request(&run.tcp, &run.state, sender, receiver) {
+                    return false;
                 }
             }
         }
@@ -158,21 +159,25 @@ impl<'a> FastPath<'a> {
         // A message of several packets has several chances to be lost.
         let bytes = run.state.properties.heartbeats.bytes + exchange.extra_bytes;
         if bytes > u64::from(run.state.setup.network.mtu) {
-            return None;
+            return false;
         }
+
+        // A periodic timer has no jitter, so its round is due when it expires.
         if let ScheduledEvent::PeriodicTimer(_) = event {
             exchange.due = run.state.now;
         }
 
-        let RoundStart { time, due } = self.count_with_backoff(run, sender, exchange)?;
+        let Some(RoundStart { time, due }) = self.count_with_backoff(run, sender, exchange) else {
+            return false;
+        };
         if let ScheduledEvent::Timer { timer, .. } = &mut event {
             *timer = run.topology.postpone(&mut run.nodes[sender], *timer, due);
         }
         run.state.schedule(time, event);
-        Some(())
+        true
     }
 
-    /// Asks the topology which exchange a timer starts.
+    /// Asks the topology which exchange a timer starts, and fills `self.receivers`.
     fn exchange<T: FullTopology>(
         &mut self,
         run: &mut EventLoop<'a, T, impl Detector>,
@@ -215,7 +220,8 @@ impl<'a> FastPath<'a> {
             uncounted < FAILURES_BEFORE_BACKOFF || uncounted.is_multiple_of(RETRY_EVERY);
         let next = if is_worth_trying { self.count_stretch(run, sender, exchange) } else { None };
 
-        // No stretch can pass the horizon of the peak load, so reaching it is a success, too.
+        // The counters of the peak load only reach a limited time ahead, their horizon. No stretch
+        // can pass it, so reaching it is a success, too.
         let now = run.state.now;
         let worthwhile_end = now + exchange.period.interval.times(WORTHWHILE_INTERVALS);
         let horizon = run.state.counters.peak_load.horizon(now);
@@ -261,7 +267,8 @@ impl<'a> FastPath<'a> {
             }
         }
 
-        // The pending checks still belong to the deadlines before this stretch.
+        // The checks in the event queue were scheduled for the deadlines before this stretch. So
+        // each detector may need a new one, for the deadline after the last counted heartbeat.
         let (detectors, mut scheduler) = run.state.detectors_and_scheduler();
         for link in links.iter() {
             if let Some(quiet) = link.pair
@@ -279,7 +286,8 @@ impl<'a> FastPath<'a> {
         (length > Span::ZERO).then_some(stretch.next)
     }
 
-    /// The stretch that begins now, if all links of the exchange are quiet.
+    /// The stretch that begins now, if all links of the exchange are quiet. Fills `self.links`, and
+    /// prepares `self.rounds` for the same receivers.
     fn find_stretch(
         &mut self,
         state: &SimulationState<'a, impl FullTopology, impl Detector>,
@@ -356,15 +364,18 @@ impl<'a> FastPath<'a> {
             return None;
         }
 
-        // No message between the two nodes may still be in the event queue.
+        // No message between the two nodes may still be in the event queue. That is only recorded
+        // by node, so there may be one if `from` has a message on its way and `to` expects one.
         let in_flight = state.optimizations.in_flight.as_deref()?;
-        let is_busy = |from: NodeIndex, to: NodeIndex| {
+        let may_be_in_flight = |from: NodeIndex, to: NodeIndex| {
             // A protocol with its own timeout can also be affected by messages to other nodes.
             in_flight[from.as_usize()].sent >= state.now
                 && (in_flight[to.as_usize()].received >= state.now
                     || exchange.protocol_timeout.is_some())
         };
-        if is_busy(sender, receiver) || (exchange.reply.is_some() && is_busy(receiver, sender)) {
+        if may_be_in_flight(sender, receiver)
+            || (exchange.reply.is_some() && may_be_in_flight(receiver, sender))
+        {
             return None;
         }
 
@@ -389,6 +400,7 @@ impl<'a> FastPath<'a> {
             _ => None,
         };
 
+        // Where each request opens a connection, the packets of its handshake must arrive, too.
         let mut handshake = None;
         if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
             let syn =
@@ -412,7 +424,7 @@ fn is_unaffected_by_faults<T: FullTopology>(
     state: &SimulationState<'_, T, impl Detector>,
     node: NodeIndex,
 ) -> bool {
-    // A stall does not matter if no message needs the application. This only changes a copy.
+    // A stall does not matter if no message needs the application, so a copy drops that flag.
     let mut node_state = state.node_states[node];
     if !state.properties.process.needs_application() {
         node_state.set(NodeFlag::ApplicationPaused, false);

@@ -1,4 +1,9 @@
-//! The implementation of [`Context`].
+//! The implementation of [`Context`]: all that a topology can call while one of its nodes acts.
+//!
+//! The event loop creates a [`NodeContext`] for each call of the topology. Most methods only pass
+//! the call on: messages to `sending`, timers to the agenda, heartbeats to all detectors of the
+//! run, and verdicts to their scorers. On the way, they turn the [`NodeId`] by which the topology
+//! knows a node into the [`NodeIndex`] at which the engine stores it.
 
 use hbsim_base::units::{Span, Time};
 
@@ -63,6 +68,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
         IndexPair { observer: self.node_index, subject: self.index_of(subject) }
     }
 
+    /// Passes a heartbeat or a reply to the detectors. Only some of them count a late reply.
     #[inline(always)]
     fn report_reply(&mut self, subject: NodeId, requested_at: Time, sent: Time, is_late: bool) {
         let channel = self.channel;
@@ -242,6 +248,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     #[inline(always)]
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time) {
+        // A heartbeat is like a reply that was requested at the moment when it was sent.
         self.reply_received(subject, sent, sent);
     }
 
@@ -252,6 +259,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
                 detector.subject_left(indices, self.state.now);
             }
         } else {
+            // The subject is not away as planned. For example, it has left at its stall limit.
             self.state.suspect_at_once(indices, sent);
         }
     }

@@ -7,6 +7,9 @@
 //!
 //! The *phase* of a timer is its offset within the interval. With an interval of 1 s and the phases
 //! 0.2 s and 0.7 s, the ring yields 0.2 s and 0.7 s in its first round, then 1.2 s and 1.7 s.
+//!
+//! The agenda gets each timer from [`PeriodicTimers::take_next`]. If a fault affects its node, the
+//! event loop then asks about that timer with the methods that have `taken` in their names.
 
 use hbsim_base::units::{Span, Time};
 
@@ -117,7 +120,7 @@ impl<T: Copy> PeriodicTimers<T> {
 
     /// Takes the next timer in the ring. Returns `None` if its node has crashed.
     #[inline]
-    pub(super) fn next_timer(&mut self) -> Option<(NodeIndex, T)> {
+    pub(super) fn take_next(&mut self) -> Option<(NodeIndex, T)> {
         let ring_timer = self.ring.get(self.cursor)?;
         let taken = ring_timer.node_index.map(|node_index| (node_index, ring_timer.timer));
         self.cursor += 1;
@@ -129,22 +132,23 @@ impl<T: Copy> PeriodicTimers<T> {
 
     /// Removes the timer that was taken last, because its node has crashed or needs a separate
     /// timer.
-    pub(super) fn remove_last(&mut self, node_index: NodeIndex) {
-        let last = self.last_position();
-        if self.ring[last].node_index == Some(node_index) {
-            self.ring[last].node_index = None;
+    pub(super) fn remove_taken(&mut self, node_index: NodeIndex) {
+        let taken = self.taken_position();
+        if self.ring[taken].node_index == Some(node_index) {
+            self.ring[taken].node_index = None;
             self.removed += 1;
         }
     }
 
     /// The position in the ring of the timer that was taken last.
-    pub(super) fn last_position(&self) -> usize {
+    pub(super) fn taken_position(&self) -> usize {
+        // At the start of a round, that is the final timer of the round before.
         self.cursor.checked_sub(1).unwrap_or(self.ring.len() - 1)
     }
 
     /// The timer that was taken last, in the form of a separate timer.
-    pub(super) fn last_timer(&self) -> Option<PeriodicTimer<T>> {
-        let RingTimer { node_index, timer, .. } = self.ring[self.last_position()];
+    pub(super) fn taken_timer(&self) -> Option<PeriodicTimer<T>> {
+        let RingTimer { node_index, timer, .. } = self.ring[self.taken_position()];
         Some(PeriodicTimer {
             node_index: node_index?,
             generation: 0,
@@ -194,7 +198,7 @@ mod tests {
             .map(|_| {
                 (
                     periodic_timers.next_time().nanos(),
-                    periodic_timers.next_timer().map(|(node_index, _)| node_index.0),
+                    periodic_timers.take_next().map(|(node_index, _)| node_index.0),
                 )
             })
             .collect()
@@ -227,7 +231,7 @@ mod tests {
         }
         periodic_timers.start();
         take(&mut periodic_timers, 2);
-        periodic_timers.remove_last(NodeIndex(1)); // Taken last, and the round has already ended.
+        periodic_timers.remove_taken(NodeIndex(1)); // Taken last, and the round has already ended.
         assert_eq!(
             take(&mut periodic_timers, 4),
             [(11, Some(0)), (15, None), (21, Some(0)), (31, Some(0))]
@@ -263,9 +267,6 @@ mod tests {
     fn an_empty_ring_never_expires() {
         let mut periodic_timers: PeriodicTimers<char> = PeriodicTimers::new();
         periodic_timers.start();
-        assert_eq!(
-            (periodic_timers.next_time(), periodic_timers.next_timer()),
-            (Time::NEVER, None)
-        );
+        assert_eq!((periodic_timers.next_time(), periodic_timers.take_next()), (Time::NEVER, None));
     }
 }

@@ -201,12 +201,11 @@ impl<T: FullTopology> ReceiveQueues<T> {
         state: &mut SimulationState<'_, T, impl Detector>,
         node_index: NodeIndex,
     ) {
-        if self.slow_nodes.contains_key(&node_index)
-            || !self.by_node.get(&node_index).is_some_and(ReceiveQueue::is_removable)
-        {
+        if self.slow_nodes.contains_key(&node_index) {
             return;
         }
-        if let Some(receive_queue) = self.by_node.remove(&node_index) {
+        let is_removable = self.by_node.get(&node_index).is_some_and(ReceiveQueue::is_removable);
+        if is_removable && let Some(receive_queue) = self.by_node.remove(&node_index) {
             self.past_wait_times.get_or_insert_default().add(receive_queue.wait_times);
             state.node_states[node_index].set(NodeFlag::QueuesMessages, false);
         }

@@ -83,15 +83,20 @@ impl<'a> Restarts<'a> {
         let is_still_dead = !is_spared(state, node)
             && single_detector(&mut state.detectors).observers.scorer.is_marked_down(node);
 
-        let is_repeated = match step {
-            RestartStep::Kill if is_due(Span::ZERO) => false,
-            RestartStep::KillAgain if policy.again_after.is_some_and(is_due) && is_still_dead => {
-                true
-            }
-            RestartStep::Start if is_due(policy.takes) => return Some(RestartAction::Start),
-            RestartStep::Kill | RestartStep::Start | RestartStep::KillAgain => return None,
+        let is_valid = match step {
+            RestartStep::Kill => is_due(Span::ZERO),
+            RestartStep::Start => is_due(policy.takes),
+            RestartStep::KillAgain => policy.again_after.is_some_and(is_due) && is_still_dead,
         };
+        if !is_valid {
+            return None;
+        }
+        if let RestartStep::Start = step {
+            return Some(RestartAction::Start);
+        }
 
+        // Both other steps kill the node, which begins a new restart.
+        let is_repeated = matches!(step, RestartStep::KillAgain);
         self.kill_times.insert(node, now);
         single_detector(&mut state.detectors).observers.scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));

@@ -32,7 +32,7 @@ use crate::protocol::{
 };
 use crate::run_facts::RunFacts;
 
-/// The state of a simulation, except what the nodes themselves remember.
+/// All that the event loop and its features share.
 pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) topology: &'a T,
     pub(super) properties: Properties,
@@ -196,25 +196,27 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         setup: &'a RunSetup<'a>,
         facts: RunFacts,
         detectors: Vec<FailureDetector<D>>,
-        uses_fast_path: bool,
+        wants_fast_path: bool,
     ) -> Self {
         let cluster = setup.cluster;
 
         let allows_fast_path = properties.speed.has_exchanges && setup.network.is_stable();
         // The fast path skips single messages, so an event log would miss them. It must also know
         // in advance when nodes change.
-        let uses_fast_path = uses_fast_path
+        let uses_fast_path = wants_fast_path
             && allows_fast_path
             && setup.event_filter.is_none()
             && !setup.has_unplanned_changes()
             && !detectors.iter().any(|detector| detector.observers.rejoins.has_initial_delay());
 
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
-        let seconds =
+        let seconds_to_record =
             if setup.details.messages_by_second { setup.end.second() as usize + 1 } else { 0 };
+        // The fast path counts messages before they are due, at most until the end of the run.
+        let seconds_ahead = if uses_fast_path { setup.end.second() } else { 0 };
         let counters = Counters {
-            traffic: MessageCounts::new(topology.message_kinds(), seconds),
-            peak_load: PeakLoad::new(cluster, if uses_fast_path { setup.end.second() } else { 0 }),
+            traffic: MessageCounts::new(topology.message_kinds(), seconds_to_record),
+            peak_load: PeakLoad::new(cluster, seconds_ahead),
             counted_messages: 0,
             counted_link_seconds: 0.0,
             events: 0,
@@ -354,8 +356,10 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             && self.partitions().is_empty()
             && self.setup.event_filter.is_none()
             && self.setup.load.is_none();
+
+        // A paused or blocked process remembers its missed timers by their positions in the ring.
         self.agenda.periodic_timers.keeps_positions =
-            !(none_is_blocked && self.faults.paused_processes.is_empty());
+            !none_is_blocked || !self.faults.paused_processes.is_empty();
     }
 
     /// How long a span on the clock of a node takes in true time.
@@ -412,7 +416,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// A detector checks the table of an observer.
     pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
-        // The others no longer talk to a node that leaves, so their silence says nothing.
+        // If the observer is leaving, the others no longer talk to it, and silence means nothing.
         if self.faults.absences.contains(self.node_order.node_at(observer)) {
             return;
         }
@@ -475,11 +479,15 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.properties.heartbeats.bytes + self.topology.extra_bytes(message)
     }
 
-    /// The size that decides whether a message arrives. It is zero, which stands for one packet, if
-    /// the message has a TCP connection of its own.
+    /// The size that decides whether a message arrives. A message with a TCP connection of its own
+    /// counts as one packet.
     #[inline(always)]
     pub(super) fn bytes_on_link(&self, message: &T::Message) -> u64 {
-        if T::has_own_connection(message) { 0 } else { self.bytes_of(message) }
+        if T::has_own_connection(message) {
+            SendAttempt::ONE_PACKET
+        } else {
+            self.bytes_of(message)
+        }
     }
 
     /// Counts `count` messages of `bytes` each, if their sender and receiver are in different
@@ -596,16 +604,21 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
 
         // The answer travels in the opposite direction.
-        let [to, from] = self.sender_and_receiver(&in_flight);
-        if self.partitions().blocks(from, to) {
+        let [sender, refuser] = self.sender_and_receiver(&in_flight);
+        if self.partitions().blocks(refuser, sender) {
             return;
         }
 
         let link = self.link(in_flight.to, in_flight.from);
         let message_key =
             MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
-        let attempt =
-            SendAttempt { ends: [from, to], link, channel: 0, previous_attempts: 0, bytes: 0 };
+        let attempt = SendAttempt {
+            ends: [refuser, sender],
+            link,
+            channel: 0,
+            previous_attempts: 0,
+            bytes: SendAttempt::ONE_PACKET,
+        };
         if let Delivery::Arrives(delay) = self.network.attempt(attempt, message_key) {
             self.record_in_flight(in_flight.to, in_flight.from, self.now + delay);
             self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));

@@ -108,14 +108,16 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let ends = direction
             .order([endpoint(self.state, in_flight.from), endpoint(self.state, in_flight.to)]);
         let carries_heartbeats = role != MessageRole::Other;
-        let mut id = self.connections.find(ConnectionKey { ends, channel, carries_heartbeats });
+        let mut id =
+            self.connections.find_or_create(ConnectionKey { ends, channel, carries_heartbeats });
 
         if role == MessageRole::Request && self.state.setup.network.connections.is_per_request {
             id = self.open_for_request(id);
         }
+
         if self.state.setup.network.connections.gives_up_on_late_reply && carries_heartbeats {
             if self.connections.get(id).phase != ConnectionPhase::Open {
-                // The application knows that it has no connection.
+                // The application knows that it has no connection, and drops the message.
                 return self.discard(id, &[TcpMessage { position, in_flight }]);
             }
             if role == MessageRole::Request {
@@ -198,15 +200,15 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
     }
 
-    /// The positions of the sender and the receiver.
+    /// The sender and the receiver, as indices into the lists of the engine.
     #[inline(always)]
     fn indices_of(&mut self, id: ConnectionId, direction: Direction) -> [NodeIndex; 2] {
         let [from, to] = direction.order(self.connections.get(id).key.ends);
         [from.node, to.node]
     }
 
-    /// The sender and the receiver.
-    fn ends_of(&mut self, id: ConnectionId, direction: Direction) -> [NodeId; 2] {
+    /// The sender and the receiver, as the network and the partitions know them.
+    fn nodes_of(&mut self, id: ConnectionId, direction: Direction) -> [NodeId; 2] {
         let [from, to] = self.indices_of(id, direction);
         [self.state.node_order.node_at(from), self.state.node_order.node_at(to)]
     }
@@ -226,29 +228,32 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             _ if !has_connected && segment.message.is_some() => false,
             SendTrigger::NewMessage => segment.state == SegmentState::Unsent,
             SendTrigger::Timeout => segment.state == SegmentState::Lost,
-            SendTrigger::Acknowledgement => segment.is_waiting(),
+            SendTrigger::Acknowledgement => segment.needs_sending(),
         });
         if first.is_none() && trigger != SendTrigger::Timeout {
             return;
         }
 
         let [from, to] = self.indices_of(id, direction);
-        let ends = self.ends_of(id, direction);
+        let ends = self.nodes_of(id, direction);
         if self.state.partitions().blocks_channel(channel, ends[0], ends[1]) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
 
         // The first segment selects the random numbers of the packet. A packet without any segment
-        // is the retransmission after a lost acknowledgement.
+        // is the retransmission after a lost acknowledgement, so it counts as a second attempt.
         let previous_attempts = first.map_or(1, |segment| segment.attempts);
         let (kind, position, bytes) = match first.and_then(|segment| segment.message) {
             Some(TcpMessage { position, in_flight: InFlight { message, .. } }) => {
                 // A later attempt only repeats the packet that is missing.
-                let bytes =
-                    if previous_attempts == 0 { self.state.bytes_on_link(&message) } else { 0 };
+                let bytes = if previous_attempts == 0 {
+                    self.state.bytes_on_link(&message)
+                } else {
+                    SendAttempt::ONE_PACKET
+                };
                 (T::message_kind(&message), position, bytes)
             }
-            None => (CONTROL_KIND, direction as u32, 0),
+            None => (CONTROL_KIND, direction as u32, SendAttempt::ONE_PACKET),
         };
 
         let link = self.state.link(from, to);
@@ -300,6 +305,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
     }
 
+    /// Marks the segments of a packet as lost, and stalls their stream.
     fn packet_lost(
         &mut self,
         id: ConnectionId,
@@ -324,14 +330,14 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     /// expires.
     fn miss_acknowledgement(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
         let [sender, _] = self.indices_of(id, direction);
-        let ends = self.ends_of(id, direction);
+        let ends = self.nodes_of(id, direction);
         let only_connects = probes_only_connect(self.state);
         let connection = self.connections.get(id);
         let key = connection.key;
         let has_connected = connection.phase.has_connected();
 
-        let first = Stall { reason, failures: 0, retransmissions: 0, retransmit_at: None };
-        let stall = connection.stream(direction).stall.get_or_insert(first);
+        let new_stall = Stall { reason, failures: 0, retransmissions: 0, retransmit_at: None };
+        let stall = connection.stream(direction).stall.get_or_insert(new_stall);
         stall.reason = reason;
         stall.failures = stall.failures.saturating_add(1);
 
@@ -365,8 +371,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         // Searches from the newest segment back to the first one that was already reported.
         let mut unreported = Vec::new();
         let newest_first = connection.stream(direction).segments.iter_mut().rev();
-        for segment in newest_first.filter(|segment| segment.is_waiting()) {
-            let is_first_report = segment.report(reason);
+        for segment in newest_first.filter(|segment| segment.needs_sending()) {
+            let is_first_report = segment.mark_reported(reason);
             if !is_first_report {
                 break;
             }
@@ -402,7 +408,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         packet: u16,
         loses_acknowledgement: bool,
     ) {
-        let [from, to] = self.ends_of(id, direction);
+        let [from, to] = self.nodes_of(id, direction);
         let channel = self.connections.get(id).key.channel;
         if self.state.partitions().blocks_channel(channel, from, to) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
@@ -481,8 +487,10 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         id
     }
 
+    /// The `reconnect_delay` is over. The client has `connect_timeout` for its new handshake.
     fn reconnect(&mut self, id: ConnectionId) {
-        self.give_up_at(id, self.state.now + self.state.setup.network.connections.connect_timeout);
+        let timeout = self.state.setup.network.connections.connect_timeout;
+        self.set_give_up_timer(id, self.state.now + timeout);
         self.begin_round_trip(id, ConnectionPhase::Handshake);
     }
 
@@ -492,6 +500,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         self.send_handshake(id, Direction::ToServer);
     }
 
+    /// Sends a segment without a message, ahead of the messages that wait for the connection.
     fn send_handshake(&mut self, id: ConnectionId, direction: Direction) {
         let connection = self.connections.get(id);
         connection.stream(direction).segments.push_front(Segment::new(None, self.state.now));
@@ -535,11 +544,11 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             && connection.phase != ConnectionPhase::Abandoned
         {
             let deadline = since + self.state.setup.network.connections.reconnect_after;
-            self.give_up_at(id, deadline.max(self.state.now));
+            self.set_give_up_timer(id, deadline.max(self.state.now));
         }
     }
 
-    fn give_up_at(&mut self, id: ConnectionId, time: Time) {
+    fn set_give_up_timer(&mut self, id: ConnectionId, time: Time) {
         self.connections.get(id).give_up_at = Some(time);
         self.state.schedule(time, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
     }
@@ -558,14 +567,14 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         if connection.phase == ConnectionPhase::Handshake
             || connection.stuck_since().is_some_and(is_overdue)
         {
-            self.replace(id);
+            self.close_and_reconnect_later(id);
         } else {
             self.plan_to_give_up(id);
         }
     }
 
     /// Closes a connection. The newest message in each direction is sent again on the next one.
-    fn replace(&mut self, mut stuck: ConnectionId) {
+    fn close_and_reconnect_later(&mut self, mut stuck: ConnectionId) {
         if self.connections.get(stuck).unanswered_since.is_some() {
             stuck = self.give_up_on_reply(stuck);
         }
@@ -653,7 +662,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     #[cold]
     fn departure(&mut self, id: ConnectionId, direction: Direction, latency: Span) -> Time {
         let now = self.state.now;
-        let ends = self.ends_of(id, direction);
+        let ends = self.nodes_of(id, direction);
         let key = self.connections.get(id).key;
         let [there, back] = self.state.network.added_latencies(ends, key.channel);
         let Transport::Tcp { rto } = self.state.network.transport(ends, key.channel) else {
@@ -671,14 +680,15 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             // The handshake measures the round trip, so the delay is no surprise.
             delay.silence = now..now;
         } else if now < delay.silence.end {
+            // An earlier packet has met the delay. Packets only wait once that one has timed out.
             return if now < delay.silence.start { now } else { delay.silence.end };
-        } else if there + back > delay.known + rto {
+        } else if there + back > delay.expected + rto {
             // The acknowledgement has the same basic latency, plus what is added on the way back.
             let acknowledged = now + latency + (latency - there) + back;
-            let timed_out = now + delay.known + rto;
+            let timed_out = now + delay.expected + rto;
             delay.silence = timed_out..acknowledged;
         }
-        delay.known = there + back;
+        delay.expected = there + back;
         now
     }
 
@@ -777,7 +787,7 @@ fn discovered_at<T: FullTopology>(
 }
 
 /// Whether a client waits for no reply, and its next request will reach a server that runs.
-pub(super) fn is_settled<T: FullTopology>(
+pub(super) fn is_ready_for_request<T: FullTopology>(
     connections: &Connections<T>,
     state: &SimulationState<'_, T, impl Detector>,
     client: NodeIndex,

@@ -7,9 +7,10 @@
 //! be served after 2 s. With a timeout of 1 s, it fails before that, and moves from `waiting` to
 //! `abandoned`, where it still takes its share of the capacity.
 //!
-//! Time advances in short *steps* (see the parent module). In each, `receive` sets the arriving
-//! rates, `flow` admits and serves requests, `time_out` fails the oldest batch, and `begin_retries`
-//! turns the failures into load for the other nodes. Numbers of requests can have fractions.
+//! Time advances in short *steps* (see the parent module). In each, `set_arrival_rates` says what
+//! arrives, `flow` admits and serves requests, `time_out` fails the oldest batch, and
+//! `begin_retries` turns the failures into load for the other nodes. Numbers of requests can have
+//! fractions.
 
 use std::collections::VecDeque;
 
@@ -25,11 +26,11 @@ pub(super) type Attempts = SmallVec<[f64; 4]>;
 
 /// What one node can do.
 #[derive(Clone, Copy)]
-pub(super) struct Limits {
+pub(super) struct ServerLimits {
     /// The requests that it serves per second.
     pub capacity: f64,
     /// The requests that can wait.
-    pub backlog: f64,
+    pub max_backlog: f64,
 }
 
 /// The requests that have reached a node in one step.
@@ -85,7 +86,7 @@ pub(super) struct Server {
     /// The requests that have failed here in this step, and will be tried again.
     pub to_retry: Attempts,
     /// The retries per second that other nodes get because of failures here in the last step.
-    pub retried: Attempts,
+    pub retry_rates: Attempts,
 }
 
 impl Server {
@@ -105,12 +106,12 @@ impl Server {
             arriving: smallvec![0.0; attempts],
             lost: smallvec![0.0; attempts],
             to_retry: smallvec![0.0; attempts],
-            retried: smallvec![0.0; attempts],
+            retry_rates: smallvec![0.0; attempts],
         }
     }
 
-    /// Updates the state of the node. If its process has ended or started, the waiting requests
-    /// fail, and are returned.
+    /// Updates the state of the node. `failing_share` of the attempts fail on its links. If its
+    /// process has ended or started, the waiting requests fail, and are returned.
     pub(super) fn set_statuses(&mut self, statuses: &[Status], failing_share: f64) -> Vec<Batch> {
         let previous = self.disruption;
         let had_process = self.has_process;
@@ -140,18 +141,23 @@ impl Server {
         };
         self.has_process = stop.is_none();
         self.is_reached = self.has_process && !is_cut_off;
-        // Whatever stops the node itself decides what becomes of its requests.
+        // During a disruption, all attempts count under its cause, and none as lost on the links.
         self.lost_share = if self.disruption.is_none() { failing_share } else { 0.0 };
         self.note_cause_of_removal();
+
         if self.has_process == had_process {
             return Vec::new();
         }
-
         // The waiting requests fail because of the stop that has just begun or ended.
+        self.fail_backlog(stop.or(previous))
+    }
+
+    /// Empties the backlog. Returns the requests for which clients still waited.
+    fn fail_backlog(&mut self, stop: Option<Disruption>) -> Vec<Batch> {
         self.abandoned = 0.0;
         self.backlog = 0.0;
         let mut failed = Vec::from_iter(self.waiting.drain(..));
-        if let Some(stop) = stop.or(previous) {
+        if let Some(stop) = stop {
             for batch in &mut failed {
                 batch.cause = stop.cause;
             }
@@ -164,7 +170,8 @@ impl Server {
         self.note_cause_of_removal();
     }
 
-    /// A node that has crashed stays out of service for this reason, also when it runs again.
+    /// Remembers why the node is out of service. After a real failure, such as a crash, the cause
+    /// stays until the node is in service again, even if it runs earlier.
     fn note_cause_of_removal(&mut self) {
         if let Some(Disruption { cause, .. }) = self.disruption
             && FailureCause::OF_RIGHT_VERDICTS.contains(&cause)
@@ -186,10 +193,12 @@ impl Server {
 
     /// Sets the rates that arrive: what each node in service gets, without the retries of requests
     /// that have failed here.
-    pub(super) fn receive(&mut self, rates_per_node: &[f64], in_service: usize) {
+    pub(super) fn set_arrival_rates(&mut self, rates_per_node: &[f64], in_service: usize) {
         let is_in_service = self.is_in_service();
         let others = self.others_among(in_service).max(1) as f64;
-        for (retries, (rate, own_retries)) in rates_per_node.iter().zip(&self.retried).enumerate() {
+        for (retries, (rate, own_retries)) in
+            rates_per_node.iter().zip(&self.retry_rates).enumerate()
+        {
             let sent = if is_in_service { (rate - own_retries / others).max(0.0) } else { 0.0 };
             self.lost[retries] = sent * self.lost_share;
             self.arriving[retries] = sent - self.lost[retries];
@@ -201,7 +210,8 @@ impl Server {
         self.disruption.map_or(default, |disruption| disruption.cause)
     }
 
-    fn capacity(&self, limits: Limits) -> f64 {
+    /// The requests that it serves per second now: none during a disruption.
+    fn present_capacity(&self, limits: ServerLimits) -> f64 {
         if self.disruption.is_none() { limits.capacity } else { 0.0 }
     }
 
@@ -211,17 +221,20 @@ impl Server {
         let is_healthy =
             self.is_in_service() && self.disruption.is_none() && self.lost_share == 0.0;
         let is_empty = self.backlog == 0.0 && self.waiting.is_empty();
-        is_healthy && is_empty && total(&self.to_retry) + total(&self.retried) == 0.0
+        is_healthy && is_empty && total(&self.to_retry) + total(&self.retry_rates) == 0.0
     }
 
     /// Whether its backlog stays empty, and no attempt fails.
-    pub(super) fn keeps_up(&self, limits: Limits) -> bool {
-        let has_failures = total(&self.lost) + total(&self.to_retry) + total(&self.retried) > 0.0;
-        self.backlog == 0.0 && total(&self.arriving) <= self.capacity(limits) && !has_failures
+    pub(super) fn keeps_up(&self, limits: ServerLimits) -> bool {
+        let has_failures =
+            total(&self.lost) + total(&self.to_retry) + total(&self.retry_rates) > 0.0;
+        self.backlog == 0.0
+            && total(&self.arriving) <= self.present_capacity(limits)
+            && !has_failures
     }
 
     /// Whether the node has too much work, or none although it could work.
-    pub(super) fn is_strained(&self, limits: Limits) -> bool {
+    pub(super) fn is_strained(&self, limits: ServerLimits) -> bool {
         match self.disruption {
             Some(disruption) => disruption.cause == FailureCause::FalsePositive,
             None => {
@@ -232,11 +245,11 @@ impl Server {
 
     /// How many of the requests that arrive in some seconds find room, and how many requests it
     /// serves meanwhile.
-    fn admitted_and_served(&self, seconds: f64, limits: Limits) -> (f64, f64) {
-        let can_serve = self.capacity(limits) * seconds;
+    fn admitted_and_served(&self, seconds: f64, limits: ServerLimits) -> (f64, f64) {
+        let can_serve = self.present_capacity(limits) * seconds;
         let room = match self.disruption {
             Some(Disruption { symptom: Symptom::Refused, .. }) => 0.0,
-            _ if self.is_reached => (limits.backlog - self.backlog + can_serve).max(0.0),
+            _ if self.is_reached => (limits.max_backlog - self.backlog + can_serve).max(0.0),
             // Only the clients wait, and their number has no limit.
             _ => f64::INFINITY,
         };
@@ -245,7 +258,7 @@ impl Server {
     }
 
     /// Its work after some seconds in which nothing changes.
-    pub(super) fn work_after(&self, seconds: f64, limits: Limits) -> Work {
+    pub(super) fn work_after(&self, seconds: f64, limits: ServerLimits) -> Work {
         let (admitted, served) = self.admitted_and_served(seconds, limits);
         // A probe can get through to a node that clients do not reach.
         let waiting = if self.is_reached { self.backlog + admitted - served } else { 0.0 };
@@ -253,9 +266,9 @@ impl Server {
     }
 
     /// Lets these seconds pass. Returns the requests that it refuses.
-    pub(super) fn flow(&mut self, seconds: f64, step: u64, limits: Limits) -> Option<Batch> {
+    pub(super) fn flow(&mut self, seconds: f64, step: u64, limits: ServerLimits) -> Option<Batch> {
         let rate = total(&self.arriving);
-        if self.backlog == 0.0 && rate <= self.capacity(limits) {
+        if self.backlog == 0.0 && rate <= self.present_capacity(limits) {
             return None;
         }
         let (admitted, served) = self.admitted_and_served(seconds, limits);
@@ -346,12 +359,12 @@ impl Server {
     ) -> Option<Batch> {
         let cause = self.cause_or(FailureCause::Overload);
         (self.others_among(in_service) == 0)
-            .then(|| Batch::of_rates(&self.retried, seconds, step, cause))
+            .then(|| Batch::of_rates(&self.retry_rates, seconds, step, cause))
     }
 
     /// Spreads the retries of the last step over the next one, which lasts `seconds`.
     pub(super) fn begin_retries(&mut self, seconds: f64) {
-        for (rate, failed) in self.retried.iter_mut().zip(&mut self.to_retry) {
+        for (rate, failed) in self.retry_rates.iter_mut().zip(&mut self.to_retry) {
             *rate = std::mem::take(failed) / seconds;
         }
     }

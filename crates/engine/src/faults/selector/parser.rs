@@ -148,19 +148,20 @@ impl SelectorParser<'_, '_> {
         Some(count)
     }
 
+    /// Parses what follows `region:`. If the regions have an error, that is already reported.
     fn region(&self, name: &str) -> Option<Vec<Range<u32>>> {
         let regions = self.context.regions?;
         if let Some(region) = regions.iter().find(|region| region.name == name) {
             return Some(merge_ranges(region.machines.clone()));
         }
 
-        let known: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
-        let help = if let Some(closest) = closest_match(name, known.iter().copied()) {
+        let names: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
+        let help = if let Some(closest) = closest_match(name, names.iter().copied()) {
             format!("did you mean \"region:{closest}\"?")
-        } else if known.is_empty() {
+        } else if names.is_empty() {
             "name the regions: [cluster] regions = { eu = 200, us = 300 }".to_owned()
         } else {
-            format!("the regions are {}", known.join(", "))
+            format!("the regions are {}", names.join(", "))
         };
         self.error(format!("there is no region `{name}`"), help)
     }
@@ -214,8 +215,9 @@ impl SelectorParser<'_, '_> {
         // There are no groups if `[cluster]` has an error.
         let per_region = (end - start).checked_div(names.len() as u32)?;
 
+        // For `c-eu-0`, the suffix is `eu-0`.
         let (mut region, digits) = suffix.rsplit_once('-').unwrap_or((suffix, ""));
-        if let Some(position) = names.iter().position(|known| *known == region)
+        if let Some(position) = names.iter().position(|other| *other == region)
             && is_number(digits)
             && let Ok(number) = digits.parse::<u32>()
             && number < per_region
@@ -260,13 +262,13 @@ impl SelectorParser<'_, '_> {
         }
     }
 
-    /// An example, and all other possibilities.
+    /// The general help: an example for this key, and the selectors that it accepts.
     fn help(&self) -> String {
-        let words = self.words().join(", ");
+        let selectors = self.accepted_selectors().join(", ");
         match self.position.key() {
-            "groups" => format!("{}; a group can hold {words}", self.example()),
-            _ if self.in_list => format!("{}; such a list can hold {words}", self.example()),
-            _ => format!("{}, or one of {words}", self.example()),
+            "groups" => format!("{}; a group can hold {selectors}", self.example()),
+            _ if self.in_list => format!("{}; such a list can hold {selectors}", self.example()),
+            _ => format!("{}, or one of {selectors}", self.example()),
         }
     }
 
@@ -284,36 +286,37 @@ impl SelectorParser<'_, '_> {
         }
     }
 
-    /// The selector that `word` is probably meant to be.
-    fn closest(&self, word: &str) -> Option<String> {
+    /// The selector that `misspelled` is probably meant to be.
+    fn closest(&self, misspelled: &str) -> Option<String> {
         let mut regions = self.context.regions.unwrap_or_default().iter();
-        if regions.any(|region| region.name == word) {
-            return Some(format!("region:{}", printable(word)));
+        if regions.any(|region| region.name == misspelled) {
+            return Some(format!("region:{}", printable(misspelled)));
         }
-        let words = self.words();
-        closest_match(word, words.iter().map(String::as_str)).map(str::to_owned)
+        let selectors = self.accepted_selectors();
+        closest_match(misspelled, selectors.iter().map(String::as_str)).map(str::to_owned)
     }
 
-    /// All possibilities, one of each sort.
-    fn words(&self) -> Vec<String> {
+    /// One example of each kind of selector that this scenario accepts for this key.
+    fn accepted_selectors(&self) -> Vec<String> {
         let FaultReadContext { cluster, regions, has_leader, .. } = *self.context;
-        let allows_random = ["nodes", "isolate"].contains(&self.position.key()) && !self.in_list;
+        // For other keys, and within a list, only fixed sets are suggested.
+        let allows_any = ["nodes", "isolate"].contains(&self.position.key()) && !self.in_list;
         let region = regions.and_then(|regions| regions.first()).map(|region| region.name.as_str());
 
         // Each selector, and whether this scenario accepts it here.
-        let words = [
+        let selectors = [
             (true, "all".to_owned()),
-            (allows_random, "each".to_owned()),
-            (allows_random && cluster.non_members() > 0, "everybody".to_owned()),
-            (allows_random, "hosts".to_owned()),
-            (allows_random, "switch".to_owned()),
+            (allows_any, "each".to_owned()),
+            (allows_any && cluster.non_members() > 0, "everybody".to_owned()),
+            (allows_any, "hosts".to_owned()),
+            (allows_any, "switch".to_owned()),
             (cluster.monitors > 0, "monitors".to_owned()),
             (cluster.coordinators > 0, "coordinators".to_owned()),
             (cluster.globals > 0, "globals".to_owned()),
-            (allows_random && has_leader, "leader".to_owned()),
-            (allows_random, format!("random:{}", cluster.members.min(5))),
+            (allows_any && has_leader, "leader".to_owned()),
+            (allows_any, format!("random:{}", cluster.members.min(5))),
             // From 25 members on, 2 % round to at least one node.
-            (allows_random && cluster.members >= 25, "random:2%".to_owned()),
+            (allows_any && cluster.members >= 25, "random:2%".to_owned()),
             (region.is_some(), format!("region:{}", region.unwrap_or_default())),
             (true, self.example_member()),
             (true, self.example_members()),
@@ -324,7 +327,11 @@ impl SelectorParser<'_, '_> {
             ),
             (cluster.globals > 0, "g0".to_owned()),
         ];
-        words.into_iter().filter(|(is_available, _)| *is_available).map(|(_, word)| word).collect()
+        selectors
+            .into_iter()
+            .filter(|(is_accepted, _)| *is_accepted)
+            .map(|(_, text)| text)
+            .collect()
     }
 
     fn example_member(&self) -> String {
@@ -340,26 +347,24 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Two groups that exist in this cluster.
+/// A value for `groups` that fits this cluster, such as `["n0..n4", ["n5..n9", "m0"]]`.
 pub(in crate::faults) fn example_of_groups(context: &FaultReadContext<'_>) -> String {
     let cluster = context.cluster;
-    let observer = match (cluster.monitors, cluster.globals) {
-        (0, 0) => "",
-        (0, _) => "g0",
-        (_, _) => "m0",
+    let last = last_member(cluster).min(9);
+    let half = last / 2;
+    let [first, second] = match last {
+        0 | 1 => ["n0".to_owned(), "n1".to_owned()],
+        _ => [format!("n0..n{half}"), format!("n{}..n{last}", half + 1)],
     };
-    match (last_member(cluster).min(9), observer) {
-        (0 | 1, "") => "[\"n0\", \"n1\"]".to_owned(),
-        (0, observer) => format!("[\"n0\", \"{observer}\"]"),
-        (1, observer) => format!("[\"n0\", [\"n1\", \"{observer}\"]]"),
-        (last, observer) => {
-            let half = last / 2;
-            let others = format!("\"n{}..n{last}\"", half + 1);
-            match observer {
-                "" => format!("[\"n0..n{half}\", {others}]"),
-                observer => format!("[\"n0..n{half}\", [{others}, \"{observer}\"]]"),
-            }
-        }
+
+    // An observer joins the second group. With a single member, it is that group.
+    let observer = if cluster.monitors > 0 { "m0" } else { "g0" };
+    if cluster.monitors == 0 && cluster.globals == 0 {
+        format!(r#"["{first}", "{second}"]"#)
+    } else if last == 0 {
+        format!(r#"["{first}", "{observer}"]"#)
+    } else {
+        format!(r#"["{first}", ["{second}", "{observer}"]]"#)
     }
 }
 

@@ -117,12 +117,12 @@ impl Stretch {
                     count = round;
                     break;
                 }
-                self.report(round, links, rounds, detectors);
+                self.report_heartbeats(round, links, rounds, detectors);
             }
         } else if let Some(last) = count.checked_sub(1) {
             // A fixed timeout depends only on the last heartbeat, so only that must be exact.
             make_exact(last, links, rounds);
-            self.report(last, links, rounds, detectors);
+            self.report_heartbeats(last, links, rounds, detectors);
         }
 
         if count > 0 {
@@ -146,8 +146,7 @@ impl Stretch {
 
         match self.exchange.interval_start {
             IntervalStart::Reply | IntervalStart::Announcement => {
-                // A loss needs no handling: its round has no end, so it is not counted below.
-                _ = match (links, &mut rounds.receivers[..]) {
+                match (links, &mut rounds.receivers[..]) {
                     // The usual case is compiled separately, without the loop over the links.
                     (links @ [_], receivers @ [_]) => {
                         self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
@@ -188,7 +187,7 @@ impl Stretch {
             }
         } else {
             for sent in &mut rounds.sent[1..] {
-                start = self.following(start);
+                start = self.next_start(start);
                 *sent = start.time;
             }
         }
@@ -210,8 +209,8 @@ impl Stretch {
         }
     }
 
-    /// Calculates one round after the other, for a schedule that waits for a reply. Returns `None`
-    /// if it has stopped at a message that does not arrive.
+    /// Calculates one round after the other, for a schedule that waits for a reply. Stops at the
+    /// first message that does not arrive. That round then has no end, and so is not counted.
     #[inline(always)]
     fn calculate_round_by_round(
         &self,
@@ -219,7 +218,7 @@ impl Stretch {
         links: &[QuietLink<'_>],
         receivers: &mut [ReceiverTimes],
         starts: &mut Vec<Time>,
-    ) -> Option<()> {
+    ) {
         for receiver in &mut *receivers {
             receiver.arrived.clear();
             receiver.replied.clear();
@@ -232,10 +231,11 @@ impl Stretch {
             let mut first_reply = Time::NEVER;
             for (number, link) in links.iter().enumerate() {
                 let receiver = &mut receivers[number];
-                arrived = link.deliver(sent)?;
+                let Some(arrival) = link.deliver(sent) else { return };
+                arrived = arrival;
                 receiver.arrived.push(arrived);
                 if let Some(back) = &link.back {
-                    let replied = back.deliver(arrived)?;
+                    let Some(replied) = back.deliver(arrived) else { return };
                     receiver.replied.push(replied);
                     first_reply = first_reply.min(replied);
                 }
@@ -243,8 +243,9 @@ impl Stretch {
 
             sent = if first_reply == Time::NEVER {
                 // Nobody replies, so the interval begins when the probe times out.
-                let timeout = sent + self.probe_timeout()?;
-                self.with_jitter(timeout + period.interval, timeout.just_after())
+                let Some(timeout) = self.probe_timeout() else { return };
+                let timed_out = sent + timeout;
+                self.with_jitter(timed_out + period.interval, timed_out.just_after())
             } else if interval_start == IntervalStart::Announcement {
                 // The receiver draws the interval when the heartbeat arrives. Announcements
                 // require a single monitor, so `arrived` belongs to the only link.
@@ -254,7 +255,6 @@ impl Stretch {
             };
             starts.push(sent);
         }
-        Some(())
     }
 
     /// Whether rounds start exactly one interval apart.
@@ -267,7 +267,7 @@ impl Stretch {
 
     /// The start of the next round, for a schedule that does not depend on replies.
     #[inline(always)]
-    fn following(&self, start: RoundStart) -> RoundStart {
+    fn next_start(&self, start: RoundStart) -> RoundStart {
         let period = &self.exchange.period;
         let (due, now) = match self.exchange.interval_start {
             IntervalStart::AfterSending(delay) => {
@@ -390,7 +390,7 @@ impl Stretch {
 
     /// Reports the heartbeats of a round to all detectors.
     #[inline]
-    fn report<D: Detector>(
+    fn report_heartbeats<D: Detector>(
         &self,
         round: usize,
         links: &mut [QuietLink<'_>],
@@ -409,7 +409,7 @@ impl Stretch {
         }
     }
 
-    /// Reports the probes of nodes that are down.
+    /// Reports a missed reply for each probe to a receiver that is down.
     fn report_misses<D: Detector>(
         &self,
         links: &[QuietLink<'_>],
