@@ -182,6 +182,7 @@ pub fn column_name(text: &str) -> String {
 
 /// Puts an apostrophe before a text that a spreadsheet would execute as a formula.
 fn escape_formula(cell: &str) -> String {
+    // A negative number begins like a formula, but must stay a number.
     let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@'])
         && !cell.parse().is_ok_and(f64::is_finite);
     if is_formula { format!("'{cell}") } else { cell.to_owned() }
@@ -217,7 +218,8 @@ impl Serialize for Cell<'_> {
             return serializer.serialize_none();
         }
 
-        // As a raw value, a number keeps exactly the digits that it has in CSV.
+        // Numbers and truth values are written without quotes. As a raw value, a number keeps
+        // exactly the digits that it has in CSV. A text such as `2s` is no JSON, so it gets quotes.
         let can_be_plain = text.starts_with(|c: char| c.is_ascii_digit() || c == '-')
             || ["true", "false"].contains(&text);
         match serde_json::from_str::<&RawValue>(text) {

@@ -124,6 +124,12 @@ impl ReportTable {
 
     /// Swaps rows and columns. The first cell of each row becomes a heading. Intervals and the ends
     /// of long headings get a second row, so that the columns stay narrow.
+    ///
+    /// ```text
+    /// topology  detection                           gossip
+    /// gossip    6.2 s (6.1–6.4)    →    detection    6.2 s
+    ///                                            (6.1–6.4)
+    /// ```
     pub fn transposed(&self) -> ReportTable {
         let mut names = vec![String::new()];
         names.extend(self.rows.iter().map(|row| format!("#{}", row[0].trim())));
@@ -160,11 +166,12 @@ impl ReportTable {
         let room =
             if can_continue { screen.width.saturating_sub(width_of(keys)) } else { usize::MAX };
 
-        let mut tables = Vec::new();
+        let mut texts = Vec::new();
         for part in split_into_parts(others, room) {
-            tables.push(self.part_text(keys, part, tables.is_empty(), screen));
+            let is_first_part = texts.is_empty();
+            texts.push(self.part_text(keys, part, is_first_part, screen));
         }
-        tables.join("\n")
+        texts.join("\n")
     }
 
     /// Formats one part of a table: the key columns, and the other columns that fit beside them. A
@@ -177,7 +184,8 @@ impl ReportTable {
         screen: Screen,
     ) -> String {
         let mut rows = Vec::from_iter(&self.rows);
-        // Later parts leave out the rows whose values are all in other parts.
+        // Later parts leave out the rows whose values are all in other parts. A row without any
+        // value stays, because it holds the end of a long name, as in a transposed table.
         if !is_first_part {
             rows.retain(|row| {
                 let only_continues_name = row[keys.len()..].iter().all(String::is_empty);
@@ -185,24 +193,27 @@ impl ReportTable {
             });
         }
 
-        // The columns whose value is only written when the first key changes.
-        let mut shared = Vec::new();
+        // The columns whose value is only written when the first key changes, like `topology` in
+        // the example at the top of this file.
+        let mut without_repeats = Vec::new();
         for layout in part {
             if keys.len() > 1
                 && layout.column.omits_repeats
                 && depends_only_on_first_key(&rows, layout.position)
             {
-                shared.push(layout);
+                without_repeats.push(layout);
             }
         }
-        if !is_first_part && shared.len() == part.len() {
-            // Costs that only depend on the topology need no row for each timeout.
+        if !is_first_part && without_repeats.len() == part.len() {
+            // The whole part depends only on the first key, so it needs one row for each value of
+            // that key, and no other keys. For example, the traffic is the same for all timeouts.
             keys = &keys[..1];
             rows.dedup_by_key(|row| &row[0]);
         }
-        // A key that does not apply is empty, too, and must not look like a repeated one.
+        // The first key is not repeated either, unless it is empty in some row because it does not
+        // apply. That row would look as if it had the value of the row above.
         if keys.len() > 1 && rows.iter().all(|row| !row[0].is_empty()) {
-            shared.push(&keys[0]);
+            without_repeats.push(&keys[0]);
         }
 
         let columns = Vec::from_iter(keys.iter().chain(part));
@@ -210,7 +221,7 @@ impl ReportTable {
         for (number, row) in rows.iter().enumerate() {
             let mut cells = row.to_vec();
             if number > 0 && rows[number - 1][0] == row[0] {
-                for column in &shared {
+                for column in &without_repeats {
                     cells[column.position].clear();
                 }
             }
@@ -223,6 +234,7 @@ impl ReportTable {
     /// Whether the decimal points of a column are aligned. That needs results in a single unit,
     /// because otherwise 314 B would look larger than 1.6 kB.
     pub(crate) fn aligns_points(&self, position: usize) -> bool {
+        // The unit is what follows the number: ` kB` in `1.6 kB`. Words such as `never` have none.
         let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
         let mut units = Vec::new();
         for value in values.filter(|value| value.contains(|c: char| c.is_ascii_digit())) {
@@ -289,7 +301,8 @@ impl ReportTable {
         }
 
         // A note without room beside its row goes below it, so that it stays with its numbers.
-        if indent + length(note).min(MIN_SENTENCE_WIDTH) > screen.width && !note.is_empty() {
+        let has_room = indent + length(note).min(MIN_SENTENCE_WIDTH) <= screen.width;
+        if !note.is_empty() && !has_room {
             indent = columns[..self.key_columns].iter().map(|key| key.width + GAP.len()).sum();
             text = format!("{}\n{:indent$}", text.trim_end(), "");
         }
@@ -331,6 +344,7 @@ fn hanging_text(sentence: &str, style: Style, indent: usize, screen: Screen) -> 
     lines.join(&format!("\n{:indent$}", ""))
 }
 
+/// The headings of all columns. Those with fewer lines than others begin further down.
 fn heading_text(columns: &[&TextColumn<'_>]) -> String {
     let height = columns.iter().map(|column| column.heading.len()).max().unwrap_or(0);
     let mut text = String::new();
@@ -338,7 +352,8 @@ fn heading_text(columns: &[&TextColumn<'_>]) -> String {
         let mut line = String::new();
         for TextColumn { column, heading, width, value_width, .. } in columns {
             let name = heading.iter().nth_back(from_below).map_or("", String::as_str);
-            // A heading stands above the values, and not above their intervals.
+            // Headings of numbers are aligned to the right. If intervals follow the numbers, the
+            // heading would then stand above the intervals, so it is aligned to the left.
             let ends_with_values = column.is_numeric && value_width == width;
             if ends_with_values {
                 line += &format!("{name:>width$}{GAP}");
@@ -367,24 +382,24 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Divides columns among tables that have this much room. A part stays together if it can.
+/// Divides columns into parts that are at most `room` wide, unless a single column is wider.
 fn split_into_parts<'a, 'b>(
     columns: &'a [TextColumn<'b>],
     room: usize,
 ) -> Vec<&'a [TextColumn<'b>]> {
     let fits = |columns: &[TextColumn<'_>]| width_of(columns).saturating_sub(GAP.len()) <= room;
-    let mut tables = Vec::new();
+    let mut parts = Vec::new();
     let mut rest = columns;
     while !fits(rest) && rest.len() > 1 {
         // Take as many columns as fit, but at least one. Then go back to the last column before
         // which the table prefers to be divided, if there is one.
         let most = (1..rest.len()).rfind(|count| fits(&rest[..*count])).unwrap_or(1);
         let count = (1..=most).rfind(|count| rest[*count].column.starts_part).unwrap_or(most);
-        tables.push(&rest[..count]);
+        parts.push(&rest[..count]);
         rest = &rest[count..];
     }
-    tables.push(rest);
-    tables
+    parts.push(rest);
+    parts
 }
 
 /// The width of these columns, including the gap after each.

@@ -138,7 +138,8 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
 
     let states = lane.states.iter().filter(|state| state.from < until && state.until > from);
     let conditions = Vec::from_iter(states.map(|state| state.condition));
-    // A leader is always shown as one. Otherwise the last condition wins.
+    // A leader is always shown as one. Otherwise all keys are equal, so `max_by_key` returns the
+    // last condition.
     match conditions.iter().max_by_key(|condition| **condition == NodeCondition::Leader) {
         Some(NodeCondition::Crashed) => ('x', "crashed"),
         Some(NodeCondition::Paused) => ('p', "paused"),

@@ -143,6 +143,7 @@ impl<'a> PlacedArrow<'a> {
         let Group { colour, symbol, .. } = look_of(self.message.fate);
         if self.message.fate == Fate::Received {
             canvas.line(&[self.start, self.end], Stroke::solid(colour, 1.0));
+            // The head is a triangle, whose other two corners lie behind the tip, one on each side.
             let corner = |side: f64| self.offset_from(self.end, -HEAD_LENGTH, side * HEAD_LENGTH);
             canvas.area(&[self.end, corner(0.4), corner(-0.4)], Fill::solid(colour));
         } else {
@@ -161,6 +162,7 @@ impl<'a> PlacedArrow<'a> {
     /// request has its label on the left, and a reply on the right, so that they are read in order.
     fn label_position(&self) -> Point {
         let down = self.direction[1];
+        // `side` is to the right as seen along the arrow, so it flips for an arrow that points up.
         let side = if self.is_beside_request { -down.signum() } else { down.signum() };
         self.offset_from(self.start, LANE_DISTANCE / 2.0 / down.abs(), side * LABEL_OFFSET)
     }

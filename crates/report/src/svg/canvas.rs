@@ -217,7 +217,9 @@ impl<'a> Canvas<'a> {
         self.elements += &format!(r#"<path d="{path}" class="tip"><title>{text}</title></path>"#);
     }
 
+    /// The whole `<svg>` element, with all that was drawn.
     pub(super) fn finish(self) -> String {
+        // Each pattern is a tile in the colour of its fill, with lines in that of the paper.
         let mut definitions = String::new();
         for (number, fill) in self.patterns.iter().enumerate() {
             let colour = self.colour_value(fill.colour);
@@ -231,6 +233,7 @@ impl<'a> Canvas<'a> {
             );
         }
 
+        // Unlike an element of a page, a file needs its own margin, title and background.
         let mut margin = 0.0;
         let mut zoom = 1.0;
         let mut start = r#"<svg class="plot" aria-hidden="true""#.to_owned();
@@ -278,11 +281,12 @@ impl<'a> Canvas<'a> {
     fn fill_attributes(&mut self, fill: Fill) -> String {
         let mut paint = self.colour_value(fill.colour);
         if fill.pattern.is_some() {
-            let known = self.patterns.iter().position(|other| *other == fill);
-            paint = format!("url(#{})", self.pattern_id(known.unwrap_or(self.patterns.len())));
-            if known.is_none() {
+            let earlier = self.patterns.iter().position(|other| *other == fill);
+            let number = earlier.unwrap_or(self.patterns.len());
+            if earlier.is_none() {
                 self.patterns.push(fill);
             }
+            paint = format!("url(#{})", self.pattern_id(number));
         }
         match fill.opacity {
             1.0 => format!(r#" fill="{paint}""#),

@@ -19,9 +19,11 @@ use super::scale::{Domain, format_value};
 use super::style::{Colour, Fill, Group, LineKind, Stroke, distinct};
 use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
 
-/// A curve with more points only has a few symbols, and with many more only a few tooltips.
+/// Up to this many points, each point of a curve has a symbol.
 const MAX_SYMBOLS: usize = 16;
+/// A longer curve has at most this many symbols, which only tell it from the other curves.
 const FEW_SYMBOLS: usize = 6;
+/// On a curve without marks, at most this many points have a tooltip.
 const MAX_TOOLTIPS: usize = 40;
 /// On a curve with more points, only every second or third has its label.
 const MAX_LABELS: usize = 12;
@@ -54,6 +56,7 @@ struct StyledCurve<'a> {
     marks: Vec<&'a Mark>,
 }
 
+/// Draws the legend and all panels. `None` if the axes can show none of the points.
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
     x: &NumberAxis,
@@ -69,26 +72,27 @@ pub(super) fn draw(
     canvas.paragraph(&y.label, Text::MUTED);
     panels(canvas, curves.iter().map(|one| one.curve.panel.as_str()), |canvas, panel| {
         let frame = Frame::draw(canvas, panel, x_domain, y_domain, lines);
-        let shown = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == panel.title));
-        let has_intervals = shown.iter().map(|one| one.marks.len()).sum::<usize>() <= MAX_INTERVALS;
+        let in_panel = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == panel.title));
+        let has_intervals =
+            in_panel.iter().map(|one| one.marks.len()).sum::<usize>() <= MAX_INTERVALS;
 
         // Bands add up where they overlap, and all lines must lie on top of them.
         let opacity = (TOTAL_BAND_OPACITY / groups.len() as f64).min(MAX_BAND_OPACITY);
-        for one in &shown {
+        for one in &in_panel {
             one.draw_band(canvas, &frame, opacity);
         }
         frame.draw_lines(canvas, lines);
-        for one in &shown {
+        for one in &in_panel {
             if has_intervals {
                 one.draw_intervals(canvas, &frame);
             }
             one.draw_line(canvas, &frame);
         }
-        for one in &shown {
+        for one in &in_panel {
             one.draw_points(canvas, &frame, groups.len() > 1);
         }
-        draw_labels(canvas, &frame, &shown);
-        for one in &shown {
+        draw_labels(canvas, &frame, &in_panel);
+        for one in &in_panel {
             one.add_tooltips(canvas, &frame);
         }
     });
@@ -103,6 +107,12 @@ fn domains<'a>(
     y: &'a NumberAxis,
     lines: &[VerticalLine],
 ) -> Option<[Domain<'a>; 2]> {
+    /// The horizontal axis begins at zero if its lowest value is below this share of the highest.
+    const NEAR_ZERO: f64 = 0.3;
+    /// The free room at both ends of an axis, as a share of its length.
+    const X_PADDING: f64 = 0.03;
+    const Y_PADDING: f64 = 0.08;
+
     let points = curves.iter().flat_map(|one| &one.points);
     let marks = curves.iter().flat_map(|one| &one.marks);
     let bands = curves.iter().flat_map(|one| &one.curve.band);
@@ -111,18 +121,19 @@ fn domains<'a>(
     for line in lines {
         x_domain = x_domain.including(line.at);
     }
-    let x_limits = marks.clone().filter_map(|mark| mark.x_range).flatten();
-    let x_domain = x_domain.with_intervals(x_limits).with_zero_within(0.3);
+    let x_interval_ends = marks.clone().filter_map(|mark| mark.x_range).flatten();
+    let x_domain = x_domain.with_intervals(x_interval_ends).with_zero_within(NEAR_ZERO);
 
     let heights = points.map(|[_, y]| *y);
     let band_ranges = bands.map(|&[_, low, high]| [low, high]);
-    let y_limits = marks.filter_map(|mark| mark.y_range).chain(band_ranges).flatten();
+    let y_interval_ends = marks.filter_map(|mark| mark.y_range).chain(band_ranges).flatten();
     let y_domain =
-        Domain::of(y, heights.clone())?.with_intervals(y_limits).starting_at_zero(heights);
+        Domain::of(y, heights.clone())?.with_intervals(y_interval_ends).starting_at_zero(heights);
 
-    Some([x_domain.padded(0.03), y_domain.padded(0.08)])
+    Some([x_domain.padded(X_PADDING), y_domain.padded(Y_PADDING)])
 }
 
+/// Lists each group once if there are several, and says what the rings around points mean.
 fn draw_legend(canvas: &mut Canvas<'_>, curves: &[StyledCurve<'_>], group_count: usize) {
     let mut entries: Vec<(Sample<'_>, &str)> = Vec::new();
     for StyledCurve { group, .. } in curves {
@@ -181,7 +192,8 @@ impl<'a> StyledCurve<'a> {
             corners.push([x, y]);
         }
 
-        // A distribution has hundreds of steps, most of them too small to be seen.
+        // A distribution has hundreds of steps, most of them too small to be seen. So drop corners
+        // within a pixel of the one before, but never the last one.
         let end = corners.pop();
         corners.dedup_by(|next, last| distance(*next, *last) < 1.0);
         corners.extend(end);
@@ -190,6 +202,7 @@ impl<'a> StyledCurve<'a> {
 
     fn draw_band(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, opacity: f64) {
         let band = self.curve.band.iter().filter(|[x, ..]| frame.x.domain.axis.can_show(*x));
+        // The outline runs forwards along the upper edge, and back along the lower one.
         let mut outline = self.corners(frame, band.clone().map(|[x, _, high]| [*x, *high]));
         outline.extend(self.corners(frame, band.map(|[x, low, _]| [*x, *low])).iter().rev());
         if outline.len() > 2 {
@@ -216,10 +229,11 @@ impl<'a> StyledCurve<'a> {
 
         // The slope towards the zero of a logarithmic axis means nothing, so that line is dashed.
         let is_logarithmic_zero = |[_, y]: &[f64; 2]| !frame.y.domain.axis.can_show(*y);
-        let steps = self.points.windows(2).filter(|ends| ends.iter().any(is_logarithmic_zero));
-        let steps = steps.map(|ends| [frame.pixel(ends[0]), frame.pixel(ends[1])]);
-        canvas.lines(steps, Stroke::dashed(colour, 1.2));
+        let to_zero = self.points.windows(2).filter(|ends| ends.iter().any(is_logarithmic_zero));
+        let to_zero = to_zero.map(|ends| [frame.pixel(ends[0]), frame.pixel(ends[1])]);
+        canvas.lines(to_zero, Stroke::dashed(colour, 1.2));
 
+        // Between such zeros, the line is solid.
         let parts = self.points.split(is_logarithmic_zero);
         let mut parts = Vec::from_iter(parts.map(|part| self.corners(frame, part.iter().copied())));
         parts.retain(|corners| corners.len() > 1);
@@ -230,9 +244,9 @@ impl<'a> StyledCurve<'a> {
         let Group { symbol, colour, .. } = self.group;
         let radius = 2.2 + 0.7 * self.width;
         let count = self.points.len();
-        let has_all_symbols = self.marks.iter().any(|mark| !mark.label.is_empty())
-            || count == 1
-            || (count <= MAX_SYMBOLS && !self.curve.stepped);
+        let has_labels = self.marks.iter().any(|mark| !mark.label.is_empty());
+        let is_short_line = count <= MAX_SYMBOLS && !self.curve.stepped;
+        let has_all_symbols = has_labels || count == 1 || is_short_line;
         // A few symbols are enough to tell one curve from the others.
         if has_all_symbols || is_one_of_several {
             let step = if has_all_symbols { 1 } else { count.div_ceil(FEW_SYMBOLS).max(1) };
@@ -279,8 +293,8 @@ impl<'a> StyledCurve<'a> {
 
 /// Writes the labels of the points, or else the name of each line beside it.
 fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurve<'_>]) {
-    let lines = Vec::from_iter(curves.iter().map(|one| one.samples(frame)));
-    let all_lines = lines.concat();
+    let samples = Vec::from_iter(curves.iter().map(|one| one.samples(frame)));
+    let all_samples = samples.concat();
     let area = Rect {
         left: frame.x.from,
         top: frame.y.to - GAP,
@@ -303,7 +317,7 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurv
             has_labels = true;
             let text = shorten(&mark.label, MAX_LABEL_WIDTH, style);
             let at = frame.pixel([mark.x, mark.y]);
-            if !space.place(canvas, at, text.trim(), style, &all_lines) {
+            if !space.place(canvas, at, text.trim(), style, &all_samples) {
                 // A label across a line is better than none.
                 space.place(canvas, at, text.trim(), style, &[]);
             }
@@ -317,9 +331,9 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurv
 
     for (number, one) in curves.iter().enumerate() {
         // A name beside two lines would mislead, so it goes where the others are farthest away.
-        let others = [&lines[..number], &lines[number + 1..]].concat().concat();
+        let others = [&samples[..number], &samples[number + 1..]].concat().concat();
         let mut places = Vec::new();
-        for &at in thinned(&lines[number], PLACES_FOR_NAME) {
+        for &at in thinned(&samples[number], PLACES_FOR_NAME) {
             let room = others.iter().map(|other| distance(at, *other)).fold(f64::MAX, f64::min);
             if room >= MIN_ROOM_FOR_NAME {
                 places.push((at, room));
@@ -330,7 +344,7 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurv
         let style = Text { colour: one.group.colour, ..Text::LABEL };
         let name = shorten(one.group.name, MAX_LABEL_WIDTH, style);
         for (at, _) in places {
-            if space.place(canvas, at, &name, style, &all_lines) {
+            if space.place(canvas, at, &name, style, &all_samples) {
                 break;
             }
         }

@@ -27,7 +27,7 @@ use crate::chart::{Lane, NodeCondition, NumberAxis, OpinionPeriod};
 const NODE_ROW: f64 = 19.0;
 const OBSERVER_ROW: f64 = 13.0;
 /// The space below a lane, which keeps observers closer to their own node than to the next one.
-const LANE_DISTANCE: f64 = 6.0;
+const GAP_BELOW_LANE: f64 = 6.0;
 /// A shorter period could not be seen.
 const MIN_BAR_WIDTH: f64 = 2.5;
 /// The names of the nodes get at most this share of the width.
@@ -108,7 +108,7 @@ pub(super) fn draw(
     for lane in &mut lanes {
         lane.states.retain(|state| is_shown(state.from, state.until));
         lane.opinions.retain(|opinion| is_shown(opinion.from, opinion.until));
-        // The narrow bar of a leader lies on top of its faults.
+        // The narrow bar of a leader is sorted last, so that it is drawn on top of its faults.
         lane.states.sort_by_key(|state| state.condition == NodeCondition::Leader);
     }
     draw_legend(canvas, &lanes);
@@ -136,7 +136,7 @@ pub(super) fn draw(
         heading_tops.push(if has_heading { Some(canvas.advance(NODE_ROW)) } else { None });
 
         let observer_rows = observers_of(lane).len() as f64 * OBSERVER_ROW;
-        lane_tops.push(canvas.advance(NODE_ROW + observer_rows + LANE_DISTANCE));
+        lane_tops.push(canvas.advance(NODE_ROW + observer_rows + GAP_BELOW_LANE));
     }
     horizontal_axis(canvas, scale, Panel { title: "", left: 0.0, right: canvas.width }, grid_top);
 
@@ -167,6 +167,9 @@ fn observers_of(lane: &Lane) -> Vec<&str> {
 
 /// Lists each kind of arrow and bar that occurs, once.
 fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
+    const SAMPLE_WIDTH: f64 = 18.0;
+    const MAX_SAMPLE_HEIGHT: f64 = 12.0;
+
     let mut looks = vec![UP];
     if lanes.iter().any(|lane| !lane.heartbeats.is_empty()) {
         looks.push(HEARTBEAT);
@@ -184,14 +187,16 @@ fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
     let mut entries = arrows::legend_entries(lanes);
     for look in looks {
         let Look { name, fill, height } = look;
-        if entries.iter().all(|(_, known)| *known != name) {
-            let width = if look == HEARTBEAT { MIN_BAR_WIDTH } else { 18.0 };
-            entries.push((Sample::Bar { fill, width, height: height.min(12.0) }, name));
+        if entries.iter().all(|(_, listed)| *listed != name) {
+            let width = if look == HEARTBEAT { MIN_BAR_WIDTH } else { SAMPLE_WIDTH };
+            entries
+                .push((Sample::Bar { fill, width, height: height.min(MAX_SAMPLE_HEIGHT) }, name));
         }
     }
     legend::draw(canvas, &entries);
 }
 
+/// Draws the row of a node at the height `y`: its name, heartbeats, faults and expired timeout.
 fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
     let name = shorten(&lane.name, scale.from - GAP, Text::PLAIN);
     canvas.text([scale.from - GAP, y], &name, Text::PLAIN.at(Anchor::End));
@@ -215,8 +220,9 @@ fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
     }
 }
 
+/// Draws the row of one observer at the height `y`.
 fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observer: &str, y: f64) {
-    let mut first = scale.to;
+    let mut first_bar_left = scale.to;
     for opinion in lane.opinions.iter().filter(|opinion| opinion.observer == observer) {
         let look = Look::of_opinion(opinion);
         let period = [opinion.from, opinion.until];
@@ -226,13 +232,17 @@ fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observe
         }
         let text = format!("{observer}: {} {}\n{}", lane.name, look.name, period_text(period));
         canvas.tooltip(tooltip_area(rect), &text);
-        first = first.min(rect.left);
+        first_bar_left = first_bar_left.min(rect.left);
     }
 
     // The name stands before the first bar, or on it if there is no room.
     let name =
         format!("by {}", shorten(observer, MAX_SHARE_OF_NAMES * canvas.width, OBSERVER_NAME));
-    canvas.text([(first - GAP).max(width_of(&name, OBSERVER_NAME)), y], &name, OBSERVER_NAME);
+    canvas.text(
+        [(first_bar_left - GAP).max(width_of(&name, OBSERVER_NAME)), y],
+        &name,
+        OBSERVER_NAME,
+    );
 }
 
 /// A bar, made large enough to point at.

@@ -145,6 +145,7 @@ impl<'a> Domain<'a> {
             0.0 => 0.1 * high.abs(),
             length => share * length,
         };
+
         let floor = if low >= 0.0 { 0.0 } else { f64::MIN };
         let ceiling = if axis.unit == AxisUnit::Share && high <= 1.0 { 1.0 } else { f64::MAX };
         Domain { low: (low - padding).max(floor), high: (high + padding).min(ceiling), ..self }
@@ -158,37 +159,38 @@ impl<'a> Domain<'a> {
         let high = place(self.high);
         let share =
             if value > self.low { ((place(value) - low) / (high - low)).min(1.0) } else { 0.0 };
-        // Positive values share the part of the axis after the zero gap.
+        // Positive values are squeezed into the part of the axis after the zero gap, if it has one.
         if value > 0.0 { self.zero_gap + (1.0 - self.zero_gap) * share } else { share }
     }
 
-    /// Round values, with at most about `most` steps between them.
-    pub(super) fn ticks(self, most: usize) -> Vec<f64> {
+    /// Round values, with at most about `max_steps` steps between them.
+    pub(super) fn ticks(self, max_steps: usize) -> Vec<f64> {
         if !self.axis.logarithmic {
-            return self.linear_ticks(most);
+            return self.linear_ticks(max_steps);
         }
 
         // Try 1, 2, 5, 10, 20, … first. A range too short for two of them gets linear ticks.
         let fine = self.logarithmic_ticks(&[1.0, 2.0, 5.0], 1);
         if fine.len() < 2 {
-            return self.linear_ticks(most);
+            return self.linear_ticks(max_steps);
         }
-        if fine.len() <= most + 1 {
+        if fine.len() <= max_steps + 1 {
             return fine;
         }
 
-        // Only powers of ten. The factor between every third round duration is about ten, too.
+        // That gives too many, so use only the powers of ten, or every third round duration, which
+        // is about as sparse. If that leaves too few, take every second fine tick instead.
         let coarse = self.logarithmic_ticks(&[1.0], 3);
         if coarse.len() < 2 {
             return fine.into_iter().step_by(2).collect();
         }
-        let step = coarse.len().div_ceil(most + 1);
+        let step = coarse.len().div_ceil(max_steps + 1);
         coarse.into_iter().step_by(step).collect()
     }
 
     /// The multiples of a round step.
-    fn linear_ticks(self, most: usize) -> Vec<f64> {
-        let min_step = (self.high - self.low) / most as f64 * (1.0 - ROUNDING);
+    fn linear_ticks(self, max_steps: usize) -> Vec<f64> {
+        let min_step = (self.high - self.low) / max_steps as f64 * (1.0 - ROUNDING);
         let step = if self.axis.unit == AxisUnit::Seconds && min_step > 1.0 {
             let round = ROUND_DURATIONS.into_iter().find(|step| *step >= min_step);
             round.unwrap_or_else(|| DAY * next_round_number(min_step / DAY))
@@ -197,12 +199,14 @@ impl<'a> Domain<'a> {
         };
 
         let first = (self.low / step - ROUNDING).ceil();
-        let ticks = (0..=most).map(|number| (first + number as f64) * step);
+        let ticks = (0..=max_steps).map(|number| (first + number as f64) * step);
         ticks.filter(|tick| self.contains(*tick)).collect()
     }
 
-    /// These multiples of the powers of ten. From a second on, durations are every `nth` round one.
-    fn logarithmic_ticks(self, factors: &[f64], nth: usize) -> Vec<f64> {
+    /// The powers of ten times each of the `factors`. On an axis of durations, that only holds
+    /// below a second. From there on, the ticks are [`ROUND_DURATIONS`]: all of them with a
+    /// `duration_stride` of 1, or every third with 3.
+    fn logarithmic_ticks(self, factors: &[f64], duration_stride: usize) -> Vec<f64> {
         let [first, last] = [self.low, self.high].map(|end| libm::log10(end).floor() as i32);
         let mut ticks = Vec::new();
         for power in first..=last + 1 {
@@ -210,7 +214,7 @@ impl<'a> Domain<'a> {
         }
         if self.axis.unit == AxisUnit::Seconds {
             ticks.retain(|tick| *tick < 1.0);
-            ticks.extend(ROUND_DURATIONS.into_iter().step_by(nth));
+            ticks.extend(ROUND_DURATIONS.into_iter().step_by(duration_stride));
         }
         ticks.retain(|tick| self.contains(*tick));
         ticks
@@ -253,10 +257,10 @@ impl Scale<'_> {
 
     /// Ticks that are at least about `distance` pixels apart.
     pub(super) fn ticks(self, distance: f64) -> Vec<Tick> {
-        let most = (((self.to - self.from).abs() / distance) as usize).max(2);
+        let max_steps = (((self.to - self.from).abs() / distance) as usize).max(2);
         let tick =
             |value| Tick { pixel: self.pixel(value), text: format_value(self.domain.axis, value) };
-        let mut ticks = Vec::from_iter(self.domain.ticks(most).into_iter().map(tick));
+        let mut ticks = Vec::from_iter(self.domain.ticks(max_steps).into_iter().map(tick));
         if self.domain.zero_gap > 0.0 {
             ticks.insert(0, tick(0.0));
         }

@@ -30,7 +30,7 @@ const GROUP_COLOURS: [(Colour, &str); 10] = [
 impl Colour {
     /// The colour of this name, if the style sheet has it.
     pub(super) fn named(name: &str) -> Option<Colour> {
-        definitions().find(|(known, _)| *known == name).map(|(known, _)| Colour(known))
+        definitions().find(|(defined, _)| *defined == name).map(|(defined, _)| Colour(defined))
     }
 
     /// Its value on a light page, such as `#0072b2`.
@@ -75,7 +75,8 @@ impl<'a> Group<'a> {
             GROUP_COLOURS.iter().position(|(_, kind)| first_word == Some(kind))
         };
         let mut reserved = Vec::from_iter(names.iter().map(style_of_topology));
-        // Variants of a single topology need colours to tell them apart.
+        // If all groups are variants of one topology, only the first keeps its style, so that
+        // colours tell them apart.
         if reserved.len() > 1 && reserved.iter().all(|style| *style == reserved[0]) {
             reserved[1..].fill(None);
         }
