@@ -41,13 +41,27 @@ pub struct RunCost {
 /// More messages than this in one run would take days, which is almost certainly a typing error.
 const MAX_MESSAGES: f64 = 1e13;
 
+/// Unused capacity in the queues for events and for messages in flight.
+const QUEUE_SLACK: f64 = 1.4;
+/// A planned state change: once while the list is sorted, once as an event, and once as a recorded
+/// crash.
+const BYTES_PER_CHANGE: f64 = 400.0;
+/// One message counter.
+const BYTES_PER_COUNT: f64 = 8.0;
+/// Counters of each message kind in a record: sent, delivered, lost, dropped.
+const COUNTS_BY_KIND: f64 = 4.0;
+/// Memory of a simulation without nodes.
+const FIXED_BYTES: f64 = 6e6;
+
 impl RunCost {
     /// Estimates the cost of one run.
     pub fn of(scenario: &Scenario) -> RunCost {
-        RunCost::with_detector_cost(scenario, false).0
+        let counts_by_second = false;
+        RunCost::with_detector_cost(scenario, counts_by_second).0
     }
 
-    /// The cost of a run and, of that, the cost of its detector.
+    /// The cost of a run and, of that, the cost of its detector. `counts_by_second` says whether
+    /// the run keeps a count of messages for each second.
     pub(crate) fn with_detector_cost(
         scenario: &Scenario,
         counts_by_second: bool,
@@ -69,9 +83,9 @@ impl RunCost {
         }
 
         let heartbeat_messages = members * intervals * cost.messages;
-        let copies = MessageCopies::of(&scenario.network);
+        let network = &scenario.network;
         let in_flight_per_member =
-            cost.messages * copies.time_in_flight_s(scenario.duration) / interval;
+            cost.messages * time_in_flight_s(network, scenario.duration) / interval;
         let fault_changes = scenario.expected_fault_events();
         let queued_events = members * (cost.timers + in_flight_per_member) + fault_changes;
 
@@ -84,30 +98,32 @@ impl RunCost {
         };
 
         let footprint = footprint_of(scenario);
-        let kinds = scenario.topology.message_kinds().len() as f64;
-        let seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
+        let message_kinds = scenario.topology.message_kinds().len() as f64;
+        let counted_seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
         let detector_cost = DetectorCost::of(scenario);
+
+        // The footprint of a node includes the scorer's part, but `detector_cost` counts that.
         let memory_bytes = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64
             + members * footprint.periodic_timer as f64
             + members * cost.bytes
             + members * in_flight_per_member * cost.payload_bytes * QUEUE_SLACK
             + queued_events * footprint.event as f64 * QUEUE_SLACK
-            + copies.link_state_bytes(links, nodes)
-            + copies.connection_bytes(links.min(members * in_flight_per_member))
+            + link_state_bytes(network, links, nodes)
+            + connection_bytes(network, links.min(members * in_flight_per_member))
             + fault_changes * BYTES_PER_CHANGE
-            + seconds * (kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
+            + counted_seconds * (message_kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
             + FIXED_BYTES
             + detector_cost.memory_bytes;
 
         let total = RunCost {
-            messages: heartbeat_messages * copies.sent,
+            messages: heartbeat_messages * copies_per_message(network),
             fault_changes,
             memory_bytes,
             pairs: detector_cost.pairs,
             pair_bytes: detector_cost.pair_bytes,
             kept_bytes: fault_changes * size_of::<CrashRecord>() as f64
                 + size_of::<RunRecord>() as f64
-                + COUNTS_BY_KIND * kinds * BYTES_PER_COUNT,
+                + COUNTS_BY_KIND * message_kinds * BYTES_PER_COUNT,
         };
         (total, detector_cost)
     }
@@ -183,49 +199,35 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     }
 }
 
-/// How many copies of one message travel through the network.
-struct MessageCopies<'a> {
-    /// Copies that are sent: one on each channel.
-    sent: f64,
-    network: &'a NetworkConfig,
+/// A message is sent once, or once on each channel.
+fn copies_per_message(network: &NetworkConfig) -> f64 {
+    network.channels.len().max(1) as f64
 }
 
-impl MessageCopies<'_> {
-    fn of(network: &NetworkConfig) -> MessageCopies<'_> {
-        MessageCopies { sent: network.channels.len().max(1) as f64, network }
-    }
+/// The mean time that all copies of a message together travel. Where links differ, the slowest link
+/// counts.
+fn time_in_flight_s(network: &NetworkConfig, duration: Span) -> f64 {
+    let travels =
+        network.deliveries().map(|delivery| mean_latency_within(&delivery.latency, duration));
+    if network.channels.is_empty() { travels.fold(0.0, f64::max) } else { travels.sum() }
+}
 
-    /// How many histories a pair has in addition to its own: one for each channel, if there are
-    /// several.
-    fn channel_histories(&self) -> f64 {
-        self.network.channels.len() as f64
-    }
+/// Memory for TCP connections. Only those with messages in flight need any.
+fn connection_bytes(network: &NetworkConfig, busy_links: f64) -> f64 {
+    const BYTES_PER_CONNECTION: f64 = 700.0;
+    if network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
+}
 
-    /// The mean time that all copies together travel. Where links differ, the slowest link counts.
-    fn time_in_flight_s(&self, duration: Span) -> f64 {
-        let deliveries = self.network.deliveries();
-        let travels = deliveries.map(|delivery| mean_latency_within(&delivery.latency, duration));
-        if self.network.channels.is_empty() { travels.fold(0.0, f64::max) } else { travels.sum() }
-    }
+/// Memory for the state of links with bursts and, for each node, whether its links have overrides.
+fn link_state_bytes(network: &NetworkConfig, links: f64, nodes: f64) -> f64 {
+    const BYTES_PER_NAME: f64 = 48.0;
+    const BYTES_PER_BURST_STATE: f64 = 2.0 + BYTES_PER_NAME;
+    const BYTES_PER_NODE: f64 = 16.0;
 
-    /// Memory for TCP connections. Only those with messages in flight need any.
-    fn connection_bytes(&self, busy_links: f64) -> f64 {
-        const BYTES_PER_CONNECTION: f64 = 700.0;
-        if self.network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
-    }
-
-    /// Memory for the state of links with bursts and, for each node, whether its links have
-    /// overrides.
-    fn link_state_bytes(&self, links: f64, nodes: f64) -> f64 {
-        const BYTES_PER_NAME: f64 = 48.0;
-        const BYTES_PER_BURST_STATE: f64 = 2.0 + BYTES_PER_NAME;
-        const BYTES_PER_NODE: f64 = 16.0;
-
-        let has_bursts = self.network.deliveries().any(|delivery| delivery.bursts.is_some());
-        let per_link = if has_bursts { BYTES_PER_BURST_STATE } else { 0.0 };
-        let overrides = if self.network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
-        links * self.sent * per_link + overrides
-    }
+    let has_bursts = network.deliveries().any(|delivery| delivery.bursts.is_some());
+    let per_link = if has_bursts { BYTES_PER_BURST_STATE } else { 0.0 };
+    let overrides = if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
+    links * copies_per_message(network) * per_link + overrides
 }
 
 /// The mean latency, where a message travels until the end of the run at most. Computed from 20
@@ -234,18 +236,6 @@ fn mean_latency_within(latency: &LatencyDistribution, duration: Span) -> f64 {
     const SHARES: u32 = 20;
     let longest = duration.seconds();
     let share = |number| (f64::from(number) + 0.5) / f64::from(SHARES);
-    let delay = |number| latency.quantile(share(number)).min(longest);
-    (0..SHARES).map(delay).sum::<f64>() / f64::from(SHARES)
+    let travel_time = |number| latency.quantile(share(number)).min(longest);
+    (0..SHARES).map(travel_time).sum::<f64>() / f64::from(SHARES)
 }
-
-/// Unused capacity in the queues for events and for messages in flight.
-const QUEUE_SLACK: f64 = 1.4;
-/// A planned state change: once while the list is sorted, once as an event, and once as a recorded
-/// crash.
-const BYTES_PER_CHANGE: f64 = 400.0;
-/// One message counter.
-const BYTES_PER_COUNT: f64 = 8.0;
-/// Counters of each message kind in a record: sent, delivered, lost, dropped.
-const COUNTS_BY_KIND: f64 = 4.0;
-/// Memory of a simulation without nodes.
-const FIXED_BYTES: f64 = 6e6;

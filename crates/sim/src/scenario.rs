@@ -399,6 +399,8 @@ impl Scenario {
 
     /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
     pub fn to_resolved_toml(&self) -> Result<String, Error> {
+        // Write the faults as a file has them: without those that the conditions add, and with
+        // each `kind = "none"` in its old place.
         let mut faults = self.own_faults().to_vec();
         for &number in &self.empty_faults {
             faults.insert(number.min(faults.len()), FaultConfig::NoFault(NoFault {}));
@@ -460,8 +462,12 @@ impl Scenario {
     /// The load that clients put on the nodes. `None` unless heartbeats wait behind the requests of
     /// clients.
     pub fn load(&self) -> Option<&dyn Load> {
-        self.clients?.backlog?;
-        self.topology_properties().process.needs_application().then_some(self)
+        let has_backlog = self.clients?.backlog.is_some();
+        if has_backlog && self.topology_properties().process.needs_application() {
+            Some(self)
+        } else {
+            None
+        }
     }
 
     /// The links between clients and nodes. Clients are in no region and on no special link, so
@@ -539,20 +545,25 @@ impl Scenario {
     pub(crate) fn has_too_short_timeout(&self) -> bool {
         let Some(silence) = self.detector_silence() else { return false };
         let interval = self.heartbeat_timing().interval;
+
+        // Where members pass on tables, as in gossip, the timeout must also last until a heartbeat
+        // has spread. In each round, it reaches 1 + `tables_per_interval` times as many members.
         let tables_per_interval = self.topology_model().cost.tables;
-        // Gossip needs about this many rounds to reach most members.
-        let rounds =
-            libm::log(self.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
-        if tables_per_interval > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
-            return true;
+        if tables_per_interval > 0.0 {
+            let rounds =
+                libm::log(self.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
+            if silence.max.seconds() < rounds * interval.seconds() {
+                return true;
+            }
         }
 
+        // A timeout of exactly one interval is only enough if no heartbeat is slower than the last.
         let latency_varies = || {
             let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
             latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
         };
         silence.since == SilenceStart::LastHeartbeat
-            && (silence.max < interval || silence.max == interval && latency_varies())
+            && (silence.max < interval || (silence.max == interval && latency_varies()))
     }
 
     /// How long a crashed node is silent before the detector suspects it, if that is known in
@@ -583,6 +594,7 @@ impl Scenario {
     /// The time limits that the scenario has besides the timeout of its detector, such as the probe
     /// timeout. Each comes with its key.
     pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
+        // Going through TOML finds a key by its name, whichever kind of topology has it.
         let topology = toml::Value::try_from(&self.topology).ok();
         let topology_value = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
         let connections = self.network.connections();
@@ -890,8 +902,8 @@ impl Scenario {
         )
     }
 
-    /// The messages of the `[[rules]]` that the values of the parameters break. Empty as long as
-    /// all parameters have their defaults.
+    /// The messages of the *traps*: the `[[rules]]` that the values of the parameters break. Empty
+    /// as long as all parameters have their defaults.
     pub fn traps(&self) -> Vec<String> {
         parameters::broken_rules(self).filter_map(Rule::message).collect()
     }

@@ -1,4 +1,15 @@
-//! Simulates one run of a scenario.
+//! Simulates one run of a scenario: plans its faults, starts the engine, and keeps the result.
+//!
+//! | function | simulates | returns |
+//! |---|---|---|
+//! | [`run_together`] | scenarios that share their traffic | a record for each |
+//! | [`run_alone`] | one scenario | its record |
+//! | [`run_in_detail`] | one scenario | all output of the engine |
+//! | [`run_traced`] | one scenario | the same, or the events until its protocol failed |
+//! | [`run_planned`] | a trial, whose faults the caller has planned | all output of the engine |
+//!
+//! A *record* is what is kept of a run for the metrics. If a function returns `None`, the run was
+//! stopped or has failed, and [`RunControl::reason_to_stop`] says why.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -168,6 +179,7 @@ pub fn simulate_scenarios(
         .ok()
 }
 
+/// Like [`simulate_scenarios`], but a failure is only returned, and stops no other runs.
 fn simulate_until_failure(
     scenarios: &[&Scenario],
     detector: Option<AnyDetector<'_>>,
@@ -213,11 +225,13 @@ fn start_engine(
     }
 
     let first = scenarios[0];
+    let has_startup_probes =
+        setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some());
     let mut policies = Vec::new();
     for scenario in scenarios {
         let mut policy =
             monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
-        if setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some()) {
+        if has_startup_probes {
             // With startup probes, the other checks only begin when the node has started.
             policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
         }
@@ -277,6 +291,7 @@ fn with_monitor_lease(
 /// Converts the result of a run to the record that is kept.
 fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let counted_time = scenario.duration - scenario.warmup;
+    // A partition or a pause is a fault of that kind, or is replayed from a log.
     let has_fault = |kind, replayed| {
         scenario
             .faults

@@ -22,7 +22,7 @@ mod reading;
 
 use hbsim_base::config::formula::Formula;
 use hbsim_base::config::{Assignment, Document, InputFiles};
-use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, printable};
+use hbsim_base::error::{Diagnostics, Error, MisfitCause, printable};
 
 use crate::scenario::{
     Scenario, TriedKinds, change_kinds, is_within, remove_empty_tables, set_key,
@@ -36,8 +36,10 @@ pub(crate) use cells::SweepCells;
 #[derive(Clone, Debug)]
 pub struct Sweep {
     axes: Vec<SweepAxis>,
-    filters: Vec<Formula>,
+    /// From `where` and `--where`.
+    conditions: Vec<Formula>,
     combinations: u64,
+    /// The kinds of topologies and detectors among the values, and the paths of all axes.
     kinds: TriedKinds,
 }
 
@@ -130,16 +132,16 @@ impl Sweep {
 
     /// The labels of a combination, with empty texts for the axes that do not apply.
     pub(crate) fn labels_of(&self, combination: Combination) -> Vec<String> {
-        let mut cells = Vec::new();
+        let mut labels = Vec::new();
         let indices = self.value_indices(combination.position.into());
         for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
             if combination.uses(number) {
-                axis.add_labels(index, &mut cells)
+                axis.add_labels(index, &mut labels)
             } else {
-                cells.resize(cells.len() + axis.columns.len(), String::new())
+                labels.resize(labels.len() + axis.columns.len(), String::new())
             }
         }
-        cells
+        labels
     }
 
     /// What a combination changes, as `--set` would.
@@ -214,10 +216,12 @@ impl Sweep {
 
             // Leave out one more key that does not apply, and try again. No key is left out twice,
             // so the loop ends.
-            let is_new = |path: &String| unused_keys.iter().all(|(known, _)| known != path);
-            let is_unused = |key: &&Misfit| key.cause == MisfitCause::Unused && is_new(&key.path);
-            let unused = error.misfits().find(is_unused).map(|key| key.path.clone());
-            let Some(path) = unused else { break Err(error) };
+            let is_left_out = |path: &String| unused_keys.iter().any(|(other, _)| other == path);
+            let next_unused = error
+                .misfits()
+                .find(|misfit| misfit.cause == MisfitCause::Unused && !is_left_out(&misfit.path))
+                .map(|misfit| misfit.path.clone());
+            let Some(path) = next_unused else { break Err(error) };
             self.mark_unused(&path, &mut combination);
             unused_keys.push((path, error));
         };
@@ -228,7 +232,8 @@ impl Sweep {
         }
     }
 
-    /// Reads a combination without the keys that are known not to apply to it.
+    /// Reads a combination without `unused_keys`. If its topology leaves nothing of a fault, this
+    /// also marks the axes of that fault as unused in `combination`.
     fn read_without(
         &self,
         unused_keys: &[(String, Error)],
@@ -241,8 +246,11 @@ impl Sweep {
             self.mark_unused(fault, combination);
         }
         for (path, _) in unused_keys {
-            // For a swept key, the empty place in its column says so.
-            if change.document.remove(path).is_some() && self.axes_within(path).next().is_none() {
+            let was_written = change.document.remove(path).is_some();
+            // The user is told what was left out. A swept key needs no such note, because its
+            // column is empty in this row.
+            let is_swept = self.axes_within(path).next().is_some();
+            if was_written && !is_swept {
                 change.document.left_out.push(path.clone());
             }
         }
@@ -260,7 +268,8 @@ impl Sweep {
         (0..self.axes.len()).filter(move |axis| is_within(&self.axes[*axis].path, path))
     }
 
-    /// A combination that stands for all those which only differ in axes that do not apply.
+    /// A combination that stands for all those which only differ in axes that do not apply. It has
+    /// the first value of each such axis, so phi with any timeout becomes phi with the first one.
     pub(crate) fn identity(&self, combination: Combination) -> Combination {
         let indices = self.value_indices(combination.position.into());
         let mut position = 0;
@@ -285,7 +294,9 @@ impl Sweep {
     }
 }
 
-/// Whether each key would be right in another combination.
+/// Whether an error only makes one combination impossible, and not the whole sweep invalid. For
+/// that, all its diagnostics must be about known keys that do not fit the other values, such as a
+/// quorum of 3 with one monitor.
 fn is_contradiction(error: &Error) -> bool {
     let contradictions = error.misfits().filter(|misfit| misfit.cause != MisfitCause::Unknown);
     contradictions.count() == error.diagnostics().len()

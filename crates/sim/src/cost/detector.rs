@@ -13,9 +13,13 @@ use hbsim_engine::outcome::Scorer;
 use hbsim_engine::protocol::NodeId;
 use hbsim_engine::topologies::Cost;
 
-use super::{MessageCopies, QUEUE_SLACK, cost_of_member};
+use super::{QUEUE_SLACK, cost_of_member};
 use crate::scenario::Scenario;
 use crate::single_run::footprint_of;
+
+/// What a protocol with its own failure detection remembers and reports of each node that it
+/// considers dead.
+const BYTES_PER_PROTOCOL_OPINION: f64 = 64.0;
 
 /// The cost of one detector in a run.
 #[derive(Clone, Copy)]
@@ -41,7 +45,8 @@ impl DetectorCost {
 
         let footprint = footprint_of(scenario);
         let history = history_bytes(scenario);
-        let copies = MessageCopies::of(&scenario.network);
+        // With channels, a pair has a further state and history for each of them.
+        let channels = scenario.network.channels.len() as f64;
         let pending_checks = match scenario.detector_silence() {
             Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
             _ => pairs,
@@ -57,7 +62,7 @@ impl DetectorCost {
             + pair_slots * footprint.pair as f64
             + table_entries * footprint.table_entry as f64
             + (pair_slots + table_entries) * history
-            + copies.channel_histories() * pair_slots * (footprint.pair as f64 + history)
+            + channels * pair_slots * (footprint.pair as f64 + history)
             + pending_checks * footprint.event as f64 * QUEUE_SLACK
             // All watches start at the same time, so their first checks are all queued at the same
             // time.
@@ -66,11 +71,12 @@ impl DetectorCost {
             + rate_limit_bytes(scenario, nodes, opinions)
             + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
 
-        let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
+        let has_tables = cost.table_entries > 0.0;
+        let fixed_pair_bytes = if has_tables { footprint.table_entry } else { footprint.pair };
         DetectorCost {
             memory_bytes,
             pairs: pairs + table_entries,
-            pair_bytes: history + entry as f64,
+            pair_bytes: history + fixed_pair_bytes as f64,
         }
     }
 }
@@ -139,6 +145,7 @@ pub(super) fn wrong_opinions_per_interval(scenario: &Scenario, cost: Cost) -> f6
     let detector = scenario.detector.kind.implementation();
     let Some(silence) = detector.time_to_suspicion(&heartbeats) else { return 0.0 };
 
+    // The more tables a pair receives within a timeout, the rarer its wrong opinions are.
     let missed = tables * (silence.min.seconds() / interval.seconds() - 1.5);
     let of_pair = 0.27 * libm::exp(-0.45 * missed - 0.05 * missed * missed.abs());
     f64::from(scenario.cluster().members) * cost.table_entries * of_pair.min(MAX_WRONG_OPINIONS)
@@ -154,9 +161,9 @@ fn optional_state_bytes(scenario: &Scenario, pair_slots: f64, nodes: f64) -> f64
     let recoveries = if requires_recovery { pair_slots * 2.0 * BYTES_PER_TIME } else { 0.0 };
     let phases = if scans { nodes * BYTES_PER_TIME } else { 0.0 };
     // One list for each pair or each node, mostly with one message.
-    let lists = (size_of::<Vec<Time>>() + 2 * size_of::<Time>()) as f64;
+    let list_bytes = (size_of::<Vec<Time>>() + 2 * size_of::<Time>()) as f64;
     let missing_messages =
-        if can_miss_messages(scenario) { pair_slots.max(nodes) * lists } else { 0.0 };
+        if can_miss_messages(scenario) { pair_slots.max(nodes) * list_bytes } else { 0.0 };
     recoveries + phases + missing_messages
 }
 
@@ -174,7 +181,3 @@ fn can_miss_messages(scenario: &Scenario) -> bool {
     scenario.network.can_lose_messages()
         || !scenario.faults.iter().all(|fault| fault.kind() == "crash")
 }
-
-/// What a protocol with its own failure detection remembers and reports of each node that it
-/// considers dead.
-const BYTES_PER_PROTOCOL_OPINION: f64 = 64.0;

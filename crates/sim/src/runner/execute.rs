@@ -1,5 +1,12 @@
 //! Simulates the runs of a plan on several threads and stores them in a journal. They are read back
 //! in the order of the plan, so the results do not depend on the number of threads.
+//!
+//! A *unit* is one run of a group of cells that share their traffic. Each thread takes the next
+//! unit, simulates it without holding the lock, and stores its records.
+//!
+//! A *sink* receives each record with its *details*, the bulky parts that a table of results does
+//! not need. Sinks get the runs in order: if run 2 finishes before run 1, it waits in
+//! `undelivered`. The journal only keeps the details if there are sinks and it is on disk.
 
 use std::collections::BTreeMap;
 use std::iter::Enumerate;
@@ -49,6 +56,7 @@ struct SharedState<'a, 's> {
     delivered: u32,
     /// Finished runs that the sinks have not received yet.
     undelivered: BTreeMap<u32, RunRecord>,
+    /// The first error of any thread, unless the control holds it as that of a failed run.
     error: Option<Error>,
 }
 
@@ -82,8 +90,7 @@ impl Runner<'_> {
         // Now only the units hold the scenarios, so the last unit of a group frees them.
         drop(scenarios);
 
-        let mut state = self.state(journal, sinks);
-        state.units = units.into_iter().enumerate();
+        let mut state = self.state(units, journal, sinks);
         // First pass on the runs that an interrupted command has left in the journal.
         state.deliver()?;
 
@@ -102,23 +109,22 @@ impl Runner<'_> {
         journal: &mut Journal,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
-        self.state(journal, sinks).deliver()
+        self.state(Vec::new(), journal, sinks).deliver()
     }
 
     fn state<'a, 's>(
         &'a self,
+        units: Vec<(WorkUnit, SharedScenarios)>,
         journal: &'a mut Journal,
         sinks: &'a mut [&'s mut dyn RunSink],
     ) -> SharedState<'a, 's> {
-        let units = Vec::new().into_iter().enumerate();
-        let undelivered = BTreeMap::new();
         SharedState {
             plan: self.plan,
             journal,
             sinks,
-            units,
+            units: units.into_iter().enumerate(),
             delivered: 0,
-            undelivered,
+            undelivered: BTreeMap::new(),
             error: None,
         }
     }
@@ -182,6 +188,7 @@ impl Runner<'_> {
         let records =
             run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);
         let records = records.ok_or_else(|| control.reason_to_stop())?;
+        // All records of a unit have the same traffic.
         match records[0].traffic.too_large {
             Some(bytes) if !self.marks_too_large => Err(scenarios[0].too_large_error(bytes)),
             _ => Ok(records),
@@ -194,15 +201,17 @@ impl SharedState<'_, '_> {
     fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), Error> {
         for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
             let id = self.plan.run_id(*cell, unit.run);
+            let is_new = !self.journal.contains(id);
             if self.sinks.is_empty() {
                 record.drop_details();
-            }
-            // With sinks, a journal in memory gets the record from `deliver`, without its details.
-            let stores_now = self.sinks.is_empty() || self.journal.is_on_disk();
-            if stores_now && !self.journal.contains(id) {
-                self.journal.add(id, &record)?;
-            }
-            if !self.sinks.is_empty() {
+                if is_new {
+                    self.journal.add(id, &record)?;
+                }
+            } else {
+                // A journal in memory gets the record later, when the sinks have seen its details.
+                if is_new && self.journal.is_on_disk() {
+                    self.journal.add(id, &record)?;
+                }
                 self.undelivered.insert(unit.run, record);
             }
         }
@@ -212,7 +221,12 @@ impl SharedState<'_, '_> {
     /// Passes finished runs to the sinks in the order of their numbers, up to the first run that is
     /// still missing.
     fn deliver(&mut self) -> Result<(), Error> {
-        while !self.sinks.is_empty() {
+        if self.sinks.is_empty() {
+            return Ok(());
+        }
+
+        // A plan with sinks has only one cell, whose number is 0.
+        loop {
             let id = self.plan.run_id(0, self.delivered);
             let mut record = match self.undelivered.remove(&self.delivered) {
                 Some(record) => record,

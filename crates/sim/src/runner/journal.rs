@@ -3,6 +3,12 @@
 //! A journal starts with a line of text and a [`JournalHeader`]. Each finished run adds a block
 //! with a checksum. If a process is killed while it writes a block, only this block is lost.
 //! Damaged blocks are never used.
+//!
+//! ```text
+//! hbsim records, format 21
+//! length | checksum | header, shard
+//! length | checksum | RunId, record     one block for each run, in the order of finishing
+//! ```
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -24,6 +30,8 @@ use crate::scenario::Scenario;
 const FORMAT: u32 = 21;
 /// A block starts with the length and the checksum of its content, of four bytes each.
 const BLOCK_PREFIX_BYTES: u64 = 8;
+/// The seed for the checksum of the header. That checksum is then the seed for all further blocks.
+const HEADER_SEED: u32 = 0;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 
@@ -98,8 +106,9 @@ impl Journal {
 
         let mut existing = Vec::new();
         (&file).take(header.len() as u64).read_to_end(&mut existing).map_err(failed)?;
-        // The file is new, or a process was killed while it wrote the header.
-        if existing.len() < header.len() && header.starts_with(&existing) {
+        // A file lacks its header if it is new, or if a process was killed while it wrote that.
+        let lacks_header = existing.len() < header.len() && header.starts_with(&existing);
+        if lacks_header {
             file.rewind().map_err(failed)?;
             file.write_all(&header).map_err(failed)?;
             let mut journal = Journal::in_memory();
@@ -110,6 +119,7 @@ impl Journal {
             return Ok(Some(journal));
         }
 
+        // Continue the file. `scan` takes it, so a second handle is needed to shorten it below.
         let handle = file.try_clone().map_err(failed)?;
         let (stored_header, stored_shard, mut journal) =
             Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
@@ -153,6 +163,7 @@ impl Journal {
         let mut line = Vec::new();
         (&mut reader).take(expected.len() as u64).read_to_end(&mut line).map_err(failed)?;
         if line != expected.as_bytes() {
+            // The file may end in the middle of the right line.
             if expected.as_bytes().starts_with(&line) {
                 return Ok(None);
             }
@@ -166,7 +177,9 @@ impl Journal {
         }
 
         // The first block is the header.
-        let Some((content, checksum_seed)) = read_block(&mut reader, 0).map_err(failed)? else {
+        let Some((content, checksum_seed)) =
+            read_block(&mut reader, HEADER_SEED).map_err(failed)?
+        else {
             let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
             return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
         };
@@ -256,9 +269,8 @@ impl Journal {
         if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?)
         {
             record.traffic.kinds = scenario.topology.message_kinds();
-            if !self.has_foreign_runs
-                || (record.number == id.run && is_plausible(&record, scenario))
-            {
+            let fits_scenario = || record.number == id.run && is_plausible(&record, scenario);
+            if !self.has_foreign_runs || fits_scenario() {
                 return Ok(record);
             }
         }
@@ -282,6 +294,7 @@ impl Journal {
 
     /// Reads the content of the block of a run. It is an error if the journal lacks the run.
     fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
+        // No block begins at `end`, so reading a missing run fails below.
         let position = lock(&self.runs).get(&id).copied().unwrap_or(self.end);
         let mut storage = lock(&self.storage);
         let failed = |error| self.error("read", &error);
@@ -378,7 +391,7 @@ fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u
     let header = (experiment, shard);
     let content =
         postcard::to_stdvec(&header).map_err(|error| io::Error::other(error.to_string()))?;
-    let (block, checksum) = encode_block(&content, 0);
+    let (block, checksum) = encode_block(&content, HEADER_SEED);
     Ok(([first_line().as_bytes(), &block].concat(), checksum))
 }
 

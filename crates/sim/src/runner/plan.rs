@@ -4,6 +4,9 @@
 //! send the same messages form a *group* and are simulated together. They differ only in failure
 //! detection, and nothing in them reacts to an opinion.
 //! A *unit* is one run of one group. Cells, groups and runs are numbered from 0.
+//!
+//! For example, a sweep over two intervals and three timeouts has six cells. If the timeout does
+//! not affect the traffic, they form two groups, so ten runs of each cell take 20 units.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -185,6 +188,7 @@ impl Plan {
 
         let planned = |summary: &CellSummary| PlannedCell {
             combination: summary.combination,
+            // The loop below fills this in.
             group: 0,
             has_too_short_timeout: summary.has_too_short_timeout,
         };
@@ -205,11 +209,13 @@ impl Plan {
             grouped_cells.extend(group);
         }
 
+        // Collect the notes and the input files of all cells, each only once.
         let notes = summaries.iter().flat_map(|summary| &summary.notes).cloned().collect();
         let mut names = BTreeSet::new();
         let mut files: Vec<InputFile> =
             summaries.into_iter().flat_map(|summary| summary.files).collect();
         files.retain(|file| names.insert(file.name.clone()));
+
         if let CellSource::Sweep { input_files, .. } = &mut source {
             // Keep the contents that were just read, so that editing a file during the sweep has
             // no effect.
@@ -368,17 +374,20 @@ impl Plan {
     pub fn units(&self) -> impl Iterator<Item = WorkUnit> + use<> {
         let largest_group = self.groups.iter().map(|group| group.cells.len()).max().unwrap_or(1);
         let mut units = Vec::new();
-        for groups in self.cheapest_first().chunks(CELLS_AT_ONCE / largest_group) {
+        let groups_at_once = CELLS_AT_ONCE / largest_group;
+        for groups in self.cheapest_first().chunks(groups_at_once) {
             let start = units.len();
             for group in groups.iter().copied() {
                 units.extend((0..self.replications(group)).map(|run| WorkUnit { group, run }));
             }
+            // The sort is stable, so among equal runs the cheapest group stays first.
             units[start..].sort_by_key(|unit| unit.run);
         }
         units.into_iter()
     }
 
-    /// The shard, out of `count`, that executes a unit.
+    /// The shard, out of `count`, that executes a unit. The runs of a group are dealt out to the
+    /// shards in turn. Shards are numbered from 1.
     pub fn shard_of(&self, WorkUnit { group, run }: WorkUnit, count: u32) -> Shard {
         let index = u64::from(group) * u64::from(self.replications(group)) + u64::from(run);
         Shard { number: (index % u64::from(count)) as u32 + 1, count }
@@ -432,8 +441,11 @@ fn read_cell(
     let Some(Cell { combination, scenario, .. }) = sweep.cell(base, input_files, position)? else {
         return Ok(None);
     };
+    let counts_by_second = false;
     let summary = match scenario {
-        Ok(scenario) => Ok(CellSummary::of(combination, &scenario, may_share_traffic, false)),
+        Ok(scenario) => {
+            Ok(CellSummary::of(combination, &scenario, may_share_traffic, counts_by_second))
+        }
         Err(error) => Err(error.diagnostics()[0].reason.clone()),
     };
     Ok(Some((combination, summary)))
@@ -446,12 +458,13 @@ fn read_all_cells(
     input_files: &InputFiles,
     sweep: &Sweep,
 ) -> Result<Vec<ReadCell>, Error> {
-    let next = AtomicU64::new(0);
+    // Each thread takes the next batch of positions. The map sorts the batches by their first one.
+    let next_position = AtomicU64::new(0);
     let failed = AtomicBool::new(false);
     let batches = Mutex::new(BTreeMap::new());
     on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
         while !failed.load(Ordering::Relaxed) {
-            let first = next.fetch_add(CELLS_PER_BATCH, Ordering::Relaxed);
+            let first = next_position.fetch_add(CELLS_PER_BATCH, Ordering::Relaxed);
             if first >= sweep.combinations() {
                 return;
             }

@@ -3,6 +3,9 @@
 //! A crash of the monitor hits the global monitor of a hierarchy, but means nothing in gossip. So
 //! faults lose the nodes that the topology lacks. A fault that has none left becomes
 //! `kind = "none"`, so that the later faults keep their random numbers.
+//!
+//! For example, after a change to gossip, a crash of `["m0", "n1"]` only hits `n1`, and "m0 in
+//! crash" is noted as left out. A crash of `"m0"` alone is dropped, and noted as "crash of m0".
 
 use hbsim_base::config::{Document, InputFiles, Value, ValueKind, parse_path};
 use hbsim_engine::faults::selector_in;
@@ -23,6 +26,7 @@ struct AvailableTargets {
 /// Changes the faults of a document, and notes that there. Returns the paths of the faults that are
 /// left out.
 pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles) -> Vec<String> {
+    // The faults may name absent nodes, so read the scenario without them to see which it has.
     let mut without_faults = document.clone();
     let Some(ValueKind::List(faults)) = without_faults.remove("faults").map(|one| one.value.kind)
     else {
@@ -41,7 +45,8 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
         let path = format!("faults.{number}");
         let kind = document.text_at(&format!("{path}.kind")).unwrap_or_default().to_owned();
         let mut absent = Vec::new();
-        if targets.fit_fault(document, &path, &mut absent) {
+        let keeps_fault = targets.fit_fault(document, &path, &mut absent);
+        if keeps_fault {
             document.left_out.extend(absent.iter().map(|name| format!("{name} in {kind}")));
         } else {
             document.left_out.push(format!("{kind} of {}", absent.join(", ")));
@@ -75,6 +80,8 @@ impl AvailableTargets {
                 return false;
             }
             if fitted.kind.to_string() != written.kind.to_string() {
+                // Absent nodes are listed as left out. If there are none, a selector was only
+                // replaced by its counterpart in this topology, which needs a note of its own.
                 if absent.is_empty() {
                     document.notes.push(format!("with this topology, {path} is {}", fitted.kind));
                 }
@@ -84,7 +91,8 @@ impl AvailableTargets {
         true
     }
 
-    /// A selector, or lists of them, without the absent ones. `None` if nothing is left.
+    /// A selector, or lists of them, without those that the topology lacks. These are added to
+    /// `absent`. `None` if nothing is left.
     fn fit_selectors(&self, value: &Value, absent: &mut Vec<String>) -> Option<Value> {
         let kind = match &value.kind {
             ValueKind::Text(selector) => {
@@ -106,6 +114,7 @@ impl AvailableTargets {
                 }
                 ValueKind::List(rest)
             }
+            // Reading the scenario reports this.
             invalid => invalid.clone(),
         };
         Some(Value { kind, origin: value.origin.clone() })

@@ -59,24 +59,27 @@ pub(super) fn resolve(mut document: Cow<'_, Document>) -> Result<Cow<'_, Documen
         let mut has_progress = false;
         for path in unresolved {
             let value = document.at(&path).expect("it has a formula").clone();
-            match evaluate(&value, &document).map(FormulaValue::into_toml) {
-                Ok(Ok(kind)) => {
+            let duration = match evaluate(&value, &document) {
+                Ok(duration) => duration,
+                Err(FormulaError { span, reason, help }) => {
+                    let help = help.or(Some(EXAMPLE.into()));
+                    diagnostics.add(&value.location_of(&span), reason, help);
+                    continue;
+                }
+            };
+
+            match duration.into_toml() {
+                Ok(kind) => {
                     let result = Value { kind, origin: value.origin.clone() };
                     let inserted =
                         document.to_mut().insert(&steps_of(&path), result, &value.origin);
                     has_progress |= inserted.is_ok();
                 }
-                // A negative duration only makes one row of a sweep impossible.
-                Ok(Err(reason)) => {
+                // The duration cannot be written, for example because it is negative. As a misfit,
+                // that only makes one row of a sweep impossible, instead of the whole sweep.
+                Err(reason) => {
                     let misfit = Misfit { path, cause: MisfitCause::Conflict };
                     diagnostics.add_misfit(&value.origin, reason, EXAMPLE, misfit);
-                }
-                Err(FormulaError { span, reason, help }) => {
-                    diagnostics.add(
-                        &value.location_of(&span),
-                        reason,
-                        help.or(Some(EXAMPLE.into())),
-                    );
                 }
             }
         }

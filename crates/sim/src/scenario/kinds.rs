@@ -147,7 +147,8 @@ pub fn change_kinds(
     let request = Request { written: &written, requested: &document, files, old: old.as_ref() };
     let mut change = request.fit(GivenMisfits::DropIfUsedBy(tried))?;
 
-    // Tell the user what was changed.
+    // Tell the user what was changed. A note such as "for swim: dropped topology.monitors" names
+    // the topology, unless a detector was given and the topology stays the same.
     let is_about_topology = request.changes(TOPOLOGY_KIND) || !document.is_given(DETECTOR_KIND);
     let kind_key = if is_about_topology { TOPOLOGY_KIND } else { DETECTOR_KIND };
     if needs_timeout_detector(&document) && !request.changes(TOPOLOGY_KIND) {
@@ -193,13 +194,14 @@ fn read_with_old_kinds(
             set(&mut original, path, ValueKind::Text(kind.to_owned()));
         }
     }
+    // Given keys may be meant for the new kinds. Remove those that the old kinds refuse.
     while let Some(given) =
         misfits(&original, files).into_iter().find(|path| document.is_given(path))
     {
         original.remove(&given);
     }
 
-    let error = match Scenario::read(&original, files.clone()) {
+    let with_options = match Scenario::read(&original, files.clone()) {
         Ok(scenario) => return Ok(Some(scenario)),
         Err(error) => error,
     };
@@ -209,12 +211,12 @@ fn read_with_old_kinds(
         Ok(scenario) => Ok(Some(scenario)),
         Err(of_file) => {
             // Only what is refused with and without the options is a mistake in the file.
-            let mut misfits = of_file.diagnostics().to_vec();
-            misfits.retain(|one| one.misfit.is_some() && error.diagnostics().contains(one));
-            if misfits.is_empty() {
+            let mut mistakes = of_file.diagnostics().to_vec();
+            mistakes.retain(|one| one.misfit.is_some() && with_options.diagnostics().contains(one));
+            if mistakes.is_empty() {
                 Ok(None)
             } else {
-                Err(Error::in_document(&written.file().name, misfits))
+                Err(Error::in_document(&written.file().name, mistakes))
             }
         }
     }
@@ -332,7 +334,8 @@ impl Request<'_> {
 
     /// Whether a dry run with one of the tried kinds gives a valid scenario that still has the key.
     fn is_used_by_any(&self, path: &str, tried: &TriedKinds) -> bool {
-        // One document for each combination of a topology and a detector.
+        // One document for each combination of a topology and a detector, the requested ones
+        // included. Each pass adds a copy of all documents so far for each tried kind.
         let mut documents = vec![self.requested.clone()];
         for (key, kinds) in [(TOPOLOGY_KIND, &tried.topologies), (DETECTOR_KIND, &tried.detectors)]
         {
@@ -416,7 +419,8 @@ impl Request<'_> {
         let new_kind = change.document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned();
         let is_new_kind = old_kind != new_kind;
         if !is_new_kind && change.dropped.is_empty() {
-            // If a key is missing, this change is not the cause, and must not hide the error.
+            // The detector is still that of the file. If it lacks a key, that is a mistake in the
+            // file, and choosing a value would hide it.
             return;
         }
 

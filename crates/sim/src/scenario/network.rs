@@ -1,4 +1,11 @@
 //! The `[network]` table with `[[network.links]]` and `[[network.channels]]`.
+//!
+//! A *delivery* is a latency, a packet loss and a transport. `[network]` itself has the default
+//! one. A *link* replaces it for some senders and receivers. *Channels* are redundant networks with
+//! a delivery each, and every message travels on all of them.
+//!
+//! The `check` methods refuse keys that contradict each other or the topology.
+//! [`NetworkConfig::to_network`] converts the table for the engine.
 
 mod delivery;
 
@@ -164,6 +171,9 @@ impl NetworkConfig {
     }
 
     fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let connections = self.connections();
+
+        // Keys about connections need TCP, and those about reconnecting need a lasting connection.
         let report_if_set = |key: &str, setting: &str, instead: &str| {
             if table.has(key) {
                 table.report_unused(
@@ -177,18 +187,20 @@ impl NetworkConfig {
         };
         let reconnect_keys =
             ["reconnect_after", "reconnect_on", "reconnect_delay", "connect_timeout"].into_iter();
-        if !self.has_tcp() && context.default_is_valid {
+        // If `[network]` has errors, the transport is only a placeholder.
+        let is_surely_udp = !self.has_tcp() && context.default_is_valid;
+        if is_surely_udp {
             for key in reconnect_keys.chain(["connection"]) {
                 report_if_set(key, "transport = \"udp\"", "transport = \"tcp\"");
             }
-        } else if self.connections().is_per_request {
+        } else if connections.is_per_request {
             for key in reconnect_keys.chain(["on_disconnect"]) {
                 report_if_set(key, "connection = \"per-request\"", "connection = \"lasting\"");
             }
         }
 
         if let Some((topology, Properties { heartbeats, .. })) = context.topology
-            && self.connections().gives_up_on_late_reply
+            && connections.gives_up_on_late_reply
         {
             let has_probes = heartbeats.are_replies
                 && matches!(topology, TopologyConfig::Pull(_) | TopologyConfig::Peers(_));
@@ -201,7 +213,7 @@ impl NetworkConfig {
             }
         }
 
-        if self.connections().is_per_request
+        if connections.is_per_request
             && let Some((_, properties)) = context.topology
             && (properties.heartbeats.are_relayed || properties.detects_failures_itself())
         {
@@ -211,7 +223,7 @@ impl NetworkConfig {
                 "delete connection",
             );
         }
-        if self.connections().connect_timeout < MIN_CONNECT_TIMEOUT {
+        if connections.connect_timeout < MIN_CONNECT_TIMEOUT {
             let reason = "with such a short connect_timeout, nodes would do nothing but connect";
             table.report("connect_timeout", reason, "write at least \"10ms\"");
         }
@@ -353,6 +365,7 @@ impl NetworkConfig {
 
     /// The properties of all links or channels.
     pub fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
+        // With channels, no message uses the default itself.
         let default = self.channels.is_empty().then_some(&self.default);
         let links = self.links.iter().map(|link| &link.delivery);
         default

@@ -102,6 +102,12 @@ hbsim_base::table! {
     }
 }
 
+impl DependentKey {
+    fn formulas(&self) -> impl Iterator<Item = &Formula> {
+        [&self.to].into_iter().chain(&self.when)
+    }
+}
+
 hbsim_base::table! {
     /// Values of a parameter that mean the same for a simulation.
     pub struct Words {
@@ -109,12 +115,6 @@ hbsim_base::table! {
         names: Vec<Description> = required("[\"httpGet\", \"grpc\"]"),
         /// The value of the key in `equals`.
         means: String = required("application"),
-    }
-}
-
-impl DependentKey {
-    fn formulas(&self) -> impl Iterator<Item = &Formula> {
-        [&self.to].into_iter().chain(&self.when)
     }
 }
 
@@ -155,12 +155,12 @@ impl Rule {
 }
 
 /// The values of parameters, by name.
-struct Values(BTreeMap<String, FormulaValue>);
+struct ParameterValues(BTreeMap<String, FormulaValue>);
 
-impl Values {
-    fn of(parameters: &[Parameter]) -> Values {
+impl ParameterValues {
+    fn of(parameters: &[Parameter]) -> ParameterValues {
         let named = |parameter: &Parameter| Some(parameter.in_formulas(parameter.value?));
-        Values(parameters.iter().filter_map(named).collect())
+        ParameterValues(parameters.iter().filter_map(named).collect())
     }
 
     /// Whether the condition of a `when` holds. Without a condition, it always does.
@@ -169,7 +169,7 @@ impl Values {
     }
 }
 
-impl PathLookup for Values {
+impl PathLookup for ParameterValues {
     fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
         self.0.get(&steps.join(".")).cloned()
     }
@@ -189,7 +189,7 @@ impl Parameter {
         Some(format!("{}={}", self.name, self.format(self.value?)))
     }
 
-    /// The unit after the number in its line, if there is one.
+    /// The unit after the number in its line: `s` for `timeout: {}s`. Empty if there is none.
     fn written_unit(&self) -> &str {
         let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);
         rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
@@ -201,7 +201,7 @@ impl Parameter {
 
     /// Its name and one of its values, as formulas have them.
     fn in_formulas(&self, number: f64) -> (String, FormulaValue) {
-        (self.name_in_formulas(), self.with_unit(number))
+        (self.name_in_formulas(), self.to_formula_value(number))
     }
 
     /// Whether these names include its own, or that of a key from which it is calculated.
@@ -216,7 +216,7 @@ impl Parameter {
     }
 
     /// The configuration lines that set this parameter, each as `[place, line]`.
-    fn lines(&self, values: &Values) -> Vec<[&str; 2]> {
+    fn lines(&self, values: &ParameterValues) -> Vec<[&str; 2]> {
         let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
         for NeededLine { line, place, when } in &self.needs {
             if values.satisfy(when.as_ref()) {
@@ -231,13 +231,15 @@ impl Parameter {
         self.usable_value().filter(|value| precise_number(*value) != precise_number(self.default))
     }
 
-    /// Its value, unless keys of the scenario have made that a fraction of something that is
-    /// counted.
+    /// Its value, if the real system can be given it. A parameter without a unit must be a multiple
+    /// of its `step`, but keys that were set directly can amount to 2.5 retries, for example.
     pub(super) fn usable_value(&self) -> Option<f64> {
         self.value.filter(|value| self.unit.is_some() || is_multiple(*value, self.step))
     }
 
-    fn with_unit(&self, number: f64) -> FormulaValue {
+    /// What a value of this parameter means: with a `unit` of 1 ms, 6000 is a duration of 6 s. With
+    /// `words`, it is the text that the word at this position stands for.
+    fn to_formula_value(&self, number: f64) -> FormulaValue {
         if let Some(words) = self.words.get(number as usize) {
             return FormulaValue::Text(words.means.clone());
         }
@@ -247,7 +249,8 @@ impl Parameter {
         }
     }
 
-    fn without_unit(&self, value: &FormulaValue) -> Option<f64> {
+    /// The reverse of [`Parameter::to_formula_value`]; `None` if the value is of a wrong type.
+    fn number_of(&self, value: &FormulaValue) -> Option<f64> {
         match value {
             FormulaValue::Number(number) => Some(*number),
             FormulaValue::Duration(nanos) => Some(nanos / self.unit?.nanos() as f64),
@@ -258,18 +261,19 @@ impl Parameter {
         }
     }
 
+    /// Its value according to the keys of a document.
     fn value_in(&self, document: &Document) -> Option<f64> {
         match self.equals.evaluate(document.root()).ok()? {
-            Some(value) => self.without_unit(&value),
+            Some(value) => self.number_of(&value),
             // The scenario lacks the keys. A default of 0 says that this means "switched off".
             None => (self.default == 0.0).then_some(0.0),
         }
     }
 
-    /// The number that the user wrote, or what is wrong with it.
-    fn accept(&self, written: &Value) -> Result<f64, String> {
+    /// The value that the user wrote as a number, or what is wrong with it.
+    fn read_number(&self, written: &Value) -> Result<f64, String> {
         if !self.words.is_empty() {
-            return self.accept_word(written);
+            return self.read_word(written);
         }
         if self.value.is_none() {
             return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
@@ -277,7 +281,7 @@ impl Parameter {
 
         let number = written
             .lookup(&[])
-            .and_then(|value| self.without_unit(&value))
+            .and_then(|value| self.number_of(&value))
             .filter(|number| number.is_finite());
         // A system that reads units also reads `500ms` and `1.5s`.
         let step =
@@ -298,7 +302,8 @@ impl Parameter {
         Err(format!("`{}` must be {expected}", self.name))
     }
 
-    fn accept_word(&self, written: &Value) -> Result<f64, String> {
+    /// The position in `words` of the word that the user wrote, or which words are valid.
+    fn read_word(&self, written: &Value) -> Result<f64, String> {
         let text = if let ValueKind::Text(text) = &written.kind { text } else { "" };
         let is_written = |name: &Description| name.0.eq_ignore_ascii_case(text);
         let position = self.words.iter().position(|words| words.names.iter().any(is_written));
@@ -333,21 +338,21 @@ pub(super) fn read_tables(
 
 /// Reports formulas that cannot be calculated with the defaults.
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
-    let mut defaults = Values(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
+    let mut defaults =
+        ParameterValues(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
     defaults.0.insert(NODES.to_owned(), FormulaValue::Number(1.0));
 
-    let of_keys =
-        parameters.iter().flat_map(|parameter| &parameter.sets).flat_map(DependentKey::formulas);
-    let of_lines =
-        parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
-    let followed = parameters.iter().flat_map(|parameter| &parameter.follows);
+    let mut formulas = Vec::new();
+    let dependent_keys = parameters.iter().flat_map(|parameter| &parameter.sets);
+    formulas.extend(dependent_keys.flat_map(DependentKey::formulas));
+    formulas.extend(parameters.iter().flat_map(|parameter| &parameter.follows));
+    let needed_lines = parameters.iter().flat_map(|parameter| &parameter.needs);
+    formulas.extend(needed_lines.flat_map(|needed| &needed.when));
+    formulas.extend(rules.iter().map(|rule| &rule.when));
 
-    for formula in
-        of_keys.chain(followed).chain(of_lines).chain(rules.iter().map(|rule| &rule.when))
-    {
-        if let Some(unknown) =
-            formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none())
-        {
+    for formula in formulas {
+        let unknown = formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none());
+        if let Some(unknown) = unknown {
             let help = format!("the parameters are {}", names(parameters));
             diagnostics.add(
                 &formula.source.location_of(&unknown.span),
@@ -377,13 +382,14 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     });
     let ((mut parameters, rules), not_simulated) = tables.unwrap_or_default();
 
-    // Take the parameters out of the document. They are not keys of a scenario.
+    // Take the parameters that the user has set out of the document, because they are not keys of a
+    // scenario. `origins` remembers which these are, and where errors about them should point.
     let mut document = original.clone();
     let diagnostics = Diagnostics::default();
     let mut origins = Origins::new();
     for parameter in &mut parameters {
         let Some(entry) = document.remove(&parameter.name) else { continue };
-        match parameter.accept(&entry.value) {
+        match parameter.read_number(&entry.value) {
             Ok(number) => {
                 parameter.value = Some(number);
                 origins.insert(parameter.name_in_formulas(), entry.value.origin);
@@ -400,7 +406,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     report_misspelt(&document, &parameters, &diagnostics);
 
     // Formulas can use the size of the cluster like a parameter that was set.
-    let mut values = Values::of(&parameters);
+    let mut values = ParameterValues::of(&parameters);
     if let Some(nodes) = original.at(NODES_KEY) {
         if let Some(number) = nodes.lookup(&[]) {
             values.0.insert(NODES.to_owned(), number);
@@ -430,6 +436,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             if !values.satisfy(dependent.when.as_ref()) {
                 continue;
             }
+            // A key is only calculated again if the user has set something in its formulas.
             let origin = dependent.formulas().find_map(|formula| first_origin(formula, &origins));
             let Some(origin) = origin else { continue };
             if let Ok(Some(value)) = dependent.to.evaluate(&values) {
@@ -449,7 +456,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     }
 
     // Refuse what the real system would refuse.
-    let values = Values::of(&parameters);
+    let values = ParameterValues::of(&parameters);
     for rule in &rules {
         if values.satisfy(Some(&rule.when))
             && let Some(error) = &rule.error
@@ -509,8 +516,8 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
             value = &next.value;
         }
 
-        let known = parameters.iter().map(|parameter| parameter.name.as_str());
-        let help = match closest_match(&name, known) {
+        let parameter_names = parameters.iter().map(|parameter| parameter.name.as_str());
+        let help = match closest_match(&name, parameter_names) {
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("use {}, or a path such as topology.interval", names(parameters)),
         };
@@ -527,12 +534,12 @@ pub(super) fn following_parameters<'a>(
     scenario: &'a Scenario,
     changed: &[(&str, f64)],
 ) -> Vec<(&'a str, f64)> {
-    let mut values = Values::of(&scenario.parameters);
+    let mut values = ParameterValues::of(&scenario.parameters);
     let new_value =
         |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
     for parameter in &scenario.parameters {
         if let Some(value) = new_value(&parameter.name) {
-            values.0.insert(parameter.name_in_formulas(), parameter.with_unit(value));
+            values.0.insert(parameter.name_in_formulas(), parameter.to_formula_value(value));
         }
     }
 
@@ -545,7 +552,7 @@ pub(super) fn following_parameters<'a>(
             continue;
         }
         if let Ok(Some(result)) = formula.evaluate(&values)
-            && let Some(value) = parameter.without_unit(&result)
+            && let Some(value) = parameter.number_of(&result)
             && Some(value) != parameter.value
         {
             following.push((parameter.name.as_str(), value));
@@ -561,7 +568,7 @@ pub(super) fn lines_of<'a>(
 ) -> Vec<String> {
     // For each place, such as a file: a heading, followed by its lines.
     let mut places = Vec::<Vec<String>>::new();
-    let values = Values::of(&scenario.parameters);
+    let values = ParameterValues::of(&scenario.parameters);
     for parameter in parameters {
         let Some(value) = parameter.usable_value() else { continue };
         let text = if parameter.words.is_empty() {
@@ -585,6 +592,6 @@ pub(super) fn lines_of<'a>(
 /// The rules whose conditions hold. None count as long as all parameters have their defaults.
 pub(super) fn broken_rules(scenario: &Scenario) -> impl Iterator<Item = &Rule> {
     let is_changed = !scenario.changed_parameters().is_empty();
-    let values = Values::of(&scenario.parameters);
+    let values = ParameterValues::of(&scenario.parameters);
     scenario.rules.iter().filter(move |rule| is_changed && values.satisfy(Some(&rule.when)))
 }

@@ -16,10 +16,15 @@ use super::{
     own_protocol,
 };
 
+/// Stands in for a number of nodes that is unknown because its table is invalid. It is so large
+/// that a fault which names a node causes no further error.
+const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;
+
 /// `[topology]`, `[detector]` and `[verdict]`.
 pub(super) struct Protocol {
     pub topology: Option<TopologyConfig>,
     pub detector: Option<DetectorConfig>,
+    /// The `[detector]` of a topology that detects failures itself; also `None` for all others.
     pub protocol_timeout: Option<DetectorKind>,
     pub verdict: Option<VerdictConfig>,
     /// The members, and the nodes that the topology adds.
@@ -73,6 +78,7 @@ impl Protocol {
         let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
         let mut protocol_timeout = None;
         let detector = match &topology {
+            // The topology has a timeout of its own, and takes no `[detector]` at all.
             Some(topology) if topology.own_timeout().is_some() => {
                 if table.entry("detector").is_some() {
                     let reason = format!("{} has its own failure detector", topology.kind());
@@ -80,6 +86,7 @@ impl Protocol {
                 }
                 Some(DetectorConfig::disabled())
             }
+            // The topology detects failures itself, as SWIM does, but can be given a timeout.
             Some(topology) if !has_detector => {
                 protocol_timeout = table.optional_table("detector", |table| {
                     read_only_timeout(table, document, topology.kind())
@@ -93,9 +100,10 @@ impl Protocol {
 
         let verdict =
             table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
-        if properties.as_ref().is_some_and(|properties| properties.speed.follows_sample)
-            && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
-        {
+        let follows_sample =
+            properties.as_ref().is_some_and(|properties| properties.speed.follows_sample);
+        let has_limit = verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some();
+        if follows_sample && has_limit {
             let reason =
                 "a `limit` counts all suspected nodes, but only a sample of them is followed";
             table.report("verdict", reason, "set topology.follow to \"all\", or delete the limit");
@@ -115,8 +123,11 @@ impl World {
     ) -> World {
         let cluster = protocol.cluster;
         let properties = protocol.properties.as_ref();
-        let known = if properties.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
-        let regions = members.map(|members| members.machines_by_region(known));
+        // Without a valid topology, the numbers of monitors and coordinators are placeholders. Only
+        // the members are placed in regions then, and faults may use a leader and leaves.
+        let placed =
+            if properties.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
+        let regions = members.map(|members| members.machines_by_region(placed));
         let context = FaultReadContext {
             cluster,
             regions: regions.as_deref(),
@@ -262,6 +273,3 @@ fn read_actions_and_clients(
     }
     (actions, clients)
 }
-
-/// Placeholder for an invalid number of nodes.
-const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;

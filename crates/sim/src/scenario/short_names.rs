@@ -46,7 +46,7 @@ pub fn set_key(
 ) -> Result<(), String> {
     match &*steps.join(".") {
         NODES_KEY => return set_cluster_size(document, value, origin),
-        // The two keys are alternatives, and an option cannot remove one.
+        // `regions` and `nodes` exclude each other, so new regions replace the `nodes` of the file.
         "cluster.regions" if !document.is_given(NODES_KEY) => drop(document.remove(NODES_KEY)),
         _ => (),
     }
@@ -57,7 +57,7 @@ pub fn set_key(
 /// stays as it is. The error says what to write instead of a name that is ambiguous or misleading.
 pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
     let settings = settings_of_system(document.root());
-    // The rest of `latency.p99` follows wherever `latency` is.
+    // Only the first word can be short: `latency.p99` has the name `latency` and the rest `.p99`.
     let (name, rest) = key.split_at(key.find('.').unwrap_or(key.len()));
     if settings.iter().any(|setting| setting.name == key) {
         return Ok(key.to_owned());
@@ -87,9 +87,10 @@ pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
             other_spellings(&settings, key)
         };
     }
-    // It may be meant for a kind that another option sets. For a real system, a later error lists
-    // its own settings.
-    if paths.is_empty() && (settings.is_empty() || document.at("detector").is_none()) {
+    // The key may be meant for a kind that another option sets. That is not tried for a real system
+    // with a detector: there, an unknown name stays, and a later error lists the system's settings.
+    let tries_other_kinds = settings.is_empty() || document.at("detector").is_none();
+    if paths.is_empty() && tries_other_kinds {
         paths = in_other_kinds(document, name).map(|table| format!("{table}.{key}")).collect();
     }
 
@@ -138,6 +139,7 @@ fn advice_to_use_own_name(name: &str, path: &str, document: &Document) -> Option
 
 /// The paths for `pause.for` or `faults.for`, which name faults without their numbers.
 fn in_named_faults(document: &Document, name: &str, rest: &str) -> Vec<String> {
+    // `rest` begins with a dot, so the key is its second part: `for` in `.for.median`.
     let Some(key) = rest.split('.').nth(1) else { return Vec::new() };
     let faults = tables_of(document).filter(|table| {
         table.declared_as == "faults" && (name == "faults" || table.kind() == Some(name))
@@ -159,6 +161,7 @@ fn in_tables(document: &Document, name: &str) -> Vec<String> {
     }
     let mut paths = Vec::from_iter(tables.iter().map(|table| format!("{}.{name}", table.path)));
 
+    // No table has such a key itself, so look inside the values that are written.
     if paths.is_empty() {
         for table in tables_of(document) {
             if let Some(value) = &table.value {
@@ -186,7 +189,7 @@ fn in_other_kinds(document: &Document, name: &str) -> impl Iterator<Item = &'sta
     let is_added = document.added_kinds.iter().any(|kind| kind.keys.contains(&name));
     WITH_KINDS
         .into_iter()
-        .filter(move |table| declares(table, None, name) || is_added && *table == "topology")
+        .filter(move |table| declares(table, None, name) || (is_added && *table == "topology"))
 }
 
 /// Whether a table of this kind can have a key of this name. Without a `kind`, the keys of all
@@ -234,7 +237,7 @@ impl DocumentTable<'_> {
     }
 
     fn accepts(&self, name: &str) -> bool {
-        name == "kind" && self.writes(name) || declares(self.declared_as, self.kind(), name)
+        (name == "kind" && self.writes(name)) || declares(self.declared_as, self.kind(), name)
     }
 }
 
@@ -274,7 +277,8 @@ fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
     let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
     let key = letters(key);
 
-    // The key may be a whole name, after something that stands in the configuration.
+    // The key may be a whole name, after something that stands in the setting's line or place.
+    // `livenessProbe.periodSeconds` means `periodSeconds`, if that belongs in a `livenessProbe`.
     let is_whole = |setting: &&SystemSetting<'_>| {
         key.strip_suffix(&letters(setting.name))
             .is_some_and(|before| letters(&setting.context).contains(before))
@@ -284,13 +288,12 @@ fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
         return vec![setting.name.to_owned()];
     }
 
-    // Or it may be the last words of a name.
+    // Or it may be the last words of a name, such as `RenewDeadline` for
+    // `leader-elect-renew-deadline`. A single word says too little.
     let is_end = |setting: &&SystemSetting<'_>| {
-        let mut separators = setting.name.match_indices(['.', '-']);
-        // A single word says too little.
-        separators.any(|(at, _)| {
-            letters(&setting.name[at..]) == key && setting.name[at + 1..].contains(['.', '-', '_'])
-        })
+        let mut ends =
+            setting.name.match_indices(['.', '-']).map(|(at, _)| &setting.name[at + 1..]);
+        ends.any(|end| letters(end) == key && end.contains(['.', '-', '_']))
     };
     settings.iter().filter(is_end).map(|setting| setting.name.to_owned()).collect()
 }

@@ -14,8 +14,8 @@ use super::Scenario;
 const USUAL_HEARTBEATS: u64 = 3;
 /// After this many heartbeats, every observer has heard from every node.
 const WARMUP_HEARTBEATS: f64 = 10.0;
-/// A limit on verdicts begins with its whole burst. Frequent faults have used up their share of it
-/// after this many times the time that refills it.
+/// A rate limit on verdicts starts full, so it allows more verdicts at first than in the long term.
+/// The warm-up therefore lasts this many times as long as it takes to refill the whole burst.
 const REFILLS_IN_WARMUP: f64 = 4.0;
 /// A warm-up does not wait longer for that, nor for a push-pull. Either can take hours.
 const MOST_HEARTBEATS_TO_SETTLE: f64 = 200.0;
@@ -81,7 +81,7 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     let (gap, gap_after_failure) = gaps(scenario);
 
     // The timeout lasts until the node is declared dead, so it includes the confirmation.
-    let MinMax { min, max } = first_timeouts(scenario);
+    let MinMax { min, max } = seconds_to_first_suspicion(scenario);
     let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
     let mut heartbeats = timeout / interval;
     let detector = scenario.detector.kind.implementation();
@@ -89,6 +89,7 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
         && let Some(probe_timeout) = topology.probe_timeout
     {
         let probes = f64::from(probes);
+        // The timeout includes the wait for the last reply, which is not a further probe.
         if !scenario.detector.counts_late_replies() {
             heartbeats -= probe_timeout.seconds() / interval;
         }
@@ -97,17 +98,19 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
         timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
     }
 
+    // To be trusted again, a node may have to wait for the pause guard, its probation and a number
+    // of successful heartbeats.
     let recovery = policy.map_or(0.0, |policy| {
         let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
         hold + policy.probation.seconds() + f64::from(policy.successes) * gap
     });
 
-    let check = scenario.detector.check.period().seconds();
+    let check_period = scenario.detector.check.period().seconds();
     // A heartbeat that only counts from the next check waits for one, too.
     let checks =
         if scenario.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
     let jitter = policy.map_or(0.0, |policy| policy.confirm_jitter.seconds());
-    let longest_timeout = timeout + (max - min) + jitter + checks * check;
+    let longest_timeout = timeout + (max - min) + jitter + checks * check_period;
 
     // The warm-up lasts until the slowest mechanism has settled.
     let learning = if detector.learns() {
@@ -115,12 +118,13 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     } else {
         0.0
     };
-    let limit = policy.and_then(|policy| policy.limit?.steady_rate);
-    let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
+    let verdict_rate = policy.and_then(|policy| policy.limit?.steady_rate);
+    let one_refill =
+        verdict_rate.map_or(0.0, |rate| f64::from(rate.burst) * rate.interval().seconds());
     let longest_wait = MOST_HEARTBEATS_TO_SETTLE * gap;
-    let refills = (REFILLS_IN_WARMUP * refill).min(longest_wait);
+    let all_refills = (REFILLS_IN_WARMUP * one_refill).min(longest_wait);
     let push_pull = topology.push_pull_interval.seconds().min(longest_wait);
-    let warmup = learning.max(refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
+    let warmup = learning.max(all_refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
 
     let restart_time =
         scenario.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
@@ -130,7 +134,7 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     let cycles = if scenario.has_clock_drift() { CYCLES_WITH_DRIFT } else { 1.0 };
     TimeScale {
         gap,
-        cycle: gap.max(check) * cycles,
+        cycle: gap.max(check_period) * cycles,
         push_pull,
         timeout,
         longest_timeout,
@@ -168,7 +172,7 @@ fn timeout_of_topology(scenario: &Scenario) -> Option<Timeout> {
 }
 
 /// The seconds of silence after which an observer first gives up, at the least and at the most.
-fn first_timeouts(scenario: &Scenario) -> MinMax {
+fn seconds_to_first_suspicion(scenario: &Scenario) -> MinMax {
     let interval = scenario.heartbeat_timing().interval;
     let of_detector = scenario.detector.kind.implementation().shortest_time_to_suspicion(interval);
     let usual = interval.times(USUAL_HEARTBEATS);
@@ -190,6 +194,7 @@ fn gaps(scenario: &Scenario) -> (f64, f64) {
         return (gap, gap.max(topology.probe_timeout.unwrap_or_default().seconds()));
     }
 
+    // With a fixed delay, the interval only begins when a heartbeat is complete.
     match topology.next_heartbeat_waits_for {
         WaitsFor::Reply(timeout) if topology.probe_timeout.is_none() => (gap, timeout.seconds()),
         WaitsFor::Reply(timeout) => {

@@ -1,9 +1,12 @@
 //! Warnings about settings that are valid but probably not intended.
+//!
+//! [`warnings`] returns all of them. Two subsets are also needed on their own: the [`notes`] about
+//! settings without effect, and the [`timeout_warnings`]. [`Scenario`] has a method for each.
 
 use std::ops::Range;
 
 use hbsim_base::units::Span;
-use hbsim_engine::faults::{FaultConfig, FaultTiming};
+use hbsim_engine::faults::{FaultConfig, FaultTiming, Partition};
 use hbsim_engine::monitoring::{AtDeadline, PauseGuard};
 use hbsim_engine::protocol::{Latency, NodeId, NodeRole};
 use hbsim_engine::topologies::TopologyConfig;
@@ -83,8 +86,9 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     let usual_links =
         [&scenario.network.default].into_iter().chain(&scenario.network.between_regions);
     let median_latency = usual_links.map(|link| link.latency.quantile(0.5)).fold(0.0, f64::max);
+    let median_round_trip = 2.0 * median_latency;
     if let Some(timeout) = scenario.heartbeat_timing().probe_timeout
-        && 2.0 * median_latency > timeout.seconds()
+        && median_round_trip > timeout.seconds()
         && !scenario.detector.counts_late_replies()
     {
         warnings.push(format!(
@@ -191,20 +195,21 @@ fn lease_warning(scenario: &Scenario) -> Option<String> {
     let TopologyConfig::Lease(lease) = &scenario.topology else { return None };
     let deadline = lease.renew_deadline;
     let time_to_stop = lease.time_to_stop();
-    if 2.0 * scenario.network.default.latency.quantile(0.5) > deadline.seconds() {
+    let median_round_trip = 2.0 * scenario.network.default.latency.quantile(0.5);
+    if median_round_trip > deadline.seconds() {
         return Some(format!(
             "the renew_deadline of {deadline} is shorter than most round trips: no node can \
              keep the lease"
         ));
     }
 
-    let duration = scenario.detector_silence()?.min;
-    if duration >= time_to_stop {
+    let lease_duration = scenario.detector_silence()?.min;
+    if lease_duration >= time_to_stop {
         return None;
     }
     Some(format!(
         "a leader that is cut off needs up to {time_to_stop} to stop, but its lease \
-         expires after {duration}: there can be two leaders"
+         expires after {lease_duration}: there can be two leaders"
     ))
 }
 
@@ -252,54 +257,46 @@ fn timeout_as_written(scenario: &Scenario, silence: Span) -> Span {
 
 /// Warns if a fault will probably not do what the user expects.
 fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
-    match fault {
-        FaultConfig::Pause(pause)
-            if pause.keeps_heartbeats()
-                && scenario.stall_noticed_after().is_none()
-                && scenario.clients.is_none() =>
-        {
-            Some(
-                "a pause of the application has no effect here, because the rest of the \
-                 process keeps sending heartbeats; to change that, write \
-                 cluster.heartbeats_by = \"application\""
-                    .to_owned(),
-            )
+    let stalls_go_unnoticed =
+        scenario.stall_noticed_after().is_none() && scenario.clients.is_none();
+    let can_overload = scenario.clients.is_some_and(|clients| clients.capacity.is_some());
+    let warning = match fault {
+        FaultConfig::Pause(pause) if pause.keeps_heartbeats() && stalls_go_unnoticed => {
+            "a pause of the application has no effect here, because the rest of the \
+             process keeps sending heartbeats; to change that, write \
+             cluster.heartbeats_by = \"application\""
         }
-        FaultConfig::Surge(_)
-            if scenario.clients.is_none_or(|clients| clients.capacity.is_none()) =>
-        {
-            Some(
-                "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
-                    .to_owned(),
-            )
+        FaultConfig::Surge(_) if !can_overload => {
+            "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
         }
-        FaultConfig::Partition(_) if never_heals_after(scenario, fault) => Some(
+        FaultConfig::Partition(_) if never_heals_after(scenario, fault) => {
             "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
              good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
-                .to_owned(),
-        ),
-        FaultConfig::Partition(partition) => {
-            let ungrouped = group_by_role(
-                scenario,
-                partition.observers_in_no_group(&scenario.cluster(), &scenario.network.regions),
-            );
-            let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
-            let names: Vec<String> =
-                ungrouped.iter().map(|range| selector_for(scenario, range)).collect();
-            let (is_or_are, it_or_them) = match count {
-                0 => return None,
-                1 => ("is", "it"),
-                _ => ("are", "them"),
-            };
-            Some(format!(
-                "{} {is_or_are} in no group of the partition and can reach all nodes: add \
-                 {it_or_them} to a group, such as groups = {}",
-                names.join(", "),
-                partition.groups_with(&names)
-            ))
         }
-        _ => None,
+        FaultConfig::Partition(partition) => return ungrouped_warning(scenario, partition),
+        _ => return None,
+    };
+    Some(warning.to_owned())
+}
+
+/// Warns if a partition leaves observers out of all its groups, so that it does not affect them.
+fn ungrouped_warning(scenario: &Scenario, partition: &Partition) -> Option<String> {
+    let cluster = scenario.cluster();
+    let observers = partition.observers_in_no_group(&cluster, &scenario.network.regions);
+    let ranges = group_by_role(scenario, observers);
+    let count: u32 = ranges.iter().map(|range| range.end - range.start).sum();
+    if count == 0 {
+        return None;
     }
+
+    let names: Vec<String> = ranges.iter().map(|range| selector_for(scenario, range)).collect();
+    let (is_or_are, it_or_them) = if count == 1 { ("is", "it") } else { ("are", "them") };
+    Some(format!(
+        "{} {is_or_are} in no group of the partition and can reach all nodes: add \
+         {it_or_them} to a group, such as groups = {}",
+        names.join(", "),
+        partition.groups_with(&names)
+    ))
 }
 
 /// Whether a partition usually lasts so long that the members of SWIM have stopped contacting the

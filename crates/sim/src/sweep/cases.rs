@@ -1,6 +1,13 @@
 //! Named cases: several settings under one name.
-
-use std::collections::BTreeSet;
+//!
+//! ```text
+//! [sweep.cases.lossy]
+//! "network.loss" = 0.1
+//! "topology.interval" = "500ms"
+//! ```
+//!
+//! All cases together are the first axis of a sweep, so each is combined with all values of the
+//! other axes. `--sweep case=lossy` selects some of them. `reading` calls the functions here.
 
 use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
 use hbsim_base::error::{Diagnostics, SourceLocation, printable};
@@ -35,9 +42,12 @@ impl PathSetting {
         }
         let contains =
             |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
+
+        // The axis sweeps this key or a table around it: `network`, for a setting `network.loss`.
         if let Some(inner) = self.steps.strip_prefix(axis.steps()) {
             return axis.values.iter().any(|value| contains(value, inner));
         }
+        // The other way round: this setting is a table around the key of the axis.
         axis.steps().strip_prefix(&self.steps[..]).is_some_and(|inner| contains(&self.value, inner))
     }
 }
@@ -172,7 +182,8 @@ fn report_duplicates(settings: &[PathSetting], case: &str, diagnostics: &Diagnos
     }
 }
 
-/// Reports arguments without effect, because every case sets the same path.
+/// Reports arguments such as `--set loss=0.2` that have no effect, because every case overwrites
+/// their key.
 fn report_useless_arguments(cases: &[NamedCase], document: &Document, diagnostics: &Diagnostics) {
     let Some((first, others)) = cases.split_first() else { return };
     for PathSetting { steps, key, .. } in &first.settings {
@@ -207,39 +218,29 @@ pub(super) fn select_cases(
         _ => std::slice::from_ref(value),
     };
 
-    let mut found = Vec::new();
-    let mut used = BTreeSet::new();
+    let mut selected: Vec<NamedCase> = Vec::new();
     for name in names {
         let requested = match &name.kind {
             ValueKind::Text(text) => text.trim().to_owned(),
             other => other.to_string(),
         };
-        match cases.iter().find(|case| case.name == requested) {
-            None => {
-                let names = || cases.iter().map(|case| case.name.as_str());
-                let help = match closest_match(&requested, names()) {
-                    Some(meant) => format!("did you mean `{}`?", printable(meant)),
-                    None => format!(
-                        "the cases are {}",
-                        printable(&names().collect::<Vec<_>>().join(", "))
-                    ),
-                };
-                diagnostics.add(
-                    &name.origin,
-                    format!("there is no case `{}`", printable(&requested)),
-                    Some(help),
-                );
-            }
-            Some(_) if !used.insert(requested.clone()) => {
-                let reason = format!("`{}` appears twice", printable(&requested));
-                diagnostics.add(
-                    &name.origin,
-                    reason,
-                    Some("every value must be different".to_owned()),
-                );
-            }
-            Some(case) => found.push(case.clone()),
+        let Some(case) = cases.iter().find(|case| case.name == requested) else {
+            let all_names = Vec::from_iter(cases.iter().map(|case| case.name.as_str()));
+            let help = match closest_match(&requested, all_names.iter().copied()) {
+                Some(meant) => format!("did you mean `{}`?", printable(meant)),
+                None => format!("the cases are {}", printable(&all_names.join(", "))),
+            };
+            let reason = format!("there is no case `{}`", printable(&requested));
+            diagnostics.add(&name.origin, reason, Some(help));
+            continue;
+        };
+
+        if selected.iter().any(|earlier| earlier.name == requested) {
+            let reason = format!("`{}` appears twice", printable(&requested));
+            diagnostics.add(&name.origin, reason, Some("every value must be different".to_owned()));
+        } else {
+            selected.push(case.clone());
         }
     }
-    found
+    selected
 }

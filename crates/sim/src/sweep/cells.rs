@@ -64,7 +64,7 @@ impl<'a> SweepCells<'a> {
             next_position: 0,
             has_ended: false,
             has_valid_cell: false,
-            path_search: PathSearch::new(&sweep.filters),
+            path_search: PathSearch::new(&sweep.conditions),
             first_contradiction: None,
             contradicted_keys: BTreeSet::new(),
             unused_keys: Vec::new(),
@@ -76,6 +76,7 @@ impl<'a> SweepCells<'a> {
     pub fn check(mut self) -> Result<(), Error> {
         while let Some(cell) = self.next() {
             cell?;
+            // This cell is valid, which rules out the first mistake.
             if self.unused_keys.is_empty() && self.path_search.is_done() {
                 break;
             }
@@ -124,10 +125,11 @@ impl<'a> SweepCells<'a> {
             if let Some(error) = &self.first_contradiction {
                 return Err(error.clone());
             }
+            // No cell is valid and none is impossible, so conditions have excluded them all.
             let reason =
                 format!("none of the {} cells matches the conditions", self.sweep.combinations);
             let help = Some("relax a condition".to_owned());
-            diagnostics.add(&self.sweep.filters[0].source.origin, reason, help);
+            diagnostics.add(&self.sweep.conditions[0].source.origin, reason, help);
             return Err(self.base.error(diagnostics));
         }
 
@@ -175,7 +177,7 @@ pub(super) fn selected_cell(
     let combination = Combination::at(position as u32);
     let in_cell = |error| sweep.with_cell_name(error, position);
     let read = || sweep.read(base, input_files, combination).map_err(in_cell);
-    if sweep.filters.is_empty() {
+    if sweep.conditions.is_empty() {
         return read().map(Some);
     }
 
@@ -183,9 +185,11 @@ pub(super) fn selected_cell(
     let document = sweep.document(base, combination).map_err(in_cell)?;
     search.tick_off_written(document.root());
     let results: Vec<_> =
-        sweep.filters.iter().map(|condition| condition.matches(document.root())).collect();
-    if results.contains(&Ok(Some(false))) {
-        // The cell is excluded, but its defaults may still contain a missing path.
+        sweep.conditions.iter().map(|condition| condition.matches(document.root())).collect();
+    let any_fails = results.contains(&Ok(Some(false)));
+    if any_fails {
+        // The cell is excluded. But a path that is still missing may be among its defaults, and is
+        // then not misspelt.
         if !search.is_done()
             && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
         {
@@ -208,7 +212,7 @@ pub(super) fn selected_cell(
 
     let mut is_selected = true;
     let diagnostics = Diagnostics::default();
-    for condition in &sweep.filters {
+    for condition in &sweep.conditions {
         match condition.matches(&resolved) {
             Ok(holds) => is_selected &= holds != Some(false),
             Err(FormulaError { span, reason, help }) => {

@@ -1,8 +1,14 @@
 //! Ranges of values, such as `1s..10s step 1s`.
 //!
+//! The reader of a sweep calls [`range_values`] for an axis that is a text instead of a list.
+//! `1..4` gives 1, 2, 3, 4. `1s..2s step 500ms` gives 1 s, 1.5 s, 2 s. `1..100 log 3` gives 1, 10,
+//! 100.
+//!
 //! Steps are exact: durations are whole nanoseconds, and numbers are decimal, so that steps of 0.1
 //! give 0.1, 0.2, 0.3. Logarithmic values are rounded to three significant digits, or more if
 //! needed to keep them different.
+
+use std::ops::RangeInclusive;
 
 use hbsim_base::config::ValueKind;
 use hbsim_base::error::printable;
@@ -97,6 +103,7 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
 /// text, for error messages.
 fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
     let text = text.trim();
+    // `5%` is read as `5e-2`.
     let share = text.strip_suffix('%').map(|percent| format!("{}e-2", percent.trim_end()));
     if let Some(number) = parse_decimal(share.as_deref().unwrap_or(text)) {
         return Ok(number);
@@ -112,6 +119,7 @@ fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
             decimals: 0,
             kind: NumberKind::Duration,
         }),
+        // A text such as `5sek` was meant as a duration, so the error about its unit helps most.
         Err(error) if starts_with_digit && text.ends_with(char::is_alphabetic) => {
             invalid(error.to_string(), "write for example \"1s..10s step 1s\"")
         }
@@ -248,12 +256,16 @@ fn linear_steps(
     Ok(values.collect())
 }
 
-/// The given number of values from `first` to `last` with equal ratios.
+/// Up to `count` values from `first` to `last` with about equal ratios. There are fewer if rounding
+/// makes some of them equal: `1..3 log 10` only gives the integers 1, 2 and 3.
 fn logarithmic_steps(
     first: Decimal,
     last: Decimal,
     count: &str,
 ) -> Result<Vec<ValueKind>, RangeError> {
+    /// The precisions that are tried. An `f64` has no more than 15 reliable digits.
+    const SIGNIFICANT_DIGITS: RangeInclusive<usize> = 3..=15;
+
     let count = match count.trim().parse::<usize>() {
         Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
         _ => {
@@ -269,51 +281,56 @@ fn logarithmic_steps(
         return invalid(reason, "start above zero, or use step instead of log");
     }
 
+    // One end with a fraction makes all values floats.
     let kind = match (first.kind, last.kind) {
         (NumberKind::Integer, NumberKind::Float) => NumberKind::Float,
         (kind, _) => kind,
     };
+
+    // The two ends stay as they are written. Only the values between them are calculated.
     let low = first.to_f64();
     let high = last.to_f64();
     let growth = libm::log(high / low) / (count - 1) as f64;
-    let exact: Vec<f64> =
+    let inner: Vec<f64> =
         (1..count - 1).map(|position| low * libm::exp(growth * position as f64)).collect();
 
-    // Use the fewest digits that keep as many of the inner values different as possible.
-    let mut best: Vec<Decimal> = Vec::new();
-    for digits in 3..=15 {
-        let rounded = strictly_rising(
-            first,
-            last,
-            exact.iter().filter_map(|value| round_to_digits(*value, digits, kind)),
-        );
-        if rounded.len() > best.len() {
-            best = rounded;
+    // Rounding can make an inner value equal to its neighbour, and it is then dropped. So look for
+    // the fewest digits that keep the most values. `100.0..101.0 log 4` has the inner values 100.33
+    // and 100.67. Three digits would turn them into the two ends, but four digits keep both.
+    let mut most_kept: Vec<Decimal> = Vec::new();
+    for digits in SIGNIFICANT_DIGITS {
+        let rounded = inner.iter().filter_map(|value| round_to_digits(*value, digits, kind));
+        let kept = strictly_rising(first, last, rounded);
+        if kept.len() > most_kept.len() {
+            most_kept = kept;
         }
-        if best.len() == exact.len() {
+        if most_kept.len() == inner.len() {
             break;
         }
     }
 
-    let all = [first].into_iter().chain(best).chain([last]);
+    let all = [first].into_iter().chain(most_kept).chain([last]);
     Ok(all.map(|number| Decimal { kind, ..number }.to_toml()).collect())
 }
 
-/// Rounds `value` to this many significant digits.
+/// Rounds `value` to this many significant digits, and to a whole number unless `kind` is `Float`.
+/// `None` if the result has too many digits for a [`Decimal`].
 fn round_to_digits(value: f64, digits: usize, kind: NumberKind) -> Option<Decimal> {
-    let rounded_value: f64 = format!("{value:.*e}", digits - 1).parse().ok()?;
-    match kind {
-        NumberKind::Float => parse_decimal(&format!("{:.*e}", digits - 1, rounded_value))
-            .map(|number| Decimal { kind, ..number }),
-        // Round the original value, not the rounded one: 7.499 becomes 7, not first 7.5 and then 8.
-        _ if rounded_value != libm::round(rounded_value) => {
-            Some(Decimal { digits: libm::round(value) as i128, decimals: 0, kind })
-        }
-        _ => Some(Decimal { digits: rounded_value as i128, decimals: 0, kind }),
+    // Formatting does the rounding: with three digits, 12345.6 becomes `1.23e4`.
+    let text = format!("{value:.*e}", digits - 1);
+    if kind == NumberKind::Float {
+        return parse_decimal(&text);
     }
+
+    // Integers and nanoseconds must be whole. If a fraction is left, start again from `value`,
+    // because rounding twice would turn 7.499 into 7.5 and then into 8.
+    let rounded: f64 = text.parse().ok()?;
+    let whole = if rounded == libm::round(rounded) { rounded } else { libm::round(value) };
+    Some(Decimal { digits: whole as i128, decimals: 0, kind })
 }
 
-/// The numbers between `first` and `last` that are larger than all before them.
+/// Drops each number of `inner` that is not above the one kept before it, or not strictly between
+/// `first` and `last`.
 fn strictly_rising(
     first: Decimal,
     last: Decimal,

@@ -1,4 +1,16 @@
-//! Reads the axes and conditions of a sweep from `[sweep]` and the command line.
+//! Reads the axes and conditions of a sweep from `[sweep]` and the command line, for
+//! [`Sweep::extract`].
+//!
+//! ```text
+//! [sweep]
+//! interval = ["1s", "2s"]             an axis with a list, like --sweep interval=1s,2s
+//! timeout = "2s..8s step 2s"          an axis with a range
+//! where = "timeout > 2 * interval"    a condition, like --where
+//! cases.lossy = { loss = 0.1 }        a named case
+//! ```
+//!
+//! All axes are first collected as [`RawAxis`], and their short names are expanded. Their values
+//! are only parsed after that, because an argument can still replace an axis of the file.
 
 use std::collections::BTreeSet;
 
@@ -26,20 +38,19 @@ const VALUES_EXAMPLE: &str =
     "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
 
 /// Removes `[sweep]` from `document` and reads it, together with the arguments of `--sweep`
-/// (`sweeps`) and `--where` (`conditions`). Errors are added to `diagnostics`, so the result is
-/// only valid if there are none.
+/// and `--where`. Errors are added to `diagnostics`, so the result is only valid if there are none.
 pub(super) fn extract_sweep(
     document: &mut Document,
-    sweeps: &[Assignment],
-    conditions: &[String],
+    sweep_arguments: &[Assignment],
+    where_arguments: &[String],
     diagnostics: &Diagnostics,
 ) -> Option<Sweep> {
     let table = document.remove("sweep");
-    let document = &without_swept_topology(document, table.as_ref(), sweeps);
+    let document = &without_swept_topology(document, table.as_ref(), sweep_arguments);
 
     // Read the table `[sweep]` of the file.
     let mut raw_axes = Vec::new();
-    let mut filters = Vec::new();
+    let mut conditions = Vec::new();
     let mut named_cases = Vec::new();
     if let Some(TableEntry { key, value, .. }) = &table {
         match &value.kind {
@@ -48,7 +59,7 @@ pub(super) fn extract_sweep(
                     entries.iter().filter(|(key, _)| !["where", "cases"].contains(&key.as_str()));
                 collect_axes(axes, &[], &mut raw_axes, diagnostics);
                 if let Some(entry) = entries.get("where") {
-                    read_filters(&entry.value, &mut filters, diagnostics);
+                    read_conditions(&entry.value, &mut conditions, diagnostics);
                 }
                 if let Some(entry) = entries.get("cases") {
                     named_cases = cases::read_sweep_cases(entry, document, diagnostics);
@@ -64,24 +75,25 @@ pub(super) fn extract_sweep(
     // The keys of a table are sorted by name, so the order of the file is restored here.
     raw_axes.sort_by_key(|axis| match axis.value.origin {
         SourceLocation::File { start, .. } => (0, start),
+        // Axes that are not written in the file come after all that are.
         _ => (1, 0),
     });
     raw_axes.retain_mut(|axis| axis.expand_short_name(document, diagnostics));
     remove_duplicates(&mut raw_axes, diagnostics);
 
     // Add `--sweep` and `--where`.
-    for argument in sweeps {
+    for argument in sweep_arguments {
         add_argument(argument, document, &mut raw_axes, diagnostics);
     }
-    for argument in conditions {
+    for argument in where_arguments {
         let origin = SourceLocation::Argument(format!("--where {argument}").into());
         let value = Value { kind: ValueKind::Text(argument.clone()), origin };
-        read_filters(&value, &mut filters, diagnostics);
+        read_conditions(&value, &mut conditions, diagnostics);
     }
 
     // Expand the short names in conditions, but only to keys that exist. Any other word may be a
     // text that lacks its quotes, which has an error of its own.
-    for path in filters.iter_mut().flat_map(|filter| &mut filter.paths) {
+    for path in conditions.iter_mut().flat_map(|condition| &mut condition.paths) {
         if let Ok(full) = full_path(document, &path.steps.join("."))
             && let Ok(steps) = parse_path(&full)
             && (raw_axes.iter().any(|axis| axis.steps == steps)
@@ -97,11 +109,13 @@ pub(super) fn extract_sweep(
         named_cases = cases::select_cases(named_cases, &key, &value, diagnostics);
     }
 
+    // `[sweep]` or `--where` without any axis is a mistake. Having neither is fine.
     if raw_axes.is_empty() && named_cases.is_empty() && diagnostics.count() == 0 {
-        let position = table.as_ref().map(|table| &table.key);
-        if let Some(position) = position.or(filters.first().map(|filter| &filter.source.origin)) {
+        let of_table = table.as_ref().map(|table| &table.key);
+        let of_condition = conditions.first().map(|condition| &condition.source.origin);
+        if let Some(location) = of_table.or(of_condition) {
             let help = "write a path and its values: \"topology.interval\" = [\"1s\", \"2s\"]";
-            diagnostics.add(position, "the sweep has no values", Some(help.to_owned()));
+            diagnostics.add(location, "the sweep has no values", Some(help.to_owned()));
         }
     }
     report_invalid_paths(&raw_axes, document, diagnostics);
@@ -123,7 +137,12 @@ pub(super) fn extract_sweep(
     let [topologies, detectors] = [TOPOLOGY_KIND, DETECTOR_KIND]
         .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
     let swept = axes.iter().map(|axis| axis.path.clone()).collect();
-    Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors, swept } })
+    Some(Sweep {
+        axes,
+        conditions,
+        combinations,
+        kinds: TriedKinds { topologies, detectors, swept },
+    })
 }
 
 /// A copy of the document in which to look up short names. If the topology is swept, the copy lacks
@@ -131,10 +150,10 @@ pub(super) fn extract_sweep(
 fn without_swept_topology(
     document: &Document,
     table: Option<&TableEntry>,
-    sweeps: &[Assignment],
+    sweep_arguments: &[Assignment],
 ) -> Document {
     let is_swept = |key: &str| {
-        sweeps.iter().any(|axis| axis.key == key)
+        sweep_arguments.iter().any(|axis| axis.key == key)
             || table.is_some_and(|table| table.value.get(&[key.to_owned()]).is_some())
     };
     let mut document = document.clone();
@@ -176,9 +195,9 @@ fn collect_axes<'a>(
 
 /// Reports paths that appear twice, and keeps the first.
 fn remove_duplicates(raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
-    let mut known = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     raw_axes.retain(|axis| {
-        let is_new = known.insert(axis.steps.clone());
+        let is_new = seen.insert(axis.steps.clone());
         if !is_new {
             let reason = format!("`{}` is swept twice", printable(&axis.steps.join(".")));
             diagnostics.add(&axis.key, reason, Some("write all its values in one list".to_owned()));
@@ -188,10 +207,10 @@ fn remove_duplicates(raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
 }
 
 /// Reads one condition or a list of conditions.
-fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnostics) {
+fn read_conditions(value: &Value, conditions: &mut Vec<Formula>, diagnostics: &Diagnostics) {
     match &value.kind {
         ValueKind::Text(text) => match Formula::parse(value, text) {
-            Ok(filter) => filters.push(filter),
+            Ok(condition) => conditions.push(condition),
             Err(error) => {
                 diagnostics.add(&value.location_of(&error.span), error.reason, error.help)
             }
@@ -201,7 +220,7 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
                 && items.iter().all(|item| matches!(item.kind, ValueKind::Text(_))) =>
         {
             for item in items {
-                read_filters(item, filters, diagnostics);
+                read_conditions(item, conditions, diagnostics);
             }
         }
         other => {
@@ -248,10 +267,15 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
     let list_of = |items| Ok(Value { kind: ValueKind::List(items), origin: origin.clone() });
     match &value.kind {
         ValueKind::List(_) => Ok(value),
-        // Plain values, such as `1s,2s`. A text in quotes is not split, as in the file.
-        ValueKind::Text(bare)
-            if bare == text.trim() && (bare.contains(',') || !bare.contains("..")) =>
-        {
+        ValueKind::Text(bare) => {
+            // A text in quotes is never split, as in the file. A range is expanded later.
+            let was_quoted = bare != text.trim();
+            let is_range = bare.contains("..") && !bare.contains(',');
+            if was_quoted || is_range {
+                return Ok(value);
+            }
+
+            // Plain values, such as `1s,2s`.
             if bare.split(',').any(|item| item.trim().is_empty()) {
                 return Err("a value is missing".to_owned());
             }
@@ -259,7 +283,6 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
                 bare.split(',').map(|item| Value::from_argument(item, origin)).collect();
             list_of(items?)
         }
-        ValueKind::Text(_) => Ok(value),
         ValueKind::Table(_) => {
             Err(format!("expected several values, found a single table; {VALUES_EXAMPLE}"))
         }
@@ -300,7 +323,8 @@ pub(super) fn argument_that_set(value: &Value) -> Option<&str> {
 }
 
 /// Replaces a short name in `steps` by its full path. The path can depend on the `value` that is
-/// set there. Returns false after it has reported an error.
+/// set there: with a text such as `gossip`, `topology` becomes `topology.kind`. Returns false after
+/// it has reported an error.
 pub(super) fn expand_short_name(
     steps: &mut Vec<String>,
     value: &Value,
@@ -320,6 +344,7 @@ pub(super) fn expand_short_name(
 
 impl RawAxis {
     fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
+        // The step `0` leads to the first item of a list. A range has no items.
         let first_value = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
         expand_short_name(&mut self.steps, first_value, &self.key, document, diagnostics)
     }
@@ -366,9 +391,9 @@ impl RawAxis {
                 format!("{} values are more than the limit of {}", values.len(), Sweep::MAX_VALUES);
             return fail(&origin, reason, "use fewer values".to_owned());
         }
-        let mut known = BTreeSet::new();
+        let mut seen = BTreeSet::new();
         if let Some(duplicate) =
-            values.iter().find(|value| !known.insert(normalized(&value.kind).to_string()))
+            values.iter().find(|value| !seen.insert(normalized(&value.kind).to_string()))
         {
             let reason = format!("{} appears twice", printable(&duplicate.kind.to_string()));
             return fail(&duplicate.origin, reason, "every value must be different".to_owned());

@@ -92,15 +92,17 @@ struct Decision {
     wait: &'static str,
     /// The minimum, mean and maximum wait; the maximum may be infinite.
     wait_s: MinMeanMax,
-    mean: MeanAccuracy,
+    mean_accuracy: MeanAccuracy,
 }
 
-/// Whether the mean detection time of one observer is exact for the cluster, or a limit: a variant
-/// of [`PredictedValue`]. The error says why it is neither.
+/// Whether the mean detection time of one observer is exact for the cluster, or only a limit. The
+/// function is the constructor `Exactly`, `AtLeast` or `AtMost` of [`PredictedValue`], which later
+/// gets the number. The error says why the mean is none of these.
 type MeanAccuracy = Result<fn(f64) -> PredictedValue, &'static str>;
 
 impl Decision {
-    /// The observers decide, alone or by votes.
+    /// The observers decide: `quorum` of the `observers` of a node must agree. With
+    /// `independent_phases`, they do not all get their heartbeats at the same time.
     fn by_observers(
         scenario: &Scenario,
         observer: &Observer<'_>,
@@ -109,6 +111,7 @@ impl Decision {
         independent_phases: bool,
     ) -> Result<Decision, String> {
         let cluster = scenario.cluster();
+        // In a cluster that only has members, the observers are members, too.
         let observers_crash = cluster.nodes() == cluster.members && !scenario.faults.is_empty();
         if quorum > 1 && (observers_crash || scenario.network.can_lose_messages()) {
             return Err("some votes may never arrive".to_owned());
@@ -119,22 +122,26 @@ impl Decision {
         let detect_together = !independent_phases
             && !has_random_checks
             && observer.latency.min == observer.latency.max;
-        let mean: MeanAccuracy = match (observer.trusts_living_nodes(), quorum) {
+        let trusts_living_nodes = observer.trusts_living_nodes();
+        let announces_intervals = scenario.heartbeat_timing().announced.is_some();
+        let mean_accuracy: MeanAccuracy = if trusts_living_nodes && announces_intervals {
             // Long gaps between heartbeats have longer timeouts if they are announced.
-            (true, _) if scenario.heartbeat_timing().announced.is_some() => {
-                Ok(PredictedValue::AtLeast)
-            }
-            (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
-            // The first of several observers decides.
-            (true, 1) => Ok(PredictedValue::AtMost),
-            // The formula includes the silences that were over before the crash. The results
-            // leave those crashes out, because the node is already marked down.
-            (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
-            _ => Err("each observer detects the crash at another time"),
+            Ok(PredictedValue::AtLeast)
+        } else if trusts_living_nodes && (observers == 1 || detect_together) {
+            Ok(PredictedValue::Exactly)
+        } else if trusts_living_nodes && quorum == 1 {
+            // The first of several observers decides, and it is faster than the average one.
+            Ok(PredictedValue::AtMost)
+        } else if observers == 1 {
+            // A node may already be marked down when it crashes. The formula counts such a crash
+            // with a negative detection time, but the results leave it out.
+            Ok(PredictedValue::AtLeast)
+        } else {
+            Err("each observer detects the crash at another time")
         };
 
         let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
-        Ok(Decision { wait: "latency of a vote", wait_s, mean })
+        Ok(Decision { wait: "latency of a vote", wait_s, mean_accuracy })
     }
 
     /// An observer reports the crash to another node after at most `max_wait` seconds.
@@ -144,17 +151,17 @@ impl Decision {
             return Decision {
                 wait: "report",
                 wait_s: MinMeanMax { min, mean, max: f64::INFINITY },
-                mean: Err("a report may be lost"),
+                mean_accuracy: Err("a report may be lost"),
             };
         }
 
         let wait_s = MinMeanMax { min, mean: max_wait / 2.0 + mean, max: max_wait + max };
-        let mean: MeanAccuracy = if observer.trusts_living_nodes() {
+        let mean_accuracy: MeanAccuracy = if observer.trusts_living_nodes() {
             Ok(PredictedValue::Exactly)
         } else {
             Err("a node may already be marked down when it crashes")
         };
-        Decision { wait: "report", wait_s, mean }
+        Decision { wait: "report", wait_s, mean_accuracy }
     }
 
     fn claims(self, observer: &Observer<'_>) -> [TheoryClaim; 3] {
@@ -168,8 +175,10 @@ impl Decision {
             earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
         };
 
-        let mean = match (observer.mean(), self.mean) {
-            (Ok(sum), Ok(kind)) => mean.with_sum(sum.plus(self.wait, self.wait_s.mean), kind),
+        let mean = match (observer.mean(), self.mean_accuracy) {
+            (Ok(sum), Ok(accuracy)) => {
+                mean.with_sum(sum.plus(self.wait, self.wait_s.mean), accuracy)
+            }
             (_, Err(why)) => mean.unknown(why),
             (Err(why), _) => mean.unknown(why),
         };

@@ -59,10 +59,12 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
     }
 }
 
-/// The messages that are sent per member and interval.
+/// The messages that are sent per member and interval, if each member is up for `up_share` of the
+/// time.
 fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: f64) -> f64 {
     let TrafficPattern { initiator, replies, observer_initiated, on_events, .. } = *traffic;
     let channels = (scenario.network.channels.len() as f64).max(1.0);
+    // The messages of a member are replies, those that an observer starts, and all others.
     let initiated = scenario.topology_model().cost.messages - replies - observer_initiated;
 
     // A request needs a sender that is up. A reply needs both nodes, and a request that
@@ -81,6 +83,7 @@ fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: 
 /// Why a simulation can neither confirm nor refute the claim, if that is so.
 fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     let network = &scenario.network;
+    let has_faults = !scenario.faults.is_empty();
     let sends_replies = traffic.replies > 0.0;
     let depends_on_link = network.has_special_links()
         || !network.channels.is_empty()
@@ -91,11 +94,11 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if let EventTraffic::Other(why) = traffic.on_events {
         return Some(why.to_owned());
     }
-    if sends_replies && !is_fixed_rate && !scenario.faults.is_empty() {
+    if sends_replies && !is_fixed_rate && has_faults {
         return Some("the next probe of a crashed node waits for a timeout".to_owned());
     }
     if scenario.topology_properties().process.needs_application()
-        && !scenario.faults.is_empty()
+        && has_faults
         && (scenario.load().is_some() || !scenario.members.startup.is_zero())
     {
         return Some("a busy or starting application delays its messages".to_owned());
@@ -115,15 +118,15 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
         return Some("a request that is sent again can come too late for a reply".to_owned());
     }
 
-    let is_pair =
+    let has_two_probing_members =
         matches!(scenario.topology_model().detection, DetectionModel::Probes { others: 1, .. });
-    if is_pair && !scenario.faults.is_empty() {
+    if has_two_probing_members && has_faults {
         return Some("a member that is left alone probes nobody".to_owned());
     }
     let cluster = scenario.cluster();
     if matches!(scenario.topology, TopologyConfig::Pairs(_))
         && cluster.members % 2 == 1
-        && !scenario.faults.is_empty()
+        && has_faults
     {
         return Some("a fault may or may not hit the node without a partner".to_owned());
     }

@@ -109,7 +109,11 @@ impl Observer<'_> {
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
         // A handshake adds a round trip to that of the probe.
         let latencies_per_probe = if scenario.has_handshakes() { 4.0 } else { 2.0 };
-        let is_planned =
+        let reply_may_be_late = probe_timeout
+            .is_some_and(|timeout| latencies_per_probe * self.latency.max > timeout.seconds());
+        // A crash whose random start is spread over less than one gap does not fall evenly between
+        // two heartbeats.
+        let has_planned_time =
             |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
 
         if scenario.topology_properties().process.capacity.is_some() {
@@ -122,9 +126,7 @@ impl Observer<'_> {
             Some("the detector still has to unlearn its first estimate")
         } else if scenario.has_handshakes() && (arrivals_vary || !detector.counts_probes()) {
             Some("a handshake delays each message")
-        } else if probe_timeout
-            .is_some_and(|timeout| latencies_per_probe * self.latency.max > timeout.seconds())
-        {
+        } else if reply_may_be_late {
             Some("a reply may arrive after the probe timeout")
         } else if topology.longest_delay.is_some_and(|delay| self.latency.max > delay.seconds()) {
             Some("a late heartbeat may end the connection")
@@ -132,7 +134,7 @@ impl Observer<'_> {
             Some("the latency of a probe also delays its reply")
         } else if topology.heartbeat_schedule.phase == Phase::Aligned {
             Some("all nodes send heartbeats at the same time")
-        } else if !self.gap.is_interval && scenario.faults.iter().any(is_planned) {
+        } else if !self.gap.is_interval && scenario.faults.iter().any(has_planned_time) {
             Some("crashes come at planned times, so the age of the last heartbeat is not random")
         } else {
             None
@@ -196,11 +198,13 @@ impl Observer<'_> {
     pub(super) fn trusts_living_nodes(&self) -> bool {
         /// Less than the nanosecond by which `at_deadline = "late"` shortens the timeout.
         const ROUNDING_ERROR: f64 = 0.5e-9;
-        // `earliest` is also the time that the next heartbeat has for its way, at the least.
+        // Suppose that a node crashes just as its next heartbeat is due. It is suspected `earliest`
+        // later, so the heartbeat of a living node has that long to arrive.
         self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
-    /// The time from the sending of the last heartbeat to the start of the timeout.
+    /// The time from the sending of the last heartbeat to the start of the timeout. It is negative
+    /// if the timeout starts with a probe, which is sent one latency before its reply.
     fn latency_term(&self) -> MinMeanMax {
         let MinMeanMax { min, mean, max } = self.latency;
         if self.scenario.has_handshakes() && self.gap.is_interval {
@@ -301,6 +305,8 @@ impl Observer<'_> {
     /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be
     /// marked down when they crash, because their detection time is zero and not negative.
     pub(super) fn mean(&self) -> Result<Sum, String> {
+        // The formula below only covers losses that are independent of each other, and an observer
+        // that forgets all of them with the next heartbeat.
         let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
             && self.scenario.network.default.bursts.is_none()
             && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
@@ -310,8 +316,6 @@ impl Observer<'_> {
             );
         }
 
-        // On average, loss / (1 − loss) heartbeats in a row are lost just before the crash. Each
-        // makes the timeout start one interval sooner.
         let loss = self.loss + (1.0 - self.loss) * self.expired_share();
         if loss >= 1.0 {
             return Err("every heartbeat arrives after its timeout".to_owned());
@@ -323,6 +327,9 @@ impl Observer<'_> {
             Some(wait) => ("time from a tick to the next check", wait),
             None => ("check interval / 2", self.check_interval / 2.0),
         };
+
+        // On average, loss / (1 − loss) heartbeats in a row are lost just before the crash. Each
+        // makes the timeout start one interval sooner.
         Ok(Sum::of(self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
             .plus("latency", self.latency_term().mean)
             .minus(age, self.gap.mean_age)

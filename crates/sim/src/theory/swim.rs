@@ -60,13 +60,15 @@ pub(super) fn detection_claims(
 }
 
 /// Why the detection time has no formula, if that is so.
-fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
+fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
     let network = &scenario.network;
     let changes_messages =
         |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
+    let longest_round_trip = 2.0 * latency_range(scenario).max;
+
     if network.can_lose_messages() {
         Some("with packet loss, a node may be suspected before it crashes".to_owned())
-    } else if 2.0 * latency_range(scenario).max > scenario.heartbeat_timing().interval.seconds() {
+    } else if longest_round_trip > scenario.heartbeat_timing().interval.seconds() {
         Some(
             "a reply may take longer than an interval, so a node may be suspected before it crashes"
                 .to_owned(),
@@ -78,7 +80,7 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
         Some("links differ, or messages wait for each other".to_owned())
     } else if !scenario.topology_model().heartbeat_schedule.is_fixed_rate_in_random_phase() {
         Some("members do not probe at a fixed interval with random phases".to_owned())
-    } else if may_restart_within(scenario, latest) {
+    } else if may_restart_within(scenario, longest_suspicion_s) {
         Some("nodes may restart before their crash is detected".to_owned())
     } else {
         let fault = scenario.faults.iter().find(changes_messages)?;
@@ -90,15 +92,16 @@ impl ProbedMembers {
     /// The mean time from a crash to the first probe of the crashed member. Each member sends one
     /// probe per interval, with a random phase.
     ///
-    /// Between whole intervals, the probability that a certain member has not probed yet falls
-    /// linearly, so its power for all members can be integrated.
+    /// The mean of a waiting time is the integral of the probability that the wait is not over. If
+    /// one member has not probed yet with the probability x, none of n members has with xⁿ. Within
+    /// an interval, x falls linearly, so the integral is added up one interval at a time.
     fn mean_intervals_until_first_probe(self) -> f64 {
         const NEGLIGIBLE: f64 = 1e-15;
         let probers = f64::from(self.count);
 
         let mut mean = 0.0;
         let mut probes = 0;
-        // `before` and `after` are that probability at the two ends of an interval.
+        // `before` and `after` are x at the two ends of an interval.
         let mut before = 1.0;
         while libm::pow(before, probers) > NEGLIGIBLE {
             probes += 1;
@@ -113,8 +116,9 @@ impl ProbedMembers {
 
     /// The probability that a certain member has not probed the crashed one with so many probes.
     ///
-    /// With round robin, `done` of the members were already probed in the present round at the time
-    /// of the crash, which can be any number. Then the others follow, and then the next round.
+    /// With round robin, the crash finds the prober somewhere in a round: it has `done` members
+    /// behind it, and `left` to go before the next round begins. Each value of `done` is equally
+    /// likely, so the result is the mean over all of them.
     fn not_probed_probability(self, probes: u32) -> f64 {
         let all = f64::from(self.count);
         let probes = f64::from(probes);

@@ -35,7 +35,7 @@ struct WrongOpinions {
 /// The number of wrong opinions of one observer about one living node per day, if there is a
 /// formula.
 pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
-    WrongOpinions::of(scenario).ok().map(|known| SECONDS_PER_DAY / known.recurrence_s)
+    WrongOpinions::of(scenario).ok().map(|opinions| SECONDS_PER_DAY / opinions.recurrence_s)
 }
 
 /// Claims about wrong opinions and false positives in these runs, or in the planned ones if there
@@ -50,7 +50,7 @@ pub(super) fn false_positive_claims(
     };
     let total = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
     let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
-        Ok(known) => known,
+        Ok(opinions) => opinions,
         Err(why) => return vec![total.unknown(why)],
     };
     if recurrence_s.is_infinite() {
@@ -115,7 +115,9 @@ impl WrongOpinions {
         }
 
         let observer = Observer::of(scenario)?;
-        if scenario.faults.iter().any(|fault| fault.crash_profile().min_duration.is_some()) {
+        let nodes_restart =
+            scenario.faults.iter().any(|fault| fault.crash_profile().min_duration.is_some());
+        if nodes_restart {
             return Err("a node that restarts may be suspected until its first heartbeat arrives"
                 .to_owned());
         }
@@ -150,6 +152,8 @@ impl WrongOpinions {
     /// Wrong opinions where nodes send heartbeats.
     fn by_heartbeats(scenario: &Scenario, observer: &Observer<'_>) -> WrongOpinions {
         let interval = observer.gap.mean;
+        // Each heartbeat starts a wrong opinion with the probability `per_heartbeat`, which is the
+        // mean over the times at which the suspicion can come.
         let times = suspicion_times(scenario, observer);
         let silent: f64 =
             times.iter().map(|time| silence_probability(scenario, interval, *time)).sum();
@@ -244,12 +248,14 @@ fn suspicion_times(scenario: &Scenario, observer: &Observer<'_>) -> Vec<f64> {
         [0.819_172_513_396_164_5, 0.671_043_606_703_789_3, 0.549_700_477_901_971_2];
 
     let time = |number: u32| {
-        let [level, timeout, check] = STEPS.map(|step| (0.5 + f64::from(number) * step).fract());
+        // Three numbers from 0 to 1 choose a latency, a timeout and a wait from their ranges.
+        let [latency_share, timeout_share, wait_share] =
+            STEPS.map(|step| (0.5 + f64::from(number) * step).fract());
         observer.timeout.min
-            + timeout * (observer.timeout.max - observer.timeout.min)
+            + timeout_share * (observer.timeout.max - observer.timeout.min)
             + observer.timeout.start.latencies_after_heartbeat()
-                * scenario.network.default.latency.quantile(level)
-            + check * observer.check_interval
+                * scenario.network.default.latency.quantile(latency_share)
+            + wait_share * observer.check_interval
             + observer.confirmation
     };
     (0..COUNT).map(time).collect()
@@ -277,6 +283,7 @@ fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
     // The silence goes on if the next heartbeat is lost, or needs more than the time that is left.
     let mut time_left = time - interval + HALF_NANOSECOND;
     while time_left >= 0.0 && silent_and_good + silent_and_bad > NEGLIGIBLE {
+        // The link may change its state before the next heartbeat is sent.
         let good = silent_and_good * (1.0 - good_to_bad) + silent_and_bad * bad_to_good;
         let bad = silent_and_good * good_to_bad + silent_and_bad * (1.0 - bad_to_good);
         let late = delivery.latency.tail(time_left);
