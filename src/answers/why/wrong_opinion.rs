@@ -66,11 +66,13 @@ pub(super) fn explain_wrong_opinion(
         _ => " The cluster did not act on this opinion.",
     };
 
+    let reasons =
+        WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
+    let WrongOpinionExplanation { observer, subject, .. } = &reasons;
     let answer = format!(
         "{observer} wrongly considered {subject} dead for {}, because {}.{effect}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
-        special_cause(context, start, &subject)
-            .unwrap_or_else(|| cause_text(cause, &observer, &subject)),
+        special_cause(&reasons).unwrap_or_else(|| cause_text(cause, observer, subject)),
     );
     let title = format!(
         "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
@@ -80,8 +82,6 @@ pub(super) fn explain_wrong_opinion(
         format_time(end),
     );
 
-    let reasons =
-        WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
     let mut settings = Vec::new();
     IncidentReport {
         answer,
@@ -127,12 +127,21 @@ fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'
 }
 
 /// A more exact cause, where the engine only counts a pause, latency or a report.
-fn special_cause(context: &IncidentContext<'_>, now: Time, subject: &str) -> Option<String> {
+fn special_cause(reasons: &WrongOpinionExplanation<'_, '_>) -> Option<String> {
+    let WrongOpinionExplanation { context, subject, wrong_opinion, .. } = reasons;
+    let now = wrong_opinion.start;
     if has_given_up(context, now) {
         return Some(format!("{subject} closed its connection"));
     }
     if is_for_silent_region(context, now) {
         return Some("its region was silent".to_owned());
+    }
+
+    // A stall during a partition, for example, is not what the paragraphs explain.
+    match wrong_opinion.cause {
+        Cause::Pause => (),
+        Cause::Latency if reasons.other_monitor().is_none() => (),
+        _ => return None,
     }
     silencing_stall(context, now).map(|_| format!("the application of {subject} stalled"))
 }

@@ -203,6 +203,26 @@ fn the_suggested_timeout_leaves_out_the_time_of_the_confirmation() {
     }
 }
 
+/// The application stalls from 12.5 s on. The earlier partition has already blocked two heartbeats
+/// by then, while the later one plays no part.
+#[test]
+fn the_answer_names_a_stall_only_if_the_explanation_is_about_it() {
+    let scenario = "duration = '60s'\n\
+        cluster = { nodes = 1, heartbeats_by = 'application' }\n\
+        topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\n\
+        faults = [{ kind = 'partition', isolate = 'n0', at = '10.5s', for = '6s' },\n\
+        { kind = 'pause', scope = 'application', nodes = 'n0', at = '12.5s', for = '6s' }]";
+    for (partition_at, cause, reason) in [
+        ("10.5s", "because a partition separated them", "A partition separated m0 and n0"),
+        ("40s", "because the application of n0", "The application of n0 stalled"),
+    ] {
+        let set = format!("faults.0.at={partition_at}");
+        let output = hbsim_with_input(scenario, &["why", "-", "--set", &set]).stdout;
+        assert!(output.contains(cause) && output.contains(reason), "{output}");
+    }
+}
+
 #[test]
 fn a_real_system_gets_advice_in_its_own_names() {
     for (arguments, advice, line) in [
