@@ -112,15 +112,16 @@ pub(crate) struct IncidentEvent {
     pub text: String,
 }
 
-/// How many intervals before the last heartbeat the events begin.
-const HEARTBEATS_BEFORE: u64 = 2;
+/// How many intervals before the last heartbeat the events of a wrong opinion begin, and how many
+/// after its correction they end.
+const INTERVALS_AROUND: u64 = 2;
 /// How many intervals before a crash the events begin. This shows how regular the heartbeats were.
-const HEARTBEATS_BEFORE_CRASH: u64 = 10;
+const INTERVALS_BEFORE_CRASH: u64 = 10;
 /// How many intervals before a relayed wrong opinion the events begin. A suspicion needs this time
 /// to spread.
-const HEARTBEATS_BEFORE_RELAYED: u64 = 40;
+const INTERVALS_BEFORE_RELAYED: u64 = 40;
 /// How many intervals after an undetected crash the events end.
-const HEARTBEATS_AFTER_CRASH: u64 = 10;
+const INTERVALS_AFTER_CRASH: u64 = 10;
 /// The diagram goes on for this share of its time, so that the verdict is not at its very edge.
 const DIAGRAM_MARGIN: f64 = 0.15;
 /// The maximum number of lines of events.
@@ -169,6 +170,8 @@ impl<'a> Incident<'a> {
     fn filter_of_text(&self) -> EventFilter {
         let relays_heartbeats = self.scenario.topology_properties().heartbeats.are_relayed;
         let subject = self.subject();
+        // Where other nodes pass heartbeats on, the loss of a message to or from a third node can
+        // cause a wrong opinion, too.
         let (observer, any_loss_matters) = match self.kind {
             IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => {
                 (Some(pair.observer), relays_heartbeats && *cause != Cause::ReportedByOther)
@@ -194,12 +197,12 @@ impl<'a> Incident<'a> {
             Event::DeadlineSet { .. } => false,
             _ => event.subject().is_none_or(|node| node == subject),
         };
-        let TimeRange { from, until } = self.time_window();
+        let TimeRange { from, until } = self.window_of_text();
         EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(selects) }
     }
 
     /// The time whose events the text lists.
-    fn time_window(&self) -> TimeRange<Time> {
+    fn window_of_text(&self) -> TimeRange<Time> {
         match self.kind {
             IncidentKind::WrongOpinion(opinion) => self.window_of_wrong_opinion(opinion),
             IncidentKind::Crash(crash) => self.window_of_crash(crash),
@@ -209,12 +212,12 @@ impl<'a> Incident<'a> {
     /// From shortly before the silence until the end of the wrong opinion. For a relayed opinion,
     /// the silence is the one that the original observer noticed.
     fn window_of_wrong_opinion(&self, opinion: &WrongOpinion) -> TimeRange<Time> {
-        let margin = self.intervals(HEARTBEATS_BEFORE);
+        let margin = self.intervals(INTERVALS_AROUND);
         let origin = self.original_opinion().map_or(opinion, |(_, origin)| origin);
         let mut from = match origin.last_heartbeat.or(opinion.last_heartbeat) {
             Some(heartbeat) => earlier(heartbeat.min(opinion.start), margin),
             None if opinion.cause == Cause::ReportedByOther => {
-                earlier(origin.start, self.intervals(HEARTBEATS_BEFORE_RELAYED))
+                earlier(origin.start, self.intervals(INTERVALS_BEFORE_RELAYED))
             }
             None => Time::ZERO,
         };
@@ -240,10 +243,10 @@ impl<'a> Incident<'a> {
             [crash.first_detected, crash.declared, crash.majority_detected, crash.all_detected];
         let last_detection = detections.into_iter().flatten().max();
 
-        let latest_end = crash.at.saturating_add(self.intervals(HEARTBEATS_AFTER_CRASH));
+        let latest_end = crash.at.saturating_add(self.intervals(INTERVALS_AFTER_CRASH));
         let end_if_undetected = crash.restarted.unwrap_or(latest_end).min(latest_end);
         TimeRange {
-            from: earlier(crash.at, self.intervals(HEARTBEATS_BEFORE_CRASH)),
+            from: earlier(crash.at, self.intervals(INTERVALS_BEFORE_CRASH)),
             until: last_detection.unwrap_or(end_if_undetected),
         }
     }
@@ -291,10 +294,10 @@ impl<'a> Incident<'a> {
         helps: SettingTest<'_>,
     ) -> IncidentReport {
         let EventFilter { until, selects, .. } = self.filter_of_text();
-        let event_log = &mut all_events.clone();
-        event_log.events.retain(|logged| logged.at <= until && selects(&logged.event));
+        let mut events_of_text = all_events.clone();
+        events_of_text.events.retain(|logged| logged.at <= until && selects(&logged.event));
 
-        let context = IncidentContext::new(self, event_log);
+        let context = IncidentContext::new(self, &events_of_text);
         let report = match self.kind {
             IncidentKind::WrongOpinion(opinion) => {
                 wrong_opinion::explain_wrong_opinion(self, opinion, &context, helps)
@@ -309,15 +312,16 @@ impl<'a> Incident<'a> {
 
     /// From a few heartbeats before the silence until shortly after the verdict.
     fn window_of_diagram(&self) -> TimeRange<Time> {
-        let TimeRange { mut from, mut until } = self.time_window();
+        let TimeRange { mut from, mut until } = self.window_of_text();
         match self.kind {
             // A wrong opinion can last for hours, in which the silence would not be visible.
             // So at most as much time is drawn after its start as before.
             IncidentKind::WrongOpinion(opinion) => {
                 until = opinion.end.min(opinion.start + (opinion.start - from));
             }
+            // The last heartbeat can be an interval before the crash.
             IncidentKind::Crash(crash) => {
-                from = earlier(crash.at, self.intervals(HEARTBEATS_BEFORE + 1));
+                from = earlier(crash.at, self.intervals(INTERVALS_AROUND + 1));
             }
         }
         let until = until + (until - from).scaled(DIAGRAM_MARGIN);
@@ -340,9 +344,9 @@ impl<'a> Incident<'a> {
             Event::DeclaredDead(pair) => Some(pair.observer),
             _ => None,
         });
-        let first_observer = self.original_opinion().map(|(_, opinion)| opinion.pair.observer);
+        let original_observer = self.original_opinion().map(|(_, opinion)| opinion.pair.observer);
         let mut nodes = vec![context.subject];
-        for node in [first_observer, context.observer, decider].into_iter().flatten() {
+        for node in [original_observer, context.observer, decider].into_iter().flatten() {
             if !nodes.contains(&node) {
                 nodes.insert(0, node);
             }
@@ -374,7 +378,7 @@ impl<'a> Incident<'a> {
         if are_relayed {
             chart.subtitle = format!(
                 "News about {} also travels between other nodes. Those messages are not drawn.",
-                context.subject()
+                context.subject_name()
             );
         }
         chart
@@ -416,7 +420,7 @@ impl<'a> IncidentContext<'a> {
         let (observer, declared) = match incident.kind {
             IncidentKind::WrongOpinion(opinion) => (Some(opinion.pair.observer), opinion.start),
             IncidentKind::Crash(crash) => {
-                let observer = crash::first_observer(crash, event_log)
+                let observer = crash::detecting_observer(crash, event_log)
                     .or_else(|| crash::crashed_observer(scenario, event_log));
                 (observer, crash.first_detected.unwrap_or(Time::NEVER))
             }
@@ -437,50 +441,66 @@ impl<'a> IncidentContext<'a> {
             }
             _ => true,
         };
-        let mut events: Vec<&TimedEvent> =
-            event_log.all().filter(|logged| concerns(&logged.event)).collect();
+        let events = event_log.all().filter(|logged| concerns(&logged.event)).collect();
         let mut periods = event_log.periods(Time::NEVER);
         periods.retain(|period| concerns(&period.event));
 
+        let mut context = IncidentContext {
+            scenario,
+            observer,
+            subject,
+            events,
+            periods,
+            suspected: None,
+            silence: None,
+        };
+
         // The last suspicion before the verdict is the one that led to it.
-        let mut suspected = None;
-        let mut silence = None;
-        for logged in &events {
+        for logged in &context.events {
             if let Event::OpinionChanged(change) = logged.event
                 && Some(change.pair.observer) == observer
                 && change.opinion == Opinion::Suspected
                 && logged.at <= declared
             {
-                suspected = Some(logged.at);
-                silence = change.silence;
+                context.suspected = Some(logged.at);
+                context.silence = change.silence;
             }
         }
 
-        // Only faults matter from the time before the observer last started to watch the subject.
-        let starts_watching = |logged: &&TimedEvent| {
-            silence.is_some_and(|silence| logged.at <= silence.since)
-                && matches!(logged.event, Event::WatchingStarted(pair)
-                    if Some(pair.observer) == observer)
-        };
-        let first = events.iter().rposition(starts_watching).unwrap_or(0);
-        let while_watching = events.split_off(first);
-        events
-            .retain(|logged| matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_)));
-        events.extend(while_watching);
+        if let Some(silence) = context.silence {
+            context.drop_events_before_watching(silence.since);
+        }
+        context
+    }
 
-        IncidentContext { scenario, observer, subject, events, periods, suspected, silence }
+    /// An observer can start to watch the subject several times, for example after a restart.
+    /// Drops the events before the last such start up to `time`, except for the faults.
+    fn drop_events_before_watching(&mut self, time: Time) {
+        let is_start =
+            |logged: &&TimedEvent| logged.at <= time && self.starts_watching(&logged.event);
+        let Some(start) = self.events.iter().rposition(is_start) else { return };
+
+        let while_watching = self.events.split_off(start);
+        self.events
+            .retain(|logged| matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_)));
+        self.events.extend(while_watching);
     }
 
     fn name(&self, node: NodeId) -> String {
         self.scenario.node_name(node)
     }
 
-    fn subject(&self) -> String {
+    fn subject_name(&self) -> String {
         self.name(self.subject)
     }
 
     fn is_observer(&self, node: NodeId) -> bool {
         Some(node) == self.observer
+    }
+
+    /// Whether the observer starts to watch the subject with this event.
+    fn starts_watching(&self, event: &Event) -> bool {
+        matches!(event, Event::WatchingStarted(pair) if self.is_observer(pair.observer))
     }
 
     /// Whether the subject hangs at this time.
@@ -492,10 +512,7 @@ impl<'a> IncidentContext<'a> {
 
     /// Whether an action kills the subject at this time.
     fn subject_is_killed(&self, time: Time) -> bool {
-        let crash = self.last_fault(Some(self.subject), time, |effect| {
-            matches!(effect, FaultEffect::Crash { .. })
-        });
-        crash.is_some_and(|crash| {
+        self.last_fault(Some(self.subject), time, is_crash).is_some_and(|crash| {
             crash.from == time
                 && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
         })
@@ -516,6 +533,10 @@ impl<'a> IncidentContext<'a> {
                 && (node.is_none() || fault.node == node)
         })
     }
+}
+
+fn is_crash(effect: &FaultEffect) -> bool {
+    matches!(effect, FaultEffect::Crash { .. })
 }
 
 /// Whether a fault affects the observer, the subject, or the link between them.
@@ -612,7 +633,8 @@ impl IncidentReport {
             blocks.push(Block::Lines(self.error.clone()));
         }
         if !self.settings.is_empty() {
-            // Each further option that `add_remedy` has quoted continues on a new line.
+            // One setting can have several options, as in `a=1 --set 'b = "x"'`. Each further
+            // option that `add_remedy` has quoted continues on a new line.
             let options = Vec::from_iter(
                 self.settings.iter().map(|one| one.replace(" --set '", " \\\n     --set '")),
             );
@@ -636,6 +658,7 @@ impl IncidentReport {
             .with_object(self)
     }
 
+    /// The events with their times. The column of relative times only exists with a `reference`.
     fn events_table(&self) -> ReportTable {
         let row = |[time, relative]: [String; 2], text: &str| match self.reference {
             Some(_) => vec![time, relative, text.to_owned()],

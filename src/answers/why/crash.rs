@@ -26,13 +26,16 @@ use hbsim_sim::scenario::{Scenario, Timeout};
 use super::repetitions::collapse;
 use super::{
     Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration,
-    format_time,
+    format_time, is_crash,
 };
 use crate::answers::findings::NO_LIVING_OBSERVER;
 
 /// The observer that first detected the crash. If none did, the node that received most messages
-/// from it before.
-pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) -> Option<NodeId> {
+/// from the crashed node.
+pub(super) fn detecting_observer(
+    crash: &CrashRecord,
+    event_log: &RecordedEvents,
+) -> Option<NodeId> {
     for logged in &event_log.events {
         if let Event::OpinionChanged(change) = logged.event
             && change.opinion == Opinion::Dead
@@ -64,10 +67,6 @@ pub(super) fn crashed_observer(scenario: &Scenario, event_log: &RecordedEvents) 
     crashed.filter(|node| !scenario.cluster().is_member(*node)).last()
 }
 
-fn is_crash(effect: &FaultEffect) -> bool {
-    matches!(effect, FaultEffect::Crash { .. })
-}
-
 /// Creates the report of a crash.
 pub(super) fn explain_crash(
     incident: &Incident<'_>,
@@ -77,10 +76,10 @@ pub(super) fn explain_crash(
     let total = incident.outcome.crashes.len();
     let hangs = context.subject_hangs(crash.at);
     IncidentReport {
-        answer: crash_text(crash, &context.subject(), hangs, incident.outcome.end),
+        answer: crash_text(crash, &context.subject_name(), hangs, incident.outcome.end),
         title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
-        explanation: CrashExplanation { crash, context }.conclusion(),
+        explanation: CrashExplanation { crash, context }.paragraphs(),
         reference: Some(("crash", crash.at)),
         ..IncidentReport::default()
     }
@@ -118,9 +117,9 @@ struct CrashExplanation<'s, 'a> {
 /// The steps between a crash and its detection by all observers.
 struct DetectionSteps {
     steps: Vec<DetectionStep>,
-    /// The end of the last step.
-    until: Time,
-    /// The pauses of the observer.
+    /// The end of the last step, at which the next one begins.
+    reached: Time,
+    /// The pauses of the observer. Their time is named apart, because no setting shortens it.
     pauses: Vec<TimeRange<Time>>,
     /// The name of the observer.
     observer: String,
@@ -138,11 +137,11 @@ impl DetectionSteps {
     /// Adds a step from the end of the last one to `until`. Steps with the same name are added up.
     /// Does nothing if the earlier steps already reach `until`.
     fn add(&mut self, until: Time, name: &str, advice: &str) {
-        if until <= self.until {
+        if until <= self.reached {
             return;
         }
-        let duration = until - self.until;
-        self.until = until;
+        let duration = until - self.reached;
+        self.reached = until;
 
         match self.steps.iter_mut().find(|step| step.name == name) {
             Some(step) => step.duration += duration,
@@ -161,7 +160,7 @@ impl DetectionSteps {
     /// 4 s, and the pause as 6 s.
     fn add_with_pauses(&mut self, until: Time, name: &str, advice: &str) {
         for pause in self.pauses.clone() {
-            if pause.until > self.until && pause.from < until {
+            if pause.until > self.reached && pause.from < until {
                 self.add(pause.from, name, advice);
                 let observer = self.observer.clone();
                 self.add(
@@ -179,17 +178,18 @@ impl DetectionSteps {
 
 impl CrashExplanation<'_, '_> {
     /// The paragraphs that list the steps and give advice, or say why there was no detection.
-    fn conclusion(&self) -> Vec<String> {
+    fn paragraphs(&self) -> Vec<String> {
         let CrashRecord { at, declared, .. } = *self.crash;
-        let subject = self.context.subject();
-        let Some(declared) = declared.filter(|declared| *declared > at) else {
-            return vec![self.undetected_text()];
+        let subject = self.context.subject_name();
+        let declared = match declared {
+            Some(declared) if declared > at => declared,
+            _ => return vec![self.undetected_text()],
         };
 
         let first_detected = self.crash.first_detected.unwrap_or(declared);
-        let mut conclusion = Vec::new();
+        let mut paragraphs = Vec::new();
         if first_detected <= at {
-            conclusion.push(format!(
+            paragraphs.push(format!(
                 "When {subject} crashed, some observers already considered it dead, wrongly, but \
                  the cluster did not."
             ));
@@ -201,19 +201,19 @@ impl CrashExplanation<'_, '_> {
             let verb = if texts.is_empty() { "passed " } else { "" };
             texts.push(format!("{} {verb}{}", format_duration(step.duration), step.name));
         }
-        conclusion.push(format!("After the crash, {}.", texts.join(", then ")));
+        paragraphs.push(format!("After the crash, {}.", texts.join(", then ")));
 
         if let Some(longest) = steps.into_iter().max_by_key(|step| step.duration) {
-            conclusion.push(longest.advice);
+            paragraphs.push(longest.advice);
         }
-        conclusion
+        paragraphs
     }
 
     /// Says why the crash has no detection time. The reason is the one that the scorer has
     /// recorded, so it is the same as in `hbsim run`.
     fn undetected_text(&self) -> String {
         let crash = self.crash;
-        let subject = self.context.subject();
+        let subject = self.context.subject_name();
         let reason = match crash.outcome() {
             CrashOutcome::Detected | CrashOutcome::AlreadyDead => {
                 return format!(
@@ -273,32 +273,20 @@ impl CrashExplanation<'_, '_> {
         let observer =
             context.observer.map_or("the observer".to_owned(), |node| context.name(node));
 
-        // Time in which the observer was paused is named apart, because no setting shortens it.
-        let mut pauses = Vec::new();
-        for period in &context.periods {
-            if let Event::FaultStarted(fault) = &period.event
-                && fault.node == context.observer
-                && matches!(fault.effect, FaultEffect::Pause(_))
-            {
-                pauses.push(TimeRange { from: period.from, until: period.until });
-            }
-        }
-        let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
+        let pauses = self.pauses_of_observer();
+        let mut steps = DetectionSteps { steps: Vec::new(), reached: at, pauses, observer };
 
         // A detection may have to wait until the node counts as alive, and is watched.
         let withdraws_verdict = |event: &Event| matches!(event, Event::DeclaredAlive(_));
-        if let Some(withdrawn) = self.last_event(declared, withdraws_verdict) {
+        if let Some(withdrawn) = self.time_of_last(declared, withdraws_verdict) {
             steps.add(
                 withdrawn,
                 "until an earlier verdict was withdrawn",
                 "Most of it passed before an earlier verdict was withdrawn.",
             );
         }
-        let starts_watching = |event: &Event| {
-            matches!(event, Event::WatchingStarted(pair)
-            if context.is_observer(pair.observer))
-        };
-        if let Some(started) = self.last_event(first_detected, starts_watching) {
+        let starts_watching = |event: &Event| context.starts_watching(event);
+        if let Some(started) = self.time_of_last(first_detected, starts_watching) {
             let name = format!("until {} started to watch it", steps.observer);
             steps.add(started, &name, "Most of it passed before its observer started to watch it.");
         }
@@ -336,8 +324,21 @@ impl CrashExplanation<'_, '_> {
         steps.steps
     }
 
+    fn pauses_of_observer(&self) -> Vec<TimeRange<Time>> {
+        let mut pauses = Vec::new();
+        for period in &self.context.periods {
+            if let Event::FaultStarted(fault) = &period.event
+                && fault.node == self.context.observer
+                && matches!(fault.effect, FaultEffect::Pause(_))
+            {
+                pauses.push(TimeRange { from: period.from, until: period.until });
+            }
+        }
+        pauses
+    }
+
     /// When the last event of this kind happened between the crash and `until`.
-    fn last_event(&self, until: Time, is_wanted: impl Fn(&Event) -> bool) -> Option<Time> {
+    fn time_of_last(&self, until: Time, is_wanted: impl Fn(&Event) -> bool) -> Option<Time> {
         let mut events = self.context.events.iter().rev();
         events
             .find(|logged| {
@@ -347,13 +348,14 @@ impl CrashExplanation<'_, '_> {
     }
 
     /// Adds the steps until a detector declared the node dead. Its timeout ran from `since` to
-    /// `deadline`. A check noticed that at `suspected`, and the suspicion lasted until `declared`.
+    /// `deadline`. A check noticed that at `suspected`, and the suspicion lasted until
+    /// `first_detected`.
     fn add_detector_steps(
         &self,
         steps: &mut DetectionSteps,
         suspected: Time,
         Silence { since, deadline }: Silence,
-        declared: Time,
+        first_detected: Time,
     ) {
         let scenario = self.context.scenario;
         // A periodic check notices the expired timeout only later, which is a step of its own.
@@ -386,18 +388,18 @@ impl CrashExplanation<'_, '_> {
         steps.add_with_pauses(suspected, "until the next check", advice);
 
         // The suspicion lasts until it is confirmed. Then a rate limit can delay the verdict.
-        let delayed = self.last_event(declared, |event| {
+        let delayed = self.time_of_last(first_detected, |event| {
             matches!(event, Event::VerdictDelayed(pair)
                 if self.context.is_observer(pair.observer))
         });
         steps.add(
-            delayed.unwrap_or(declared),
+            delayed.unwrap_or(first_detected),
             "while it was only suspected",
             "Most of it was the confirmation. A shorter confirm_after would help, but leaves less \
              time for a late heartbeat.",
         );
         steps.add(
-            declared,
+            first_detected,
             "while the verdict was delayed by verdict.limit",
             "Most of it was the delay by verdict.limit. A higher rate would help, but limits false \
              positives less.",
@@ -405,9 +407,9 @@ impl CrashExplanation<'_, '_> {
     }
 
     /// Adds the steps until a protocol with its own failure detection declared the node dead.
-    fn add_protocol_steps(&self, steps: &mut DetectionSteps, declared: Time) {
+    fn add_protocol_steps(&self, steps: &mut DetectionSteps, first_detected: Time) {
         let suspected = self.context.events.iter().find(|logged| {
-            (self.crash.at..declared).contains(&logged.at)
+            (self.crash.at..first_detected).contains(&logged.at)
                 && matches!(logged.event, Event::OpinionChanged(change)
                     if change.opinion == Opinion::Suspected)
         });
@@ -419,7 +421,7 @@ impl CrashExplanation<'_, '_> {
                  timeout would help.",
             );
             steps.add(
-                declared,
+                first_detected,
                 "while it was only suspected",
                 "Most of it was the suspicion. A shorter one would help, but leaves less time to \
                  refute it.",
@@ -428,7 +430,7 @@ impl CrashExplanation<'_, '_> {
 
         // This step only takes time if there was no suspicion.
         steps.add_with_pauses(
-            declared,
+            first_detected,
             "until the first observer declared it dead",
             "Most of it passed before the first observer declared it dead. A shorter timeout would \
              help.",
@@ -457,7 +459,7 @@ impl CrashExplanation<'_, '_> {
                  wrong opinions.",
                 arrivals.len(),
                 context.name(observer),
-                context.subject(),
+                context.subject_name(),
                 format_duration(gap),
             ),
             _ => "Most of it was the timeout. A shorter one causes more wrong opinions.".to_owned(),

@@ -43,8 +43,9 @@ impl EventDescriber<'_, '_> {
         let at = context.events[position].at;
         let event = &context.events[position].event;
         let name = |node: NodeId| context.name(node);
-        let subject = context.subject();
-        // Lines about other observers can be collapsed.
+        let subject = context.subject_name();
+        // The group and the text for what an observer does. Only lines about other observers than
+        // that of the incident can be collapsed.
         let of_observer = |observer: NodeId, text: String| {
             let group =
                 if context.is_observer(observer) { IMPORTANT } else { "event at another observer" };
@@ -52,7 +53,9 @@ impl EventDescriber<'_, '_> {
         };
 
         let (group, text) = match event {
-            Event::Message { message, step, .. } => return self.message(position, message, *step),
+            Event::Message { message, step, .. } => {
+                return self.message_line(position, message, *step);
+            }
             Event::DeadlineSet { .. } | Event::Printed { .. } => return None,
             Event::ActionDelayed(node) => {
                 ("delayed action", format!("{} cannot act, because it is paused", name(*node)))
@@ -75,21 +78,16 @@ impl EventDescriber<'_, '_> {
                 pair.observer,
                 format!("learns that its connection to {subject} is closed"),
             ),
-            Event::OpinionChanged(change) => return Some(self.opinion(position, change)),
+            Event::OpinionChanged(change) => return Some(self.opinion_line(position, change)),
             Event::VerdictDelayed(pair) => of_observer(
                 pair.observer,
                 format!("must wait before it declares {subject} dead, because of verdict.limit"),
             ),
             Event::HeartbeatReceived { pair, sent } => {
                 // A heartbeat that came directly already has the line of its message.
-                let mut now =
-                    context.events[..position].iter().rev().take_while(|logged| logged.at == at);
-                let is_direct = now.any(|logged| {
-                    matches!(logged.event,
-                        Event::Message { message, step: MessageStep::Received, .. }
-                        if message.from == pair.subject && message.to == pair.observer)
-                });
-                if is_direct || !context.is_observer(pair.observer) {
+                if self.came_directly(position, pair.subject, pair.observer)
+                    || !context.is_observer(pair.observer)
+                {
                     return None;
                 }
                 let text = format!("learns that {subject} was alive at {}", format_time(*sent));
@@ -111,8 +109,20 @@ impl EventDescriber<'_, '_> {
         Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
     }
 
+    /// Whether a message from `subject` has reached `observer` at the same moment as the event at
+    /// this position, and before it.
+    fn came_directly(&self, position: usize, subject: NodeId, observer: NodeId) -> bool {
+        let events = &self.context.events;
+        let at = events[position].at;
+        events[..position].iter().rev().take_while(|logged| logged.at == at).any(|logged| {
+            matches!(logged.event,
+                Event::Message { message, step: MessageStep::Received, .. }
+                if message.from == subject && message.to == observer)
+        })
+    }
+
     /// Describes a step of a message, such as its sending or its loss.
-    fn message(
+    fn message_line(
         &mut self,
         position: usize,
         message: &MessageInfo,
@@ -121,7 +131,7 @@ impl EventDescriber<'_, '_> {
         let context = self.context;
         let at = context.events[position].at;
         let [from, to] = [message.from, message.to].map(|node| context.name(node));
-        if is_role_of_other(context, message, step) {
+        if announces_other_monitor(context, message, step) {
             let text = format!("{to} learns from {from} which monitor is active");
             return Some(EventLine { at, group: "change of role", key: from, text });
         }
@@ -132,7 +142,7 @@ impl EventDescriber<'_, '_> {
         let kind = kind_text(message.kind);
         let hangs = message.to == context.subject && context.subject_hangs(at);
 
-        let (step, text) = if step == MessageStep::Sent {
+        let (last_step, text) = if step == MessageStep::Sent {
             // The result of sending is part of the same line, unless something important happens in
             // between.
             let sending = format!("{from} sends {} to {to}{over}", with_article(message.kind));
@@ -156,13 +166,13 @@ impl EventDescriber<'_, '_> {
 
         // Messages from or to third nodes count as repetitions, whoever these nodes are.
         let involves = |node| message.from == node || message.to == node;
-        let is_between = involves(context.subject) && context.observer.is_none_or(involves);
-        let key = if is_between {
-            format!("{step:?} {kind} {from} {to}{over}")
+        let is_between_pair = involves(context.subject) && context.observer.is_none_or(involves);
+        let key = if is_between_pair {
+            format!("{last_step:?} {kind} {from} {to}{over}")
         } else {
-            format!("{step:?} {kind}")
+            format!("{last_step:?} {kind}")
         };
-        Some(EventLine { at, group: group_of(step), key, text })
+        Some(EventLine { at, group: group_of(last_step), key, text })
     }
 
     /// The next event of a message that is sent now, if the observer does not change its opinion
@@ -191,35 +201,14 @@ impl EventDescriber<'_, '_> {
     }
 
     /// Describes a new opinion, together with what the observer concludes from it at the same time.
-    fn opinion(&mut self, position: usize, change: &OpinionChange) -> EventLine {
+    fn opinion_line(&mut self, position: usize, change: &OpinionChange) -> EventLine {
         let context = self.context;
         let at = context.events[position].at;
         let observer = change.pair.observer;
         let who = context.name(observer);
-        let subject = context.subject();
+        let subject = context.subject_name();
 
-        // An observer can suspect the subject, consider it dead and declare that for the cluster at
-        // the same moment. The line only names the last of these steps.
-        let mut opinion = change.opinion;
-        let mut is_for_cluster = false;
-        for (next, logged) in context.events.iter().enumerate().skip(position + 1) {
-            if logged.at != at {
-                break;
-            }
-            match logged.event {
-                Event::OpinionChanged(OpinionChange { pair, opinion: Opinion::Dead, .. })
-                    if pair.observer == observer =>
-                {
-                    opinion = Opinion::Dead;
-                }
-                Event::DeclaredDead(pair) if pair.observer == observer => {
-                    is_for_cluster = true;
-                }
-                _ => continue,
-            }
-            self.described.insert(next);
-        }
-
+        let (opinion, is_for_cluster) = self.take_conclusions(position, change);
         let action = match opinion {
             Opinion::Trusted => format!("trusts {subject} again"),
             Opinion::Suspected => format!("suspects {subject}"),
@@ -243,7 +232,37 @@ impl EventDescriber<'_, '_> {
         EventLine { at, group, key: format!("{opinion:?} {}", change.reported_by.is_some()), text }
     }
 
-    /// Why a detector suspects the subject.
+    /// An observer can suspect the subject, consider it dead and declare that for the cluster at
+    /// the same moment. Returns the opinion that it has after these steps, and whether it has
+    /// declared that for the cluster. Marks the later steps as described.
+    fn take_conclusions(&mut self, position: usize, change: &OpinionChange) -> (Opinion, bool) {
+        let context = self.context;
+        let at = context.events[position].at;
+        let observer = change.pair.observer;
+        let mut opinion = change.opinion;
+        let mut is_for_cluster = false;
+        for (next, logged) in context.events.iter().enumerate().skip(position + 1) {
+            if logged.at != at {
+                break;
+            }
+            match logged.event {
+                Event::OpinionChanged(OpinionChange { pair, opinion: Opinion::Dead, .. })
+                    if pair.observer == observer =>
+                {
+                    opinion = Opinion::Dead;
+                }
+                Event::DeclaredDead(pair) if pair.observer == observer => {
+                    is_for_cluster = true;
+                }
+                _ => continue,
+            }
+            self.described.insert(next);
+        }
+        (opinion, is_for_cluster)
+    }
+
+    /// Why a detector suspects the subject. Its timeout ran from `since` to `deadline`, and has no
+    /// length if the detector only counts missed replies.
     fn silence_text(&self, Silence { since, deadline }: Silence, now: Time) -> String {
         let detector = &self.context.scenario.detector;
         let counts_probes = detector.kind.implementation().counts_probes();
@@ -268,7 +287,7 @@ impl EventDescriber<'_, '_> {
     fn fault(&self, fault: &ActiveFault, starts: bool) -> String {
         let context = self.context;
         let observer = context.observer.map_or("other nodes".to_owned(), |node| context.name(node));
-        let link = format!("between {observer} and {}", context.subject());
+        let link = format!("between {observer} and {}", context.subject_name());
         fault_text(context.scenario, fault, starts, link)
     }
 }
@@ -349,7 +368,7 @@ pub(super) fn role_text(role: ElectionRole) -> &'static str {
 }
 
 /// Whether the subject learns from this message that another node is the active monitor.
-pub(super) fn is_role_of_other(
+pub(super) fn announces_other_monitor(
     context: &IncidentContext<'_>,
     message: &MessageInfo,
     step: MessageStep,
@@ -360,7 +379,8 @@ pub(super) fn is_role_of_other(
         && context.observer.is_some_and(|observer| observer != message.from)
 }
 
-/// What happens to a message, as the rest of a sentence about it.
+/// What happens to a message, as the rest of a sentence about it. `to` is the name of its receiver,
+/// and `hangs` says whether that node hangs.
 pub(super) fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
     match step {
         MessageStep::Sent => "is sent".to_owned(),

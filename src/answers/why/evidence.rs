@@ -28,15 +28,15 @@ use super::packets::{Packet, SHOWN_CHARS, packets_in};
 use super::{IncidentEvent, IncidentReport, concerns_pair, earlier, format_duration, format_time};
 use crate::answers::setup::list_text;
 
-/// The events begin this many timeouts before an incident: one for the silence or the lease that has
-/// just ended, and one for what led to it.
+/// The events begin this many timeouts before an incident: one for the silence or the lease that
+/// has just ended, and one for what led to it.
 const TIMEOUTS_BEFORE: f64 = 2.0;
 /// The diagram goes on for this share of that time, so that it shows the verdict or the new leader.
 const SHARE_AFTER: f64 = 0.1;
 /// A reader can follow about this many events.
 const MAX_LINES: usize = 50;
-/// If not all events fit, printed lines get no more than these, so that packets remain.
-const PRINTED_LINES: usize = 15;
+/// Printed lines get the room that the other lines leave, but at least this much.
+const ROOM_FOR_PRINTED_LINES: usize = 15;
 
 /// What has gone wrong.
 #[derive(Clone, Copy)]
@@ -76,7 +76,8 @@ struct Line {
     position: usize,
     at: Time,
     text: String,
-    /// Its nodes, with `None` for those that are not involved.
+    /// The nodes of its event, with `None` for those that are not involved. A packet from the
+    /// involved `n1` to a third node has `[Some(n1), None]`.
     nodes: Vec<Option<NodeId>>,
     /// Whether it is something that the protocol has printed.
     is_printed: bool,
@@ -153,7 +154,7 @@ impl<'a> Evidence<'a> {
         // it may know what became of a packet that was still on its way.
         packets.retain(|packet| lines.iter().any(|line| line.position == packet.position));
         let mut drawn = packets_in(event_log.events.iter());
-        drawn.retain(|one| packets.iter().any(|listed| listed.message == one.message));
+        drawn.retain(|packet| packets.iter().any(|listed| listed.message == packet.message));
 
         let names = Vec::from_iter(self.nodes.iter().map(|node| self.scenario.node_name(*node)));
         let mut title = format!(
@@ -215,7 +216,8 @@ impl<'a> Evidence<'a> {
 
         let mut lines = Vec::new();
         for (position, logged) in events.iter().enumerate() {
-            let text = packet_texts.remove(&position).or_else(|| self.text(logged, &partners));
+            let text =
+                packet_texts.remove(&position).or_else(|| self.event_text(logged, &partners));
             let Some(text) = text else { continue };
 
             let nodes =
@@ -248,11 +250,7 @@ impl<'a> Evidence<'a> {
             ),
             Case::Crash(crash) => {
                 // A hang also has a crash record, so only the events tell the two apart.
-                let hangs = !events.iter().any(|TimedEvent { at, event }| {
-                    *at == crash.at
-                        && event.is_crash()
-                        && event.nodes().any(|(_, node)| node == crash.node)
-                });
+                let hangs = !has_crash_event(events, crash);
                 crash_text(crash, &name(crash.node), hangs, Time::ZERO + self.scenario.duration)
             }
         }
@@ -264,7 +262,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Describes an event other than a packet, if it concerns the nodes involved or their partners.
-    fn text(&self, logged: &TimedEvent, partners: &BTreeSet<NodeId>) -> Option<String> {
+    fn event_text(&self, logged: &TimedEvent, partners: &BTreeSet<NodeId>) -> Option<String> {
         let name = |node| self.scenario.node_name(node);
         let event = &logged.event;
         match *event {
@@ -344,14 +342,21 @@ impl<'a> Evidence<'a> {
     }
 }
 
+fn has_crash_event(events: &[&TimedEvent], crash: &CrashRecord) -> bool {
+    events.iter().any(|TimedEvent { at, event }| {
+        *at == crash.at && event.is_crash() && event.nodes().any(|(_, node)| node == crash.node)
+    })
+}
+
 /// Drops the printed lines for which there is no room. Each can be a kind of its own, so
 /// [`last_of_each_kind`] alone would let them push out the packets.
 fn limit_printed_lines(lines: Vec<Line>) -> Vec<Line> {
     let (mut printed, mut kept): (Vec<_>, Vec<_>) =
         lines.into_iter().partition(|line| line.is_printed);
-    let room = MAX_LINES.saturating_sub(kept.len()).max(PRINTED_LINES);
+    let room = MAX_LINES.saturating_sub(kept.len()).max(ROOM_FOR_PRINTED_LINES);
 
-    // Prefer what the nodes involved have printed, and then the latest lines.
+    // The lines of the nodes involved move to the end, from which lines are taken. The sort is
+    // stable, so later lines are taken before earlier ones. A printed line has exactly one node.
     printed.sort_by_key(|line| line.nodes[0].is_some());
     kept.extend(printed.into_iter().rev().take(room));
     kept.sort_by_key(|line| line.position);
@@ -359,8 +364,9 @@ fn limit_printed_lines(lines: Vec<Line>) -> Vec<Line> {
 }
 
 /// At most [`MAX_LINES`] of the lines. To keep only the very last ones would let routine heartbeats
-/// push out the one packet that matters. So the last of each kind comes first, then the last but one,
-/// and so on. Lines are of one kind if they differ only in numbers, and in nodes that are not involved.
+/// push out the one packet that matters. So the last of each kind comes first, then the last but
+/// one, and so on. Lines are of one kind if they differ only in numbers, and in nodes that are not
+/// involved.
 fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
     let mut counts = BTreeMap::new();
     let mut ranked = Vec::new();
@@ -368,10 +374,10 @@ fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
         let kind = (line.nodes.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
         let later_ones: &mut usize = counts.entry(kind).or_default();
 
-        // Binary packets are all different. They must not push out faults and roles, which have at most
-        // one node, or what the nodes involved tell each other.
+        // The lowest ranks are kept. Binary packets are all different, so each is the last of its
+        // kind. They must not push out faults and roles, which have at most one node, or what the
+        // nodes involved tell each other. In a tie, the later line wins.
         let is_with_third_node = line.nodes.len() > 1 && line.nodes.contains(&None);
-        // The lowest ranks are kept.
         let rank = (*later_ones, is_with_third_node, line.nodes.len(), Reverse(line.position));
         ranked.push((rank, line));
         *later_ones += 1;
