@@ -87,9 +87,9 @@ impl Alternative {
         let mut estimates = Vec::new();
         for metric in Metric::ALL.iter().copied() {
             // Totals are shown per run, because rows can have different numbers of runs.
-            let runs = if metric.formula().is_total() { summary.replications } else { 1 };
+            let divisor = if metric.formula().is_total() { summary.replications } else { 1 };
             if let Some(estimate) = summary.estimate_for_display(metric) {
-                estimates.push((metric, estimate.scaled(1.0 / f64::from(runs))));
+                estimates.push((metric, estimate.scaled(1.0 / f64::from(divisor))));
             }
         }
 
@@ -139,7 +139,7 @@ impl Alternative {
         // A single scenario has a table of its own for its goals.
         self.goals.clear();
         let table = Alternatives { noun: "scenario", keys: Vec::new(), all: vec![self], chosen };
-        let notes = table.reading_aids(&main_columns(&table)).join(" ");
+        let notes = table.column_notes(&main_columns(&table)).join(" ");
         let charts = bar_charts(&table).into_iter().map(Block::Chart);
         [table.main_table(), Block::Note(notes)].into_iter().chain(charts).collect()
     }
@@ -182,10 +182,11 @@ impl Alternative {
     }
 
     fn cell(&self, column: Column) -> String {
-        self.formatted(column, |value| column.format(value))
+        self.cell_with(column, |value| column.format(value))
     }
 
-    fn formatted(&self, column: Column, format: impl Fn(f64) -> String) -> String {
+    /// Its cell in this column, with `format` for the numbers.
+    fn cell_with(&self, column: Column, format: impl Fn(f64) -> String) -> String {
         match self.estimate(column.metric) {
             Some(estimate) if column.has_interval => {
                 format_estimate(with_rounded_ends(estimate), format)
@@ -207,7 +208,7 @@ impl Alternative {
     }
 
     /// The estimate, if a chart can show it.
-    fn drawn(&self, column: Column) -> Option<Estimate> {
+    fn finite_estimate(&self, column: Column) -> Option<Estimate> {
         self.estimate(column.metric).filter(|estimate| estimate.value.is_finite())
     }
 }
@@ -223,7 +224,8 @@ pub(super) struct Alternatives<'a> {
 }
 
 impl Alternatives<'_> {
-    /// The table and the charts. The answer has the findings and the goals, and then these lines.
+    /// The table and the charts. The answer has the findings and the goals, and then the caller's
+    /// `lines`. Its `notes` go below the table.
     pub(super) fn report(&self, lines: Vec<String>, notes: Vec<String>) -> Report {
         let mut overview = vec![self.main_table(), self.notes(&main_columns(self), notes)];
         overview.extend(charts::all(self).into_iter().map(Block::Chart));
@@ -274,8 +276,9 @@ impl Alternatives<'_> {
     fn findings(&self) -> Vec<Finding> {
         let mut findings: Vec<Finding> = Vec::new();
         for finding in self.all.iter().filter_map(|one| one.finding) {
-            if findings.iter().all(|known| known.mark() != finding.mark()) {
-                findings.insert(findings.partition_point(|known| *known < finding), finding);
+            if findings.iter().all(|other| other.mark() != finding.mark()) {
+                let sorted_position = findings.partition_point(|other| *other < finding);
+                findings.insert(sorted_position, finding);
             }
         }
         findings
@@ -300,6 +303,7 @@ impl Alternatives<'_> {
 
     /// What was simulated: `200 nodes, 20 runs of 30 min each, with pauses.`
     pub(super) fn setup_sentence(&self) -> String {
+        // `10 to 200`. The zero of a row that had no runs does not count as the lowest value.
         let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
             let values = self.all.iter().filter(|one| one.why_no_result.is_none()).map(value);
             let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
@@ -360,13 +364,14 @@ impl Alternatives<'_> {
     }
 
     /// The simulated alternatives that the table has room for.
-    fn rows(&self) -> impl Iterator<Item = &Alternative> + Clone {
+    fn visible_rows(&self) -> impl Iterator<Item = &Alternative> + Clone {
         self.all.iter().take(MAX_ROWS).filter(|one| one.runs > 0)
     }
 
     /// The largest share by which an end of an interval in this column differs from its value.
     fn largest_error(&self, column: Column) -> f64 {
-        let estimates = self.rows().map(|one| one.estimate(column.metric)).filter(Option::is_some);
+        let estimates =
+            self.visible_rows().map(|one| one.estimate(column.metric)).filter(Option::is_some);
         let error = |Bounds { low, value, high }| (high - value).max(value - low) / value;
         estimates.map(Bounds::from).map(error).fold(0.0, f64::max)
     }
@@ -376,7 +381,7 @@ impl Alternatives<'_> {
         if !self.chosen.is_empty() || !cost_columns(self).is_empty() {
             return None;
         }
-        let first = self.rows().next()?;
+        let first = self.visible_rows().next()?;
         Some(format!(
             "Each {} sends {} messages/s, or about {}.",
             self.noun,
@@ -393,7 +398,7 @@ impl Alternatives<'_> {
             // Per run, `false_positives` is the same as `false_positives_per_run`.
             let is_shown = metric == Metric::FalsePositives
                 || shown.iter().any(|column| column.metric == metric);
-            let mut neighbours = self.rows().zip(self.rows().skip(1));
+            let mut neighbours = self.visible_rows().zip(self.visible_rows().skip(1));
             if !is_shown && neighbours.any(|(a, b)| a.value(metric) != b.value(metric)) {
                 columns.push(Column::of(metric));
             }
@@ -403,15 +408,15 @@ impl Alternatives<'_> {
         if !columns.is_empty() {
             let mut table = self.table_of_keys();
             self.add_columns(&mut table, &columns);
-            blocks = vec![Block::Table(table), Block::Note(self.reading_aids(&columns).join(" "))];
+            blocks = vec![Block::Table(table), Block::Note(self.column_notes(&columns).join(" "))];
         }
         Section::new("All other metrics that differ", blocks)
     }
 
     /// What one must know to read these columns.
-    fn reading_aids(&self, columns: &[Column]) -> Vec<String> {
+    fn column_notes(&self, columns: &[Column]) -> Vec<String> {
         let mut sentences = Vec::new();
-        let is_by_majority = self.rows().any(|one| one.is_by_majority);
+        let is_by_majority = self.visible_rows().any(|one| one.is_by_majority);
         if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
             sentences.push(
                 "A wrong opinion of one node is a false positive only if most nodes share it."
@@ -419,7 +424,7 @@ impl Alternatives<'_> {
             );
         }
         if [UNDETECTED, UNNOTICED, ALREADY_DOWN].iter().any(|part| columns.contains(part))
-            && let Some(Some(crashes)) = self.shared(|one| one.value(CRASHES.metric))
+            && let Some(crashes) = self.shared(|one| one.value(CRASHES.metric)).flatten()
         {
             sentences.push(format!("A run has {}.", counted(crashes, "crash")));
         }
@@ -427,11 +432,15 @@ impl Alternatives<'_> {
             sentences
                 .push("Verdicts are detected crashes and false positives together.".to_owned());
         }
-        if columns.iter().any(|column| self.rows().any(|one| one.cell(*column).ends_with(')'))) {
+        if columns
+            .iter()
+            .any(|column| self.visible_rows().any(|one| one.cell(*column).ends_with(')')))
+        {
             sentences.push("Brackets give the 95 % interval.".to_owned());
         }
 
-        // Only the detection time can come first without its interval.
+        // If the first column has no intervals, it is a detection time whose intervals are all
+        // narrow: see `detection_columns`.
         if let Some(time) = columns.first()
             && !time.has_interval
             && self.largest_error(*time) > 0.0
@@ -440,21 +449,7 @@ impl Alternatives<'_> {
             sentences.push(format!("Detection times are good to ±{percent} %."));
         }
 
-        // Counts per run share one upper limit for their zeros, but each rate has its own unit.
-        let (per_run, rates): (Vec<Column>, Vec<Column>) =
-            columns.iter().partition(|column| column.label().ends_with("run"));
-        let mut limits = Vec::new();
-        if let Some(limit) = self.limit_of_zeros(&per_run) {
-            limits.push(format!("{limit} per run"));
-        }
-        for rate in rates {
-            if let Some(limit) = self.limit_of_zeros(&[rate]) {
-                limits.push(format!("{limit} {}", rate.label()));
-            }
-        }
-        if !limits.is_empty() {
-            sentences.push(format!("A count of 0 has an upper limit of {}.", limits.join(", or ")));
-        }
+        sentences.extend(self.zeros_sentence(columns));
 
         let mut missing = Vec::new();
         for &metric in self.chosen {
@@ -468,24 +463,42 @@ impl Alternatives<'_> {
         sentences
     }
 
+    /// Gives the upper limits of the counts of zero in these columns, if there are such counts.
+    fn zeros_sentence(&self, columns: &[Column]) -> Option<String> {
+        // Counts per run share one upper limit for their zeros, but each rate has its own unit.
+        let (per_run, rates): (Vec<Column>, Vec<Column>) =
+            columns.iter().partition(|column| column.label().ends_with("run"));
+        let mut limits = Vec::new();
+        if let Some(limit) = self.limit_of_zeros(&per_run) {
+            limits.push(format!("{limit} per run"));
+        }
+        for rate in rates {
+            if let Some(limit) = self.limit_of_zeros(&[rate]) {
+                limits.push(format!("{limit} {}", rate.label()));
+            }
+        }
+        (!limits.is_empty())
+            .then(|| format!("A count of 0 has an upper limit of {}.", limits.join(", or ")))
+    }
+
     /// The highest upper limit among the counts of zero, rounded up; `None` if there are none.
     fn limit_of_zeros(&self, columns: &[Column]) -> Option<String> {
         let estimates = columns
             .iter()
-            .flat_map(|column| self.rows().filter_map(|one| one.estimate(column.metric)));
+            .flat_map(|column| self.visible_rows().filter_map(|one| one.estimate(column.metric)));
         let limit =
             estimates.filter(|estimate| is_bound(*estimate)).map(upper_bound).reduce(f64::max)?;
         Some(format_number(round_with(limit, 2, f64::ceil)))
     }
 
     /// What the marks beside the keys mean.
-    fn row_marks(&self) -> Vec<String> {
+    fn mark_notes(&self) -> Vec<String> {
         let mut sentences = Vec::new();
-        if !self.keys.is_empty() && self.rows().any(|one| one.is_own) {
+        if !self.keys.is_empty() && self.visible_rows().any(|one| one.is_own) {
             sentences.push(format!("{OWN_SETTING} is your setting."));
         }
         if let Some(row) =
-            self.rows().find(|one| Grade::of_all(&one.goals) == Some(Grade::NotShown))
+            self.visible_rows().find(|one| Grade::of_all(&one.goals) == Some(Grade::NotShown))
             && let Some(goal) = row.goals.iter().find(|goal| goal.grade == Grade::NotShown)
         {
             let metric = goal.metric.name();
@@ -501,11 +514,17 @@ impl Alternatives<'_> {
         for (number, key) in (1..).zip(&self.keys) {
             let alignment = if key.is_numeric { "#" } else { "" };
             // The first key is not repeated in each row, so the mark goes with the last.
-            let has_mark = number == self.keys.len() && self.rows().any(|one| one.is_own);
-            let labels = self.all.iter().map(|one| match one.is_own {
-                true if has_mark => format!("{OWN_SETTING} {}", key.label(one)),
-                false if has_mark && !key.is_numeric => format!("  {}", key.label(one)),
-                _ => key.label(one).to_owned(),
+            let has_mark = number == self.keys.len() && self.visible_rows().any(|one| one.is_own);
+            let labels = self.all.iter().map(|one| {
+                let label = key.label(one);
+                if has_mark && one.is_own {
+                    format!("{OWN_SETTING} {label}")
+                } else if has_mark && !key.is_numeric {
+                    // Words are aligned to the left, so they need the room of the mark.
+                    format!("  {label}")
+                } else {
+                    label.to_owned()
+                }
             });
             table.add_column(&format!("{alignment}{}", key.name), labels);
         }
@@ -528,7 +547,7 @@ impl Alternatives<'_> {
     fn add_columns(&self, table: &mut ReportTable, columns: &[Column]) {
         for column in columns {
             // If any cell is in seconds, all are. Otherwise 750 ms would look longer than 2 s.
-            let values = self.rows().filter_map(|one| one.value(column.metric));
+            let values = self.visible_rows().filter_map(|one| one.value(column.metric));
             let in_seconds = values
                 .filter(|value| *value > 0.0)
                 .any(|value| column.format(value).ends_with(" s"));
@@ -541,19 +560,20 @@ impl Alternatives<'_> {
             };
 
             let position = table.columns.len();
-            let cells = self.all.iter().map(|one| one.formatted(*column, format));
+            let cells = self.all.iter().map(|one| one.cell_with(*column, format));
             table.add_column(&format!("#{}", column.heading()), cells);
 
             // A column whose cells are all empty has not been added.
             if let Some(added) = table.columns.get_mut(position) {
                 added.omits_repeats = COSTS.contains(column);
-                // If the table is too wide, the costs move below it together.
+                // If the table is too wide, the costs move below it together. So each column may
+                // start a new part of the table, except for the costs after the first.
                 added.starts_part = !COSTS[1..].contains(column);
             }
 
             // Failed requests only get the room for their causes if these tell rows apart.
-            if !FAILED_REQUESTS.contains(column) || self.shared(|one| one.causes(*column)).is_none()
-            {
+            let has_same_causes = self.shared(|one| one.causes(*column)).is_some();
+            if !(FAILED_REQUESTS.contains(column) && has_same_causes) {
                 table.add_column("mostly from", self.all.iter().map(|one| one.causes(*column)));
             }
         }
@@ -565,8 +585,8 @@ impl Alternatives<'_> {
             let shown = counted(MAX_ROWS as f64, self.noun);
             notes.push(format!("These are the first {shown}. --out FILE.csv writes all."));
         }
-        notes.extend(self.reading_aids(columns));
-        notes.extend(self.row_marks());
+        notes.extend(self.column_notes(columns));
+        notes.extend(self.mark_notes());
         notes.extend(self.burst_sentence());
         if self.has_any(Metric::FollowedNodes) {
             notes.push(
@@ -599,7 +619,7 @@ impl Alternatives<'_> {
         self.all.iter().any(|one| one.has(metric))
     }
 
-    /// The first of these columns that all alternatives have.
+    /// The first of these columns in which all simulated alternatives have a value.
     fn first_in_all_rows(&self, columns: &[Column]) -> Option<Column> {
         columns
             .iter()

@@ -200,13 +200,14 @@ fn measured(metric: Metric, records: &[RunRecord], summary: &Summary) -> Option<
 
 /// `11 % (6–16) fewer`, or `3.2 (2.5–4) times more`.
 fn ratio_text(Bounds { low, value, high }: Bounds, aspect: &Aspect) -> String {
-    let percent = |ratio: f64| 100.0 * (ratio - 1.0).abs();
+    // Below 1, the high end of the ratio is the smaller change: 0.84–0.94 is 6–16 % fewer.
+    let change = |ratio: f64| 100.0 * (ratio - 1.0).abs();
 
     let Aspect { less, more, .. } = aspect;
     if value < 1.0 {
-        format!("{} {less}", with_ends(percent(value), " %", percent(high), percent(low)))
+        format!("{} {less}", with_ends(change(value), " %", change(high), change(low)))
     } else if value < LARGE_RATIO {
-        format!("{} {more}", with_ends(percent(value), " %", percent(low), percent(high)))
+        format!("{} {more}", with_ends(change(value), " %", change(low), change(high)))
     } else if value.is_finite() {
         format!("{} times {more}", with_ends(value, "", low, high))
     } else {
@@ -286,16 +287,19 @@ fn remark_on_crashes(results: &[CellResult]) -> Remark {
     };
     let mut simulated = results.iter().filter(|one| !one.records.is_empty());
     let reference = simulated.next().unwrap_or(&results[0]);
-    let first = crashes(reference);
-    let different = simulated.find(|other| crashes(other) != first);
+    let reference_crashes = crashes(reference);
+    let different = simulated.find(|other| crashes(other) != reference_crashes);
 
     let text = match different {
         None if results.len() == 1 => {
             "There is only one scenario, so there is nothing to compare.".to_owned()
         }
         None if reference.records.is_empty() => "No scenario has a result.".to_owned(),
-        None if first.is_empty() => "There are no crashes to detect.".to_owned(),
-        None => format!("All scenarios have the same {}.", counted(first.len() as f64, "crash")),
+        None if reference_crashes.is_empty() => "There are no crashes to detect.".to_owned(),
+        None => format!(
+            "All scenarios have the same {}.",
+            counted(reference_crashes.len() as f64, "crash")
+        ),
         Some(other) => format!(
             "The crashes of {} and {} differ, so small differences are harder to show.",
             other.scenario.name, reference.scenario.name

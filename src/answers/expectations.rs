@@ -95,24 +95,13 @@ pub(crate) fn add_goals(
     let sentence = grade_sentence(results, summary.replications);
     report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
 
-    // For each upper limit that is not met, point to an incident that `why` can explain.
-    let mut cases = Vec::new();
-    for (result, expectation) in results.iter().zip(&scenario.expectations) {
-        if result.grade != Grade::Met
-            && expectation.below.is_some()
-            && let Some(case) =
-                records.iter().find_map(|run| first_case(result.metric, run, why_command))
-            && !cases.contains(&case)
-        {
-            cases.push(case);
-        }
-    }
-
+    // A student who has solved an exercise gets its lesson, and otherwise its task again.
     if scenario.is_exercise() {
         let texts =
             if are_all_met { lesson_of(&scenario.name) } else { vec![scenario.suggestion.clone()] };
         report.grade.extend(texts.into_iter().map(Block::Paragraph));
     }
+    let cases = cases_to_explain(results, scenario, records, why_command);
     report.grade.extend(cases.iter().cloned().map(Block::Lines));
 
     for result in results {
@@ -120,6 +109,29 @@ pub(crate) fn add_goals(
         report.remarks.push(Remark { is_important, ..Remark::for_data(result.text()) });
     }
     report.remarks.extend(cases.into_iter().map(Remark::for_data));
+}
+
+/// For each upper limit that is not met, points to the first incident that `why` can explain.
+/// Goals with the same incident share one text.
+fn cases_to_explain(
+    results: &[ExpectationResult],
+    scenario: &Scenario,
+    records: &[RunRecord],
+    why_command: &str,
+) -> Vec<String> {
+    let mut cases = Vec::new();
+    for (result, expectation) in results.iter().zip(&scenario.expectations) {
+        if result.grade == Grade::Met || expectation.below.is_none() {
+            continue;
+        }
+        let case = records.iter().find_map(|run| first_case(result.metric, run, why_command));
+        if let Some(case) = case
+            && !cases.contains(&case)
+        {
+            cases.push(case);
+        }
+    }
+    cases
 }
 
 /// When a run first had a failure that counts against this metric, and the command that shows it.
@@ -132,6 +144,7 @@ fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<Stri
         Some(("undetected crash", crashes[position].at, format!("--crash {}", position + 1)))
     };
 
+    // What the failure is called, when it happened, and the option of `why` that selects it.
     let (case, at, option) = match metric {
         Metric::FalsePositives
         | Metric::FalsePositivesPerRun
@@ -212,7 +225,7 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
             exact => format(exact),
         };
         ExpectationCheck { expectation, estimate, metric, summary }.evaluate()
-    } else if let Some(note) = unnoticed_crash(expectation, summary) {
+    } else if let Some(note) = why_missed_by_unnoticed_crash(expectation, summary) {
         (Grade::Missed, note)
     } else {
         (Grade::NotShown, why_no_value(metric, summary).to_owned())
@@ -239,7 +252,7 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
         "there is nothing to measure, because each node was back before it was noticed"
     } else if is_by_cause && summary.estimate(Metric::FalsePositivesLatency).is_none() {
-        // Every built-in topology counts this cause.
+        // Every built-in topology counts the cause "latency", so this is the user's own protocol.
         "hbsim knows no causes in a protocol of your own: set a goal for false_positives_per_run"
     } else {
         "there is nothing to measure, because it never happened or cannot happen here"
@@ -248,11 +261,12 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
 
 /// Says why a goal for the detection time is missed if a crash lasted longer than the limit without
 /// being noticed. The detection time itself leaves out such crashes. `None` in all other cases.
-fn unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
+fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
     let is_about_detection = is_detection_time(expectation.metric)
         || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
     let longest = summary.estimates.value(Metric::UnnoticedMax)?;
-    (is_about_detection && longest > expectation.below?.as_number())
+    let limit = expectation.below?.as_number();
+    (is_about_detection && longest > limit)
         .then(|| format!("a crash lasted {} without being noticed", format_seconds(longest)))
 }
 
@@ -274,26 +288,28 @@ impl ExpectationCheck<'_> {
         }
         // Some failures miss the goal whatever its interval is.
         if let Some(reason) = self
-            .stuck_nodes()
-            .or_else(|| self.undetected_crashes())
-            .or_else(|| unnoticed_crash(self.expectation, self.summary))
+            .why_missed_by_stuck_nodes()
+            .or_else(|| self.why_missed_by_undetected_crashes())
+            .or_else(|| why_missed_by_unnoticed_crash(self.expectation, self.summary))
         {
             return (Grade::Missed, reason);
         }
 
         // An exact value decides by itself.
         let Estimate { value, interval } = self.estimate;
-        let is_value_met = self.allows(Interval { low: value, high: value });
-        if !self.metric.formula().is_estimate() || (value.is_infinite() && interval.is_none()) {
+        let is_value_met = self.is_within_limits(Interval { low: value, high: value });
+        let is_exact =
+            !self.metric.formula().is_estimate() || (value.is_infinite() && interval.is_none());
+        if is_exact {
             return (if is_value_met { Grade::Met } else { Grade::Missed }, String::new());
         }
 
         // An estimate only decides if its whole interval is on one side of the limit.
         let Some(interval) = interval else { return (Grade::NotShown, self.why_no_interval()) };
-        if self.allows(interval) {
+        if self.is_within_limits(interval) {
             return (Grade::Met, String::new());
         }
-        if self.excludes(interval) {
+        if self.is_beyond_a_limit(interval) {
             return (Grade::Missed, String::new());
         }
         if self.expectation.below.is_some() && interval.high == f64::INFINITY {
@@ -309,14 +325,14 @@ impl ExpectationCheck<'_> {
     }
 
     /// Whether the whole interval is beyond a limit.
-    fn excludes(&self, Interval { low, high }: Interval) -> bool {
+    fn is_beyond_a_limit(&self, Interval { low, high }: Interval) -> bool {
         let Expectation { below, above, .. } = self.expectation;
         below.is_some_and(|limit| low >= limit.as_number())
             || above.is_some_and(|limit| high <= limit.as_number())
     }
 
     /// Whether the whole interval is within the limits.
-    fn allows(&self, Interval { low, high }: Interval) -> bool {
+    fn is_within_limits(&self, Interval { low, high }: Interval) -> bool {
         let Expectation { below, above, .. } = self.expectation;
         below.is_none_or(|limit| high < limit.as_number())
             && above.is_none_or(|limit| low > limit.as_number())
@@ -328,7 +344,7 @@ impl ExpectationCheck<'_> {
 
     /// Says why a goal about false positives is missed if living nodes stay marked down. Such a
     /// node has few false positives, but only because it never comes back.
-    fn stuck_nodes(&self) -> Option<String> {
+    fn why_missed_by_stuck_nodes(&self) -> Option<String> {
         let limits_false_positives = match self.metric.formula() {
             MetricFormula::Rate(_) => self.expectation.below.is_some(),
             MetricFormula::Recurrence(_) => self.expectation.above.is_some(),
@@ -357,7 +373,7 @@ impl ExpectationCheck<'_> {
     }
 
     /// Explains a detection time that misses its upper limit because it is infinite.
-    fn undetected_crashes(&self) -> Option<String> {
+    fn why_missed_by_undetected_crashes(&self) -> Option<String> {
         let MetricFormula::DetectionTime(observers, _) = self.metric.formula() else { return None };
         let is_missed = self.expectation.below.is_some() && self.estimate.value.is_infinite();
         is_missed.then(|| match observers {

@@ -44,8 +44,10 @@ struct SimulatedValue {
 enum Agreement {
     Agrees,
     Disagrees,
-    /// The runs cannot decide it, for this reason. It is empty if there is nothing to compare.
+    /// The runs cannot decide it, for this reason.
     CannotTell(String),
+    /// Theory gives no number, or no run measures it.
+    NothingToCompare,
 }
 
 /// The probability of rejecting a correct claim, over both sides of the interval.
@@ -91,7 +93,7 @@ impl<'a> Explanation<'a> {
             match simulated.agreement {
                 Agreement::Agrees => agreeing += 1,
                 Agreement::Disagrees => disagreeing.push(claim.description.as_str()),
-                Agreement::CannotTell(_) => (),
+                Agreement::CannotTell(_) | Agreement::NothingToCompare => (),
             }
         }
         (agreeing, disagreeing)
@@ -194,10 +196,10 @@ impl SimulatedValue {
         let detection_times =
             |class: DetectedBy| records.iter().flat_map(move |run| class.seconds(run));
         let extreme = match claim.observable {
-            None => return SimulatedValue::missing(""),
+            None => return SimulatedValue::missing(Agreement::NothingToCompare),
             Some(Observable::Metric(metric)) => {
                 let Some(estimate) = summary.estimate(metric) else {
-                    return SimulatedValue::missing("no such event was seen");
+                    return SimulatedValue::missing(cannot_tell("no such event was seen"));
                 };
                 return SimulatedValue {
                     value: Some(estimate.value),
@@ -209,13 +211,15 @@ impl SimulatedValue {
             Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
         };
 
-        let Some(value) = extreme else { return SimulatedValue::missing("no crash was detected") };
+        let Some(value) = extreme else {
+            return SimulatedValue::missing(cannot_tell("no crash was detected"));
+        };
         let agreement = agreement_of(claim, Interval { low: value, high: value });
         SimulatedValue { value: Some(value), interval: None, agreement }
     }
 
-    fn missing(why: &str) -> SimulatedValue {
-        SimulatedValue { value: None, interval: None, agreement: cannot_tell(why) }
+    fn missing(agreement: Agreement) -> SimulatedValue {
+        SimulatedValue { value: None, interval: None, agreement }
     }
 }
 
@@ -230,7 +234,7 @@ fn compare_with_metric(
     estimate: Estimate,
     records: &[RunRecord],
 ) -> Agreement {
-    let Some(theory) = claim.value.number() else { return cannot_tell("") };
+    let Some(theory) = claim.value.number() else { return Agreement::NothingToCompare };
     if let Some(why) = &claim.not_comparable {
         return cannot_tell(why);
     }
@@ -250,8 +254,9 @@ fn compare_with_metric(
     }
 }
 
-/// Whether the interval is too wide to decide anything: no event was seen and few were expected, or
-/// the interval is wider than twice the expected value.
+/// Whether the runs would have agreed with almost any claim. For rare events, that is so if none
+/// was seen and few were expected. For other metrics, it is so if the interval is wider than twice
+/// the value of the claim.
 fn is_inconclusive(
     metric: Metric,
     value: f64,
@@ -327,7 +332,7 @@ fn agreement_of(claim: &TheoryClaim, Interval { low, high }: Interval) -> Agreem
         }
         PredictedValue::AtLeast(value) => high >= value - tolerance(value),
         PredictedValue::AtMost(value) => low <= value + tolerance(value),
-        PredictedValue::Unknown(_) => return cannot_tell(""),
+        PredictedValue::Unknown(_) => return Agreement::NothingToCompare,
     };
     if agrees { Agreement::Agrees } else { Agreement::Disagrees }
 }
@@ -346,8 +351,8 @@ fn claim_row(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> Vec<Str
         let agreement = match agreement {
             Agreement::Agrees => "agrees",
             Agreement::Disagrees => "DISAGREES",
-            Agreement::CannotTell(why) if why.is_empty() || claim.value.number().is_none() => "",
-            Agreement::CannotTell(_) => "cannot tell",
+            Agreement::CannotTell(_) if claim.value.number().is_some() => "cannot tell",
+            Agreement::CannotTell(_) | Agreement::NothingToCompare => "",
         };
         row.extend([value.map(format).unwrap_or_default(), agreement.to_owned()]);
     }
@@ -362,7 +367,7 @@ fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String
         _ => format!("{} = {}", claim.formula, claim.numbers),
     };
     match simulated {
-        Some(SimulatedValue { agreement: Agreement::CannotTell(why), .. }) if !why.is_empty() => {
+        Some(SimulatedValue { agreement: Agreement::CannotTell(why), .. }) => {
             format!("{formula}; cannot tell: {why}")
         }
         Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
@@ -433,6 +438,7 @@ impl<'a> ClaimJson<'a> {
             Some(Agreement::Agrees) => (Some("agrees"), ""),
             Some(Agreement::Disagrees) => (Some("disagrees"), ""),
             Some(Agreement::CannotTell(why)) => (Some("cannot tell"), why.as_str()),
+            Some(Agreement::NothingToCompare) => (Some("cannot tell"), ""),
         };
         let interval = simulated.and_then(|simulated| simulated.interval);
         ClaimJson {

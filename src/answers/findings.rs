@@ -70,7 +70,9 @@ pub(crate) struct Failures {
     count: f64,
     /// How many crashes there were in all.
     of: f64,
+    /// The longest time that one of them has lasted.
     pub longest: Span,
+    /// `crash` or `hung node`.
     noun: &'static str,
 }
 
@@ -247,6 +249,7 @@ impl Finding {
 pub(super) const NO_LIVING_OBSERVER: &str = "no observer is alive";
 
 impl Failures {
+    /// `2 of 40 crashes are not detected`
     fn clause(self) -> String {
         let Failures { count, of, noun, .. } = self;
         if count == of {
@@ -270,7 +273,7 @@ fn time_to_detect(scenario: &Scenario) -> f64 {
 /// What sentences call the failures of a scenario.
 pub(super) fn failure_noun(scenario: &Scenario) -> &'static str {
     let mut failures = scenario.faults.iter().filter(|fault| fault.stops_nodes());
-    if failures.all(|fault| !fault.is_crash()) { "hung node" } else { "crash" }
+    if failures.any(|fault| fault.is_crash()) { "crash" } else { "hung node" }
 }
 
 /// What a table shows instead of the results of a combination whose values contradict each other.
@@ -283,7 +286,8 @@ pub(crate) fn impossible_text(reason: &str) -> String {
 /// never idle counts, too.
 fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], results: &Estimates) -> bool {
     let is_above = |metric, limit: f64| results.value(metric).is_some_and(|value| value > limit);
-    if !is_above(Metric::QueuedShare, 0.5) {
+    let do_most_messages_wait = is_above(Metric::QueuedShare, 0.5);
+    if !do_most_messages_wait {
         return false;
     }
 

@@ -35,7 +35,7 @@ impl SystemPrediction {
     }
 
     /// Its row in the table for people.
-    fn cells(&self) -> Vec<String> {
+    fn report_cells(&self) -> Vec<String> {
         let timeout = self
             .timeout
             .map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
@@ -53,7 +53,7 @@ impl SystemPrediction {
     }
 
     /// Its row in CSV and JSON.
-    fn row(&self) -> Vec<String> {
+    fn data_cells(&self) -> Vec<String> {
         let end =
             |end: Option<Span>| end.map_or_else(String::new, |end| precise_number(end.seconds()));
         let mut row = vec![
@@ -153,8 +153,10 @@ pub(crate) fn predictions_report(all: &[SystemPrediction]) -> Report {
         "#worst",
         "#messages\nper s",
     ];
-    let table = ReportTable::new(&columns, all.iter().map(SystemPrediction::cells).collect());
-    let data = DataTable::new(&COLUMNS, all.iter().map(SystemPrediction::row).collect());
+    let table =
+        ReportTable::new(&columns, all.iter().map(SystemPrediction::report_cells).collect());
+    let data =
+        DataTable::new(&DATA_COLUMNS, all.iter().map(SystemPrediction::data_cells).collect());
     Report {
         data,
         ..Report::of_blocks(vec![
@@ -178,7 +180,7 @@ fn by_evidence(all: &[SystemPrediction]) -> Block {
     Block::Lines(lines)
 }
 
-const COLUMNS: [&str; 14] = [
+const DATA_COLUMNS: [&str; 14] = [
     "scenario",
     "nodes",
     "interval_s",

@@ -108,7 +108,8 @@ fn rule_text(scenario: &Scenario) -> String {
     let by_majority = if is_by_majority { " if most nodes agree" } else { "" };
 
     // Elections and SWIM have timeouts of their own, so the detector does not matter for them.
-    let agreement = match scenario.topology_model().detection {
+    let detection = scenario.topology_model().detection;
+    match detection {
         DetectionModel::ElectionTimeout { min, max, .. } => {
             return format!("A follower starts an election after {} of silence", range(min, max));
         }
@@ -118,12 +119,15 @@ fn rule_text(scenario: &Scenario) -> String {
                 range(min, max)
             );
         }
-        DetectionModel::Observers { quorum: quorum @ 2.., .. } => {
+        _ => (),
+    }
+
+    let agreement = match detection {
+        DetectionModel::Observers { quorum, .. } if quorum > 1 => {
             format!(" if {quorum} observers agree")
         }
         _ => by_majority.to_owned(),
     };
-
     let when = when_suspected(scenario);
     match scenario.verdict.policy {
         Some(policy) if policy.longest_confirmation() > Span::ZERO => {
@@ -240,7 +244,8 @@ pub(super) fn fault_names(scenario: &Scenario, with_lengths: bool) -> Vec<String
     let length_of = |fault: &FaultConfig| fault.disturbance_timing()?.fixed_length();
     for fault in scenario.own_faults() {
         let mut name = faults_noun(fault).to_owned();
-        // The length of a silence tells which timeouts outlast it.
+        // The length of a pause or a partition tells which timeouts outlast it. Faults of one kind
+        // share a name, so it only has a length if they all have the same.
         let mut same_kind = scenario.own_faults().iter().filter(|one| one.kind() == fault.kind());
         if with_lengths
             && matches!(fault, FaultConfig::Pause(_) | FaultConfig::Partition(_))
@@ -270,7 +275,8 @@ pub(super) fn conditions_text(scenario: &Scenario, with_lengths: bool) -> String
     }
 }
 
-/// `None` if a message is one packet. Otherwise far more messages can be lost than `loss` suggests.
+/// The size of a message that needs several packets, because far more such messages can be lost
+/// than `loss` suggests. `None` if a message is one packet.
 pub(crate) fn message_size_text(scenario: &Scenario) -> Option<String> {
     let (bytes, packets) = scenario.message_size();
     if packets < 2 {
@@ -322,17 +328,17 @@ pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
 }
 
 /// With fewer runs, intervals are unreliable.
-const ENOUGH_RUNS: u32 = 10;
+const RUNS_FOR_RELIABLE_INTERVALS: u32 = 10;
 
 /// A warning for readers of CSV and JSON if there are too few runs.
 pub(super) fn few_runs_remark(runs: u32) -> Option<Remark> {
-    (runs < ENOUGH_RUNS)
+    (runs < RUNS_FOR_RELIABLE_INTERVALS)
         .then(|| Remark::for_data("warning: 95 % intervals are unreliable with fewer than 10 runs"))
 }
 
 /// A warning if there are too few runs.
 pub(super) fn few_runs_note(replications: u32) -> Option<String> {
-    (replications < ENOUGH_RUNS)
+    (replications < RUNS_FOR_RELIABLE_INTERVALS)
         .then(|| "Use --replications 10 or more for reliable intervals.".to_owned())
 }
 

@@ -50,7 +50,7 @@ pub(crate) struct Timeline<'a> {
     /// The end of the recorded events, in seconds.
     end: f64,
     /// The node whose crash is shown close up, and the times of its last heartbeats.
-    crash: Option<(NodeId, Vec<f64>)>,
+    last_heartbeats: Option<(NodeId, Vec<f64>)>,
 }
 
 impl<'a> Timeline<'a> {
@@ -90,14 +90,14 @@ impl<'a> Timeline<'a> {
             histories,
             majority: if is_by_majority { history } else { None },
             end: end.since_start().seconds(),
-            crash: last_heartbeats(log),
+            last_heartbeats: last_heartbeats(log),
         }
     }
 
     /// The first crash: the last heartbeats of the node, its silence, and the verdict. `None` if
     /// one of these was not recorded.
     fn crash_close_up(&self) -> Option<Chart> {
-        let (node, heartbeats) = self.crash.as_ref()?;
+        let (node, heartbeats) = self.last_heartbeats.as_ref()?;
         let first = *heartbeats.first()?;
         let last = *heartbeats.last()?;
 
@@ -135,12 +135,7 @@ impl<'a> Timeline<'a> {
             // The text of `why` says "declares dead" even of a single observer. To match it, such
             // an opinion is drawn as dead here, and not as a suspicion.
             for opinion in &mut lane.opinions {
-                opinion.dead |= self.histories.opinions.iter().any(|one| {
-                    one.value.opinion == Opinion::Dead
-                        && one.from.seconds() == opinion.from
-                        && one.value.pair.subject == *node
-                        && self.scenario.node_name(one.value.pair.observer) == opinion.observer
-                });
+                opinion.dead |= self.is_opinion_dead(*node, opinion);
             }
             // Verdicts come last, so that they are drawn over the suspicions.
             lane.opinions.sort_by_key(|one| one.dead);
@@ -148,33 +143,44 @@ impl<'a> Timeline<'a> {
         lanes
     }
 
+    /// Whether the observer of this period considers `subject` dead, and does not only suspect it.
+    fn is_opinion_dead(&self, subject: NodeId, period: &OpinionPeriod) -> bool {
+        self.histories.opinions.iter().any(|one| {
+            one.value.opinion == Opinion::Dead
+                && one.from.seconds() == period.from
+                && one.value.pair.subject == subject
+                && self.scenario.node_name(one.value.pair.observer) == period.observer
+        })
+    }
+
     /// The charts of the leaders or the first partition, of a crash, and of the whole run if more
     /// has happened in it.
     pub(super) fn blocks(&self) -> Vec<Block> {
         let close_up = if self.scenario.topology_properties().elects_leader {
-            Some(self.leaders())
+            Some(self.leaders_chart())
         } else {
-            self.first_partition()
+            self.first_partition_chart()
         };
 
-        // The whole run only gets a chart if it has more periods than the close-up shows.
+        // The whole run and its first crash only get charts if the run has more periods than the
+        // close-up shows.
         let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
         let period_count =
             |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
-        let shown: usize = match close_up.as_ref().map(|chart| &chart.drawing) {
+        let periods_in_close_up: usize = match close_up.as_ref().map(|chart| &chart.drawing) {
             Some(Drawing::Lanes { lanes, .. }) => period_count(lanes),
             _ => 0,
         };
-        if period_count(&lanes) <= shown {
+        if period_count(&lanes) <= periods_in_close_up {
             return Vec::from_iter(close_up.map(Block::Chart));
         }
 
-        let count = |is: fn(&OpinionPeriod) -> bool| {
+        let lanes_with = |is: fn(&OpinionPeriod) -> bool| {
             lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count()
         };
-        let dead = count(|opinion| opinion.dead);
-        let wrong = count(|opinion| opinion.dead && opinion.wrong);
+        let dead = lanes_with(|opinion| opinion.dead);
+        let wrong = lanes_with(|opinion| opinion.dead && opinion.wrong);
         let title =
             format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
         let note = format!(
@@ -188,17 +194,31 @@ impl<'a> Timeline<'a> {
     }
 
     /// Who declares whom dead during the first partition.
-    fn first_partition(&self) -> Option<Chart> {
+    fn first_partition_chart(&self) -> Option<Chart> {
         let partition = self
             .faults_after_warmup()
             .find(|fault| fault.value.condition == NodeCondition::Partitioned)?
             .seconds();
 
+        let window = self.around(partition);
+        let mut lanes = self.lanes(window);
+        for lane in &mut lanes {
+            let is_cut_off =
+                lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
+            lane.group =
+                if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
+        }
+        lanes.sort_by(|one, other| one.group.cmp(&other.group));
+        let title = self.verdicts_title(partition);
+        Some(self.chart("partition", title, lanes, window, partition.from))
+    }
+
+    /// Says who declares whom dead in a period: `m0 declares n3 and n4 dead`.
+    fn verdicts_title(&self, period: TimeRange) -> String {
         // Nodes that the same observers declare dead share a clause of the title.
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
-            let verdicts =
-                self.opinions(*node, partition).into_iter().filter(|opinion| opinion.dead);
+            let verdicts = self.opinions(*node, period).into_iter().filter(|opinion| opinion.dead);
             let observers: BTreeSet<String> = verdicts.map(|opinion| opinion.observer).collect();
             if !observers.is_empty() {
                 subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
@@ -221,43 +241,38 @@ impl<'a> Timeline<'a> {
                 names(subjects, "of these nodes")
             )
         };
-        let title = match subjects.len() {
+        match subjects.len() {
             0 => "None of these nodes is declared dead".to_owned(),
+            // A title has room for two clauses.
             1 | 2 => subjects.into_iter().map(clause).collect::<Vec<_>>().join("; "),
             _ => {
                 format!("{} of these nodes are declared dead", subjects.values().flatten().count())
             }
-        };
-
-        let window = self.around(partition);
-        let mut lanes = self.lanes(window);
-        for lane in &mut lanes {
-            let is_cut_off =
-                lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
-            lane.group =
-                if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
         }
-        lanes.sort_by(|one, other| one.group.cmp(&other.group));
-        Some(self.chart("partition", title, lanes, window, partition.from))
     }
 
     /// Who leads around the first fault if that brings a new leader, and otherwise in the whole
     /// run.
-    fn leaders(&self) -> Chart {
-        if let Some(chart) = self.takeover() {
+    fn leaders_chart(&self) -> Chart {
+        if let Some(chart) = self.takeover_chart() {
             return chart;
         }
         let elections = counted(self.histories.leadership.len() as f64, "election");
         let title = format!("These nodes win {elections} in one run");
-        self.leaders_chart(title, TimeRange { from: 0.0, until: self.end }, 0.0)
+        self.chart_without_opinions(title, TimeRange { from: 0.0, until: self.end }, 0.0)
     }
 
-    /// The time around the first fault, if that hits the leader and another node takes over.
-    fn takeover(&self) -> Option<Chart> {
-        // The first crash or partition, or else the first other fault.
-        let fault = self.faults_after_warmup().min_by_key(|fault| {
-            !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
-        })?;
+    /// The time around the first crash or partition, or else the first other fault, if that hits
+    /// the leader and another node takes over.
+    fn takeover_chart(&self) -> Option<Chart> {
+        let is_crash_or_partition = |fault: &&Lasting<NodeProblem>| {
+            matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
+        };
+        let fault = self
+            .faults_after_warmup()
+            .find(is_crash_or_partition)
+            .or(self.faults_after_warmup().next())?;
+
         // A term is a period in which one node leads. The `value` of a term is that node.
         let terms = &self.histories.leadership;
         let old_term = terms.iter().rfind(|term| term.from <= fault.from)?;
@@ -285,10 +300,10 @@ impl<'a> Timeline<'a> {
         }
 
         let window = self.around(TimeRange { from: start, until: old_end.max(new_start) });
-        Some(self.leaders_chart(title, window, start))
+        Some(self.chart_without_opinions(title, window, start))
     }
 
-    fn leaders_chart(&self, title: String, window: TimeRange, origin: f64) -> Chart {
+    fn chart_without_opinions(&self, title: String, window: TimeRange, origin: f64) -> Chart {
         let mut lanes = self.lanes(window);
         for lane in &mut lanes {
             lane.opinions.clear();

@@ -66,6 +66,7 @@ impl TopologiesReport<'_> {
         overview.extend(conditions_notes(own));
         // At the same detection time, topologies differ most in their load, so that comes first.
         let mut charts = bar_charts(&topologies);
+        // `false` sorts before `true`.
         charts.sort_by_key(|chart| (chart.name != "busiest-node", chart.name != "messages"));
         overview.extend(charts.into_iter().map(Block::Chart));
 
@@ -146,8 +147,8 @@ impl TopologiesReport<'_> {
         if self.shown.is_empty() {
             add("extra nodes", |row| Some(extra_nodes(row)));
             add("worst node to lose", |row| {
-                let dead = row.worst_node.as_ref()?;
-                Some(if dead.undetected > 0.0 { dead.role.clone() } else { "none".to_owned() })
+                let worst = row.worst_node.as_ref()?;
+                Some(if worst.undetected > 0.0 { worst.role.clone() } else { "none".to_owned() })
             });
             add("  crashes missed", |row| Some(percent(row.worst_node.as_ref()?.undetected)));
         }
@@ -169,23 +170,24 @@ impl TopologiesReport<'_> {
 
     fn data_table(&self, summaries: &[Summary]) -> DataTable {
         let mut table = Summary::empty_table(&["setting".to_owned()], self.shown);
-        let core = table.columns.partition_point(|column| column.presence == Presence::Always);
+        let core_count =
+            table.columns.partition_point(|column| column.presence == Presence::Always);
         let further = FURTHER_COLUMNS.map(|name| DataColumn::new(name, Presence::Always));
-        table.columns.splice(core..core, further);
+        table.columns.splice(core_count..core_count, further);
 
         for (row, summary) in self.rows.iter().zip(summaries) {
-            let dead = row.worst_node.as_ref();
+            let worst = row.worst_node.as_ref();
             // In the order of `FURTHER_COLUMNS`.
             let further = [
                 mismatch(summary, self.common_time(summaries)).map(str::to_owned),
                 Some(extra_nodes(row)),
-                dead.filter(|dead| dead.undetected > 0.0).map(|dead| dead.node.clone()),
-                dead.map(|dead| precise_number(dead.undetected)),
+                worst.filter(|worst| worst.undetected > 0.0).map(|worst| worst.node.clone()),
+                worst.map(|worst| precise_number(worst.undetected)),
                 Some((self.command_for)(&row.changes)),
             ];
             let mut cells = vec![setting_cell(row)];
             cells.extend(summary.cells());
-            cells.splice(core..core, further.map(Option::unwrap_or_default));
+            cells.splice(core_count..core_count, further.map(Option::unwrap_or_default));
             table.push(cells);
         }
         table

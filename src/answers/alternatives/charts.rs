@@ -39,6 +39,9 @@ const MAX_GRID_VALUES: usize = 24;
 /// If the busiest node has this share of all messages, its chart would repeat that of the messages.
 const NEARLY_ALL: f64 = 0.85;
 
+/// For [`Layout::new`], if no key needs to vary along the lines more than another.
+const NO_PREFERRED_KEY: fn(&Key) -> bool = |_| false;
+
 /// What is drawn unless the user chooses, with the names of these charts.
 pub(super) const COLUMNS: [(&str, Column); 6] = [
     ("failed-requests", FAILED_REQUESTS[0]),
@@ -53,7 +56,7 @@ pub(super) const COLUMNS: [(&str, Column); 6] = [
 /// detection time and messages. A heat map follows if two numbers were swept.
 pub(super) fn all(table: &Alternatives<'_>) -> Vec<Chart> {
     let mut charts = Vec::new();
-    let has_detections = table.all.iter().any(|one| one.drawn(DETECTION).is_some());
+    let has_detections = table.all.iter().any(|one| one.finite_estimate(DETECTION).is_some());
     if table.chosen.is_empty() && has_detections && table.has_any(FALSE_POSITIVES.metric) {
         let mut layout = Layout::new(table, Key::is_timeout);
         // Designs are compared best in one picture.
@@ -62,14 +65,14 @@ pub(super) fn all(table: &Alternatives<'_>) -> Vec<Chart> {
         }
         charts.push(layout.trade_off());
     }
-    charts.extend(Layout::new(table, |_| false).charts());
+    charts.extend(Layout::new(table, NO_PREFERRED_KEY).charts());
     charts.extend(heat_map(table));
     charts
 }
 
 /// The charts of single metrics, with a bar for each alternative.
 pub(in crate::answers) fn bar_charts(table: &Alternatives<'_>) -> Vec<Chart> {
-    Layout { x: None, ..Layout::new(table, |_| false) }.charts()
+    Layout { x: None, ..Layout::new(table, NO_PREFERRED_KEY) }.charts()
 }
 
 /// The false positives or the first chosen metric over two numbers, such as interval and
@@ -80,24 +83,25 @@ fn heat_map(table: &Alternatives<'_>) -> Option<Chart> {
         return None;
     }
 
-    let shown = table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
-    if !table.has_any(shown.metric) {
+    let coloured =
+        table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
+    if !table.has_any(coloured.metric) {
         return None;
     }
 
     let mut cells = Vec::new();
     for one in &table.all {
-        if let Some(estimate) = one.drawn(shown)
+        if let Some(estimate) = one.finite_estimate(coloured)
             && let Some(row) = down.index_of(one)
             && let Some(column) = across.index_of(one)
         {
-            let text = shown.format(estimate.value);
+            let text = coloured.format(estimate.value);
             cells.push(HeatmapCell {
                 row,
                 column,
                 value: round_for_chart(estimate.value),
                 text: if one.finding.is_some() { text + "*" } else { text },
-                tooltip: tooltip(table, one, &[DETECTION, shown]),
+                tooltip: tooltip(table, one, &[DETECTION, coloured]),
             });
         }
     }
@@ -105,14 +109,14 @@ fn heat_map(table: &Alternatives<'_>) -> Option<Chart> {
     let [y, x] = [down, across]
         .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
     let marks = Vec::from_iter(table.findings().iter().map(|finding| finding.mark()));
-    let mut colour = axis(table, shown);
+    let mut colour = axis(table, coloured);
     if !marks.is_empty() {
         colour.label += &format!("; * means {}", marks.join(" or "));
     }
     Some(Chart::new(
         "heat-map",
-        format!("{} by {} and {}", shown.title(), y.label, x.label),
-        summary(table, shown),
+        format!("{} by {} and {}", coloured.title(), y.label, x.label),
+        text_alternative(table, coloured),
         Drawing::Heatmap { x, y, colour, cells },
     ))
 }
@@ -124,11 +128,13 @@ fn axis(table: &Alternatives<'_>, column: Column) -> NumberAxis {
     } else {
         number_axis(column.label())
     };
-    axis.fitted_to(table.all.iter().filter_map(|one| one.drawn(column)).map(|one| one.value))
+    axis.fitted_to(
+        table.all.iter().filter_map(|one| one.finite_estimate(column)).map(|one| one.value),
+    )
 }
 
 /// The text alternative of a chart: the lowest and the highest value.
-fn summary(table: &Alternatives<'_>, column: Column) -> String {
+fn text_alternative(table: &Alternatives<'_>, column: Column) -> String {
     let mut values = Vec::from_iter(table.all.iter().filter_map(|one| one.value(column.metric)));
     sort_by_number(&mut values, |value| *value);
     let range = match values.first().zip(values.last()) {
@@ -193,7 +199,9 @@ impl<'a> Layout<'a> {
         }
     }
 
-    /// The group that gives a bar its colour. Bars have labels, so those of one kind can share it.
+    /// The group that gives a bar its colour: its design if a number varies, or else its kind of
+    /// detector or latency if that is compared, or else its topology. Bars have labels, so several
+    /// can share a colour.
     fn group(&self, one: &Alternative) -> String {
         match self.colour.first().map(|key| key.name.as_str()) {
             Some(_) if !self.varied_keys.is_empty() => self.design(one),
@@ -220,6 +228,7 @@ impl<'a> Layout<'a> {
 
         let mut columns = Vec::from_iter(table.first_in_all_rows(&FAILED_REQUESTS));
         columns.extend([FALSE_POSITIVES, DETECTION, MESSAGES]);
+        // Whether the messages are spread over several nodes, instead of all passing through one.
         let spreads_messages = |one: &Alternative| {
             let Some(all) = one.value(MESSAGES.metric) else { return false };
             one.value(BUSIEST.metric).is_none_or(|busiest| busiest < NEARLY_ALL * all)
@@ -238,7 +247,8 @@ impl<'a> Layout<'a> {
         let title = column.title();
 
         // If there is nothing to see, a sentence takes the place of the chart.
-        let values = Vec::from_iter(self.table.all.iter().filter_map(|one| one.drawn(column)));
+        let values =
+            Vec::from_iter(self.table.all.iter().filter_map(|one| one.finite_estimate(column)));
         if values.is_empty() {
             return Chart::sentence(name, format!("{title}: no value."));
         }
@@ -270,12 +280,12 @@ impl<'a> Layout<'a> {
         let mut marks = Vec::new();
         let mut band = Vec::new();
         for one in line {
-            let Some(y) = one.drawn(column) else { continue };
+            let Some(y) = one.finite_estimate(column) else { continue };
             let mark = self.mark(one, x.number(one), y, &[column]);
             if let Some([low, high]) = mark.y_range {
                 band.push([mark.x, low, high]);
             }
-            // The band shows the intervals.
+            // The band shows the intervals, so the points need no error bars.
             marks.push(Mark { y_range: None, ..mark });
         }
         Curve { band, ..self.curve_through(line[0], marks) }
@@ -306,7 +316,7 @@ impl<'a> Layout<'a> {
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
         let mark = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
         let name = name_of(self.colour.iter().chain(&self.varied_keys).copied(), one);
-        let estimate = one.drawn(column)?;
+        let estimate = one.finite_estimate(column)?;
         let [low, high] = interval_ends(estimate.interval);
         Some(ErrorBar {
             name: name + &mark,
@@ -326,6 +336,7 @@ impl<'a> Layout<'a> {
         let curve_count =
             self.lines.iter().filter(|line| line.len() > 1 || self.varied_keys.is_empty()).count();
         let is_crowded = curve_count > MAX_LABELLED_CURVES;
+        // The text beside a point. Without varied keys, each design is a single point.
         let label = |one: &Alternative| match &self.varied_keys[..] {
             // Many single points are told apart faster by their names than by a legend.
             [] if is_crowded => self.design(one),
@@ -340,8 +351,8 @@ impl<'a> Layout<'a> {
         for line in &self.lines {
             let mut marks = Vec::new();
             for one in line {
-                let Some(x) = one.drawn(DETECTION) else { continue };
-                let Some(y) = one.drawn(FALSE_POSITIVES) else { continue };
+                let Some(x) = one.finite_estimate(DETECTION) else { continue };
+                let Some(y) = one.finite_estimate(FALSE_POSITIVES) else { continue };
                 let mut mark = self.mark(one, x.value, y, &columns);
                 mark.x_range = finite_interval(x.interval);
                 mark.label = label(one);
@@ -376,7 +387,7 @@ impl<'a> Layout<'a> {
             .lines
             .iter()
             .flatten()
-            .filter(|one| columns.iter().all(|column| one.drawn(*column).is_some()))
+            .filter(|one| columns.iter().all(|column| one.finite_estimate(*column).is_some()))
             .count();
         let all = self.table.simulated().count();
         let mut subtitle = String::new();
@@ -385,7 +396,8 @@ impl<'a> Layout<'a> {
             // The user may replace the title.
             subtitle = format!("Not all {}s are drawn.", self.table.noun);
         }
-        let summaries = Vec::from_iter(columns.iter().map(|column| summary(self.table, *column)));
+        let summaries =
+            Vec::from_iter(columns.iter().map(|column| text_alternative(self.table, *column)));
         Chart { subtitle, ..Chart::new(name, title, summaries.join(" "), drawing) }
     }
 }

@@ -13,7 +13,7 @@ use crate::answers::setup::capitalised;
 use crate::answers::uncertainty::NOTABLE_SHARE;
 
 /// Detection times that are all known to this share get one note instead of their intervals.
-const PRECISE: f64 = 0.15;
+const MAX_ERROR_WITHOUT_INTERVAL: f64 = 0.15;
 /// Downtime and elections get a column if one row has this many times as much as another.
 const FAR_MORE: f64 = 2.0;
 
@@ -55,7 +55,7 @@ impl Column {
         Column::with_interval(metric, name)
     }
 
-    /// The title of its chart. A name from the CSV stays as it is.
+    /// The title of its chart. A name from the CSV, such as `detection_s_p99`, stays as it is.
     pub(super) fn title(self) -> String {
         if self.name.contains('_') { self.label() } else { capitalised(&self.label()) }
     }
@@ -145,11 +145,12 @@ pub(in crate::answers) fn main_columns(table: &Alternatives<'_>) -> Vec<Column> 
 
     // Each goal gets a column, before the costs.
     let costs = cost_columns(table);
-    for goal in table.rows().flat_map(|one| &one.goals) {
-        // The mean detection time is in the first column, unless crashes were undetected.
-        if goal.metric != Metric::DetectionMean
-            && columns.iter().chain(&costs).all(|column| column.metric != goal.metric)
-        {
+    for goal in table.visible_rows().flat_map(|one| &one.goals) {
+        // `DetectionMean` needs none. It equals the `DetectedMean` of the first column, unless
+        // undetected crashes make it infinite.
+        let has_column = goal.metric == Metric::DetectionMean
+            || columns.iter().chain(&costs).any(|column| column.metric == goal.metric);
+        if !has_column {
             columns.push(Column::of(goal.metric));
         }
     }
@@ -163,7 +164,7 @@ fn detection_columns(table: &Alternatives<'_>) -> Vec<Column> {
         .into_iter()
         .find(|time| has_goal(table, *time))
         .unwrap_or(DETECTION_TIMES[0]);
-    time.has_interval = table.largest_error(time) > PRECISE;
+    time.has_interval = table.largest_error(time) > MAX_ERROR_WITHOUT_INTERVAL;
 
     let mut columns = vec![time];
     columns.extend([UNDETECTED, UNNOTICED].iter().filter(|column| table.has_any(column.metric)));
@@ -179,8 +180,8 @@ fn detection_columns(table: &Alternatives<'_>) -> Vec<Column> {
 
 /// The false positives, and what they alone would hide.
 fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
-    let any_two = |test: fn(&Alternative, &Alternative) -> bool| {
-        table.rows().any(|one| table.rows().any(|other| test(one, other)))
+    let any_two_rows = |test: fn(&Alternative, &Alternative) -> bool| {
+        table.visible_rows().any(|one| table.visible_rows().any(|other| test(one, other)))
     };
     let all_have_rate = table.first_in_all_rows(&[PER_NODE_DAY]).is_some();
     let as_rate = all_have_rate && has_goal(table, PER_NODE_DAY);
@@ -198,12 +199,12 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
     }
 
     // A larger cluster or a longer run has more false positives, with the same settings.
-    if all_have_rate && !as_rate && any_two(|a, b| a.node_seconds != b.node_seconds) {
+    if all_have_rate && !as_rate && any_two_rows(|a, b| a.node_seconds != b.node_seconds) {
         columns.push(PER_NODE_DAY);
     }
 
     // A longer partition has no more false positives than a shorter one, but longer ones.
-    let differ_only_in_downtime = any_two(|a, b| {
+    let differ_only_in_downtime = any_two_rows(|a, b| {
         a.has(FALSE_POSITIVES.metric)
             && a.value(FALSE_POSITIVES.metric) == b.value(FALSE_POSITIVES.metric)
             && exceeds(a.value(Metric::FalseDowntime), FAR_MORE, b.value(Metric::FalseDowntime))
@@ -213,12 +214,12 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
     }
 
     // Single nodes may act on their opinions, although only the opinion of the majority counts.
-    if table.rows().any(|one| one.is_by_majority && one.has(Metric::WrongOpinions)) {
+    if table.visible_rows().any(|one| one.is_by_majority && one.has(Metric::WrongOpinions)) {
         columns.push(WRONG_OPINIONS);
     }
 
     // Leaders that keep deposing each other stay marked down, and so are counted only once.
-    let differ_in_elections = any_two(|a, b| {
+    let differ_in_elections = any_two_rows(|a, b| {
         let fewer = b.value(ELECTIONS.metric);
         fewer.is_some() && exceeds(a.value(ELECTIONS.metric), FAR_MORE, fewer)
     });
@@ -227,7 +228,7 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
     }
 
     // Flaps that are not due to crashes only repeat the false positives.
-    let flaps_by_crashes = table.rows().any(|one| {
+    let flaps_by_crashes = table.visible_rows().any(|one| {
         exceeds(one.value(Metric::Flaps), 1.0, one.value(Metric::WrongOpinions))
             && !one.has(Metric::Elections)
     });
@@ -243,7 +244,7 @@ fn client_columns(table: &Alternatives<'_>) -> Vec<Column> {
     let mut columns = vec![table.first_in_all_rows(&FAILED_REQUESTS).unwrap_or(per_run)];
     for column in CONSEQUENCES {
         // Where the election is the verdict, the failover time only repeats the detection time.
-        let is_new = table.rows().any(|one| {
+        let is_new = table.visible_rows().any(|one| {
             let detection = one.value(DETECTION.metric).map(short_duration);
             one.has(column.metric) && detection != Some(one.cell(column))
         });
@@ -259,7 +260,7 @@ pub(super) fn cost_columns(table: &Alternatives<'_>) -> Vec<Column> {
     let mut columns = Vec::new();
     for column in COSTS {
         let per_message = table
-            .rows()
+            .visible_rows()
             .filter_map(|one| Some(one.value(column.metric)? / one.value(MESSAGES.metric)?));
         let lowest = per_message.clone().fold(f64::INFINITY, f64::min);
         let highest = per_message.fold(0.0, f64::max);
@@ -268,20 +269,25 @@ pub(super) fn cost_columns(table: &Alternatives<'_>) -> Vec<Column> {
         }
     }
 
-    let lacks_rows = table.all.iter().any(|one| one.runs == 0);
-    if lacks_rows || !columns.is_empty() || table.shared(|one| one.cell(MESSAGES)).is_none() {
+    let has_row_without_result = table.all.iter().any(|one| one.runs == 0);
+    if has_row_without_result
+        || !columns.is_empty()
+        || table.shared(|one| one.cell(MESSAGES)).is_none()
+    {
         columns.insert(0, MESSAGES);
     }
     columns
 }
 
 fn has_goal(table: &Alternatives<'_>, column: Column) -> bool {
-    table.rows().flat_map(|one| &one.goals).any(|goal| goal.metric == column.metric)
+    table.visible_rows().flat_map(|one| &one.goals).any(|goal| goal.metric == column.metric)
 }
 
 /// Whether a part is a notable share of the whole in any row.
 fn is_notable(table: &Alternatives<'_>, part: Column, whole: Column) -> bool {
-    table.rows().any(|one| exceeds(one.value(part.metric), NOTABLE_SHARE, one.value(whole.metric)))
+    table
+        .visible_rows()
+        .any(|one| exceeds(one.value(part.metric), NOTABLE_SHARE, one.value(whole.metric)))
 }
 
 /// Whether there is a value, and it is more than `factor` times the reference. Any value exceeds a

@@ -37,15 +37,15 @@ pub(super) fn facts(report: &RunReport<'_>) -> Vec<(String, String)> {
         ("writes", writes_fact(report)),
         ("collapse", collapse_fact(report)),
         ("unmonitored", unmonitored_fact(report)),
-        ("silent regions", silence_fact(report)),
+        ("silent regions", silent_regions_fact(report)),
         ("flaps", flaps_fact(report)),
         ("overload", overload_fact(report)),
         ("cost", cost_fact(report)),
         ("message size", message_size_text(scenario)),
-        ("between regions", regions_fact(report)),
+        ("between regions", between_regions_fact(report)),
         ("simulated", Some(runs_text(scenario, report.summary.replications))),
         ("followed", followed_fact(report)),
-        ("changed", changes(report)),
+        ("changed", changes_fact(report)),
     ];
     facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
 }
@@ -101,7 +101,7 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
     };
 
     let mut text = match per_run.interval {
-        // `shown` leaves out the interval if all runs have the same count.
+        // `estimate_for_display` leaves out the interval if all runs have the same count.
         None => format!("{} in every run", format_number(per_run.value)),
         Some(_) if report.records.len() == 1 => {
             format!("{} in 1 run", format_estimate(per_run, format_number))
@@ -283,6 +283,7 @@ fn writes_fact(report: &RunReport<'_>) -> Option<String> {
     if report.total(Metric::ConflictingWrites) > 0.0 {
         return None;
     }
+    // That no writes conflict is only news if a living leader can have been replaced.
     let can_conflict =
         report.scenario.clients?.need_leader() && report.total(Metric::FalsePositives) > 0.0;
     match report.per_run(Metric::RejectedWrites) {
@@ -350,13 +351,14 @@ fn restarts_fact(report: &RunReport<'_>) -> Option<String> {
     ))
 }
 
-fn regions_fact(report: &RunReport<'_>) -> Option<String> {
+fn between_regions_fact(report: &RunReport<'_>) -> Option<String> {
     let messages = short_number(report.value(Metric::MessagesBetweenRegionsPerSecond)?);
     let bytes = byte_rate(report.value(Metric::BytesBetweenRegionsPerSecond)?);
     Some(format!("{messages} messages/s, {bytes}"))
 }
 
-fn silence_fact(report: &RunReport<'_>) -> Option<String> {
+/// How often a region falls silent, and what the other value of `silent_region` would do.
+fn silent_regions_fact(report: &RunReport<'_>) -> Option<String> {
     let other_policy = match report.reaction_to_silence()? {
         SilentRegion::Keep => {
             "dead detects the crash of a region, but also evicts one that is cut off"
@@ -385,7 +387,8 @@ fn cost_fact(report: &RunReport<'_>) -> Option<String> {
     ))
 }
 
-fn changes(report: &RunReport<'_>) -> Option<String> {
+/// What the user has changed in the scenario.
+fn changes_fact(report: &RunReport<'_>) -> Option<String> {
     let mut changes = report.scenario.changed_parameters();
     for assignment in report.assignments {
         // Parameters are already in the list, and the number of runs has a row of its own.

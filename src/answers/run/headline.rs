@@ -31,7 +31,7 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
         unwatched_sentence(report),
         no_majority_sentence(report),
         split_brain_sentence(report),
-        silence_sentence(report),
+        silent_region_sentence(report),
         // The detection time, and what it leaves out.
         detection_sentence(report),
         unnoticed_sentence(report),
@@ -54,8 +54,8 @@ fn split_brain_sentence(report: &RunReport<'_>) -> Option<String> {
     }
 
     let total = report.total(Metric::SplitBrain);
-    let wrong_opinion = report.value(Metric::WrongOpinionMean).unwrap_or(0.0);
-    let is_lasting = total > LASTING_SPLIT * wrong_opinion * report.partitions();
+    let mean_wrong_opinion_s = report.value(Metric::WrongOpinionMean).unwrap_or(0.0);
+    let is_lasting = total > LASTING_SPLIT * mean_wrong_opinion_s * report.partitions();
     (is_lasting && report.total(Metric::FalsePositivesPartition) > 0.0).then(|| {
         format!(
             "The two sides mark each other down for {}: a split brain.",
@@ -121,7 +121,7 @@ fn no_majority_sentence(report: &RunReport<'_>) -> Option<String> {
 
 /// Says how a global monitor reacts when a region stops reporting, if that happens at least once
 /// per run on average.
-fn silence_sentence(report: &RunReport<'_>) -> Option<String> {
+fn silent_region_sentence(report: &RunReport<'_>) -> Option<String> {
     let reaction = match report.reaction_to_silence()? {
         // A group that misses a few reports is of no consequence.
         SilentRegion::Keep
@@ -222,21 +222,19 @@ fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
     }
 
     let cause = cause_clause(report);
-    match (report.false_positive_rate(), count / report.runs()) {
-        (Some(_), _) if count < MIN_EVENTS_FOR_RATE => {
-            format!(
-                "{} occurred in {}{cause}.",
-                counted(count, "false positive"),
-                report.node_days()
-            )
-        }
-        (Some(rate), _) => {
-            format!("A false positive occurs {} per node{cause}.", how_often(rate.value))
-        }
-        (None, 1.0) => format!("A living node is declared dead once per run{cause}."),
-        (None, times) => {
-            format!("Living nodes are declared dead {} times per run{cause}.", short_number(times))
-        }
+    let Some(rate) = report.false_positive_rate() else {
+        return match count / report.runs() {
+            1.0 => format!("A living node is declared dead once per run{cause}."),
+            times => format!(
+                "Living nodes are declared dead {} times per run{cause}.",
+                short_number(times)
+            ),
+        };
+    };
+    if count < MIN_EVENTS_FOR_RATE {
+        format!("{} occurred in {}{cause}.", counted(count, "false positive"), report.node_days())
+    } else {
+        format!("A false positive occurs {} per node{cause}.", how_often(rate.value))
     }
 }
 
@@ -249,6 +247,7 @@ fn cause_clause(report: &RunReport<'_>) -> String {
 
     let is_gossip = report.scenario.topology_properties().has_tables();
     let counts = CAUSES.map(|NamedCause { name, metric }| match metric {
+        // Those at the start of a run have a sentence of their own.
         Metric::FalsePositivesStartUp => {
             (name, report.total(metric) - report.total(Metric::FalsePositivesAtStart))
         }

@@ -211,6 +211,7 @@ impl<'a> Replay<'a> {
         let Selection { listed, detailed, .. } = &self.selection;
         let histories = NodeHistories::of(log, listed, window);
         let seconds = TimeRange { from: window.from.seconds(), until: window.until.seconds() };
+        // This timeline draws nothing. It only supplies the states and the opinions of each node.
         let timeline = Timeline {
             scenario,
             run: self.record.number,
@@ -218,7 +219,7 @@ impl<'a> Replay<'a> {
             histories,
             majority: None,
             end: seconds.until,
-            crash: None,
+            last_heartbeats: None,
         };
         let mut waits = self.waits(history, window);
 
@@ -261,7 +262,6 @@ impl<'a> Replay<'a> {
             self.selection.detailed.iter().filter(|node| self.scenario.cluster().is_member(**node));
         for reading in 0..=BACKLOG_READINGS {
             let share = reading as f64 / BACKLOG_READINGS as f64;
-            // `is_normal` leaves out times that are zero or infinite.
             let time = window.from + (window.until - window.from).scaled(share);
             for node in members.clone() {
                 waits.entry(*node).or_default().push(backlogs.work(history, *node, time).waiting);
@@ -370,11 +370,13 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
         let total = estimates.total(metric);
         (total > 0.0).then(|| counted(total.round(), noun))
     };
+    // `is_normal` leaves out times that are zero or infinite.
     let time =
         |metric| estimates.value(metric).filter(|seconds| seconds.is_normal()).map(short_duration);
 
     let average = if estimates.total(Metric::Detected) > 1.0 { " on average" } else { "" };
     let detection = time(Metric::DetectedMean);
+    // The time until all observers know is only named if it reads differently.
     let by_all = time(Metric::DetectionAllMean);
     let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());
     let parts = [

@@ -18,9 +18,10 @@ use crate::answers::timeline::shown_nodes;
 
 /// Up to this number of nodes, all are recorded in detail.
 const MAX_DETAILED: u32 = 13;
-/// Each member can have an opinion about a detailed node. So a large cluster has fewer of them, and
-/// at least a crashed and a living one.
+/// Without monitors, each member can have an opinion about each detailed node. This limits their
+/// product, so 2,000 members have at most 5 detailed nodes.
 const MAX_OPINIONS: u32 = 10_000;
+/// Even the largest cluster has room for a crashed and a living node in detail.
 const MIN_DETAILED: u32 = 2;
 /// A picture has no room for more members.
 const MAX_LISTED: u32 = 5000;
