@@ -107,7 +107,7 @@ impl Advice {
                 ),
             ],
             footer,
-            remarks: vec![Remark::for_data(self.about_count())],
+            remarks: vec![Remark::for_data(self.basis_of_count())],
             missed_goal: !meets_goals || self.is_in_doubt(),
             data: data::data_table(self),
             ..Report::default()
@@ -147,6 +147,7 @@ impl Advice {
     /// Whether the goals depend on a setting that was given, but is not simulated.
     fn is_in_doubt(&self) -> bool {
         let goals = &self.tuning.goals;
+        // An ignored setting about outages also matters for late replies.
         let longest_network_fault =
             goals.length_of(NodeFault::Outage).max(goals.length_of(NodeFault::Slow));
         if !longest_network_fault.is_zero() && self.scenario.ignores_setting_for(Affected::Outage) {
@@ -168,7 +169,7 @@ impl Advice {
         if goals.count() > 0 {
             sentences.push(self.sentences_on_goals());
         } else if current.cluster_works() {
-            sentences.push(self.review_sentences());
+            sentences.push(self.sentences_without_goals());
         }
         if let Some(breakdown) = current.breakdown {
             let present = if *meets_goals { "present " } else { "" };
@@ -210,10 +211,10 @@ impl Advice {
     }
 
     /// Without goals, the answer says what the current setting detects and survives.
-    fn review_sentences(&self) -> String {
+    fn sentences_without_goals(&self) -> String {
         let review = &self.tuning.current;
         let mut survived = Vec::new();
-        for (&fault, &length) in &review.survived {
+        for (&fault, &length) in &review.longest_survived {
             if length == 0.0 {
                 let without_article = noun(fault).rsplit(' ').next().unwrap_or_default();
                 survived.push(format!("no {without_article}"));
@@ -284,7 +285,7 @@ impl Advice {
         let smaller_margin = detection_margin.into_iter().chain(survival_margin).reduce(f64::min);
         let wanted = percent(goals.margin);
         match smaller_margin {
-            // Single precision hides rounding errors.
+            // Single precision hides rounding errors, which could make 20 % seem less than 20 %.
             Some(margin) if (margin as f32) < goals.margin as f32 => {
                 format!("{text}, but with a margin below {wanted}")
             }
@@ -316,8 +317,8 @@ impl Advice {
         let Tuning { goals, chosen, meets_goals, .. } = &self.tuning;
         let scenario = &self.scenario;
 
-        let mut warnings = Vec::from_iter(self.about_slow_nodes());
-        warnings.extend(self.false_positives_sentence());
+        let mut warnings = Vec::from_iter(self.slow_nodes_warning());
+        warnings.extend(self.false_positives_warning());
         warnings.extend(self.count.findings.iter().map(|finding| finding.sentence()));
         warnings.extend(self.cascade.map(cascade_warning));
         warnings
@@ -340,7 +341,8 @@ impl Advice {
                     .to_owned(),
             );
         }
-        if *meets_goals && chosen.detections[&NodeFault::Pause].undetected == 1.0 {
+        let never_detects_pause = || chosen.detections[&NodeFault::Pause].undetected == 1.0;
+        if *meets_goals && never_detects_pause() {
             warnings.push("This check cannot see a frozen process.".to_owned());
         }
         if goals.names(NodeFault::Stall) {
@@ -372,7 +374,7 @@ impl Advice {
         warnings
     }
 
-    fn false_positives_sentence(&self) -> Option<String> {
+    fn false_positives_warning(&self) -> Option<String> {
         let Count { false_positives, runs, simulated_s, .. } = self.count;
         (false_positives.value > 0.0).then(|| {
             format!(
@@ -385,6 +387,7 @@ impl Advice {
         })
     }
 
+    /// What speaks against one setting, as parts of a sentence.
     fn warnings_of(&self, review: &Review) -> Vec<String> {
         let mut warnings = lines::warnings(&review.setting);
         if lines::has_few_heartbeats(&review.setting, &self.tuning.current.setting) {
@@ -404,7 +407,7 @@ impl Advice {
 
     /// A warning about nodes that always answer late. Users easily confuse that with one long
     /// stall, which needs different settings.
-    fn about_slow_nodes(&self) -> Option<String> {
+    fn slow_nodes_warning(&self) -> Option<String> {
         let goal = self.tuning.goals.survival?;
         if goal.fault == Some(NodeFault::Slow) {
             return self.scenario.has_handshakes().then(|| {
@@ -415,7 +418,8 @@ impl Advice {
         let is_stall_of_probed_node =
             goal.fault == Some(NodeFault::Stall) && self.scenario.round_trip_limit().is_some();
         let may_mean_slow = is_stall_of_probed_node || self.scenario.has_slow_nodes();
-        let is_too_slow = self.tuning.chosen.survived[&NodeFault::Slow] < goal.length.seconds();
+        let is_too_slow =
+            self.tuning.chosen.longest_survived[&NodeFault::Slow] < goal.length.seconds();
         (may_mean_slow && is_too_slow).then(|| {
             "That does not help a node that always answers late. For that, name its delay, as in \
              --survive \"slow 3s\"."
@@ -443,7 +447,8 @@ impl Advice {
 
         let mut others = Vec::from_iter([faster, slower, excluded].into_iter().flatten());
         others.retain(|one| one.cluster_works());
-        // The headline and the table have said all about a nearest setting that meets the goals.
+        // If the monitor can be replaced, `tune` makes an inadvisable setting the chosen one. The
+        // answer and the table have then said all about it, so it is not repeated as an option.
         others.retain(|one| {
             let is_chosen = one.setting.assignments == self.tuning.chosen.setting.assignments;
             !(is_chosen && one.takeover.is_some() && one.is_inadvisable())
@@ -454,7 +459,7 @@ impl Advice {
         for other in others {
             let price = Vec::from_iter(other.misses(goals).into_iter().map(|kind| match kind {
                 GoalKind::Detection => {
-                    format!("a detection time of {}", short_duration(offer(other)))
+                    format!("a detection time of {}", short_duration(offered_detection_goal(other)))
                 }
                 GoalKind::Survival => {
                     format!("harm by faults above {}", table::figure_for_goal(self, kind, other))
@@ -505,18 +510,18 @@ impl Advice {
         if self.assumes_worse_stall && !self.tuning.goals.names(NodeFault::Stall) {
             assumptions.extend(self.assumption_about_stalls());
         }
-        assumptions.push(self.about_count());
+        assumptions.push(self.basis_of_count());
         assumptions
     }
 
     /// What the count of false positives rests on.
-    fn about_count(&self) -> String {
+    fn basis_of_count(&self) -> String {
         let rare = RareFault::all_in(&self.scenario, self.count.runs);
         let mut text = "False positives are those of the whole cluster".to_owned();
         if self.scenario.topology_properties().speed.follows_sample {
             text += ", counted in a sample of the nodes and scaled up";
         }
-        if let Some(limit) = self.limit_of_zero() {
+        if let Some(limit) = self.upper_limit_of_zero_count() {
             text += &format!(". This count of 0 has an upper limit of {limit}");
         }
         if !rare.is_empty() {
@@ -527,7 +532,7 @@ impl Advice {
     }
 
     /// If no false positive was counted, how many there can still be: `310 a day`.
-    fn limit_of_zero(&self) -> Option<String> {
+    fn upper_limit_of_zero_count(&self) -> Option<String> {
         let Count { false_positives, simulated_s, .. } = self.count;
         let per_day =
             round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
@@ -556,7 +561,7 @@ impl Advice {
     }
 
     /// The lines that change in the configuration of the real system, or else the options for
-    /// hbsim. The current setting has its whole configuration.
+    /// hbsim. For the current setting, in which nothing changes, these are all lines.
     fn lines_to_paste(&self, Review { setting, .. }: &Review) -> Vec<String> {
         let scenario = &setting.scenario;
         let changed = scenario.parameters_unlike(&self.tuning.current.setting.scenario);
@@ -566,7 +571,8 @@ impl Advice {
             scenario.lines_of(changed.map(|(parameter, _)| parameter))
         };
 
-        // A change for which the real system has no parameter becomes an option for hbsim.
+        // A change for which the real system has no parameter becomes an option for hbsim. An
+        // assignment begins with its key, as in `session.timeout.ms=38000`.
         for set in &setting.assignments {
             if !scenario.parameters.iter().any(|one| set.starts_with(&one.name)) {
                 lines.push(if set.contains('"') {
@@ -581,7 +587,7 @@ impl Advice {
 }
 
 /// The round goal for the detection time that a setting meets. The playground has a button for it.
-fn offer(review: &Review) -> f64 {
+fn offered_detection_goal(review: &Review) -> f64 {
     round_with(review.detection.high, DIGITS_OF_TIMES, f64::ceil)
 }
 
@@ -634,16 +640,20 @@ fn lacks_settings(scenario: &Scenario) -> bool {
 
 fn cascade_warning(risk: CascadeRisk) -> String {
     let CascadeRisk { pause_s, runs, cascades, lasting_collapses, assumes_backlog } = risk;
-    let (danger, count, effect, cures) = match (cascades, lasting_collapses) {
-        (0, count) => {
-            ("a collapse", count, "kept most requests failing", "fewer retries, a shorter backlog")
-        }
-        (count, _) => (
+    let (danger, count, effect, cures) = if cascades > 0 {
+        (
             "a cascade",
-            count,
+            cascades,
             "overloaded other nodes until they were declared dead, too",
             "a shallow check, a limit on removals",
-        ),
+        )
+    } else {
+        (
+            "a collapse",
+            lasting_collapses,
+            "kept most requests failing",
+            "fewer retries, a shorter backlog",
+        )
     };
     let condition = if assumes_backlog { "if requests can wait at a node, " } else { "" };
     format!(
@@ -663,5 +673,8 @@ fn timeout_of_system(scenario: &Scenario) -> Span {
     let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
     let stated =
         parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
-    stated.filter(|stated| stated.times(2) > silence).unwrap_or(silence)
+    match stated {
+        Some(stated) if stated.times(2) > silence => stated,
+        _ => silence,
+    }
 }

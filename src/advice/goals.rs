@@ -1,4 +1,7 @@
-//! The goals of a search.
+//! The goals of `hbsim tune`, and how they are read from `--detect`, `--survive` and `--messages`.
+//!
+//! For example, `--detect 30s --survive "pause 10s"` asks for a setting that detects a crash within
+//! 30 s, and declares no node dead that pauses for 10 s.
 
 use std::fmt;
 
@@ -34,9 +37,6 @@ const SMALL_MARGIN: f64 = 0.05;
 /// The margin for all other scenarios. Such models detected a crash up to 11 % too soon with the
 /// defaults of their system, and 18 to 29 % with short timeouts.
 const LARGE_MARGIN: f64 = 0.2;
-/// A simulated rate of messages is raised by this share before it is compared with the goal. Lost
-/// messages get no reply, so a setting right at the limit would otherwise seem to be below it.
-const MISSING_MESSAGES: f64 = 0.005;
 
 /// What a goal is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -263,6 +263,9 @@ impl MessagesGoal {
 
     /// A simulated rate as a multiple of the limit. Above 1, the goal is missed.
     pub(super) fn shortfall(self, per_s: f64) -> f64 {
+        /// Lost messages get no reply, so a setting right at the limit would seem to be below it.
+        /// To prevent that, the simulated rate is raised by this share.
+        const MISSING_MESSAGES: f64 = 0.005;
         (1.0 + MISSING_MESSAGES) * per_s / self.per_s
     }
 }

@@ -25,6 +25,8 @@ const HEARTBEATS_BY: &str = "cluster.heartbeats_by";
 pub(super) fn keep(settings: &mut Settings, key: &str) -> Result<(), Error> {
     let parameters = &settings.current.parameters;
     let key = parameters.iter().find(|one| one.stands_for(key)).map_or(key, |one| &one.name);
+
+    // What can be kept: the parameters of a real system, or else hbsim's own keys.
     let mut names = Vec::from_iter(parameters.iter().map(|one| one.name.clone()));
     if names.is_empty() {
         names.extend(
@@ -35,7 +37,7 @@ pub(super) fn keep(settings: &mut Settings, key: &str) -> Result<(), Error> {
         );
     }
 
-    // An axis without values does not vary.
+    // Clearing the values of an axis keeps it from varying.
     if [&*settings.intervals.key, INTERVAL].contains(&key) {
         settings.intervals.values.clear();
     } else if settings.timeouts.key == key || settings.current.is_timeout_key(key) {
@@ -67,7 +69,8 @@ pub(super) fn restrict(settings: &mut Settings, choice: &Assignment) -> Result<(
     parse_path(key).map_err(|reason| error(&reason))?;
     axis.current = axis.current.or(value_of(&settings.current, key).map(|(value, _)| value));
 
-    // If no value is valid, the error of the first says why.
+    // If no value is valid, the error of the first says why. The zeros stand for a search without
+    // goals, which needs no longer timeouts or intervals.
     let first = axis.assignment(axis.values[0]);
     let has_setting =
         |interval| !settings.along(&settings.timeout_line(interval, &[]), 0.0).is_empty();
@@ -126,21 +129,25 @@ pub(super) fn timeouts_around(
     setting: &Setting,
     factors: &[f64],
 ) -> Vec<Setting> {
-    let mut all =
-        settings.along(&settings.timeout_line(None, &setting.assignments), setting.wait());
-    all.retain(|one| one.is_round && one.wait() != setting.wait());
+    let mut all = settings
+        .along(&settings.timeout_line(None, &setting.assignments), setting.longest_timeout());
+    all.retain(|one| one.is_round && one.longest_timeout() != setting.longest_timeout());
 
     let mut nearest = Vec::new();
     for factor in factors {
-        sort_by_number(&mut all, |one| (one.wait() - factor * setting.wait()).abs());
+        sort_by_number(&mut all, |one| {
+            (one.longest_timeout() - factor * setting.longest_timeout()).abs()
+        });
         nearest.extend(all.first().cloned());
     }
     nearest.dedup_by_key(|one| one.value);
     nearest
 }
 
-/// The key of the timeout, with its value in a setting and twice that value.
+/// The key of the timeout, with its value in a setting and twice that value, as an argument of
+/// `--sweep`: `detector.timeout=9s,18s`. `None` if twice the value is not valid.
 pub(super) fn timeout_and_twice_that(settings: &Settings, setting: &Setting) -> Option<Assignment> {
+    // If a detector counts misses, its margin is only a part of the timeout. So double the misses.
     let key = settings.timeouts.key.replace("detector.margin", "detector.misses");
     let (value, unit) = match setting.scenario.parameters.iter().find(|one| one.name == key) {
         Some(parameter) => (parameter.value?, ""),
@@ -160,7 +167,8 @@ pub(super) fn leaves_stalls_open(settings: &Settings) -> bool {
         && settings.document.at(HEARTBEATS_BY).is_none()
 }
 
-/// The scenario in which a fault must be survived. In doubt, a stall stops the heartbeats.
+/// The scenario in which a fault must be survived. If the user has not said whether heartbeats go
+/// on during a stall, this assumes the worse case: they stop.
 pub(super) fn worse_case(
     settings: &Settings,
     setting: &Setting,
@@ -208,7 +216,8 @@ fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String>
         Some((low, high)) => vec![low, high],
         None => values.split(',').collect(),
     };
-    // For a new key, the first value shows whether it takes integers, decimals or durations.
+    // For a new key, the first value shows whether it takes integers (steps of 1), decimals (steps
+    // of 0.1) or durations.
     if axis.key != key || axis.values.is_empty() {
         *axis = match words[0].trim() {
             word if word.parse::<u32>().is_ok() => Axis::new(key, None, 1.0),
@@ -243,21 +252,21 @@ fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String>
     Ok(())
 }
 
-/// The intervals to try; `None` is the current one. The first is as near to the current one as
-/// `cheap` allows, the shortest interval that meets the goal for messages. From there, the
-/// intervals are halved down to `shortest`, and doubled up to `longest`.
+/// The intervals to try; `None` is the current one. `cheap_enough` is the shortest interval that
+/// meets the goal for messages, and the first interval is as near to the current one as that
+/// allows. From there, the intervals are halved down to `shortest`, and doubled up to `longest`.
 pub(super) fn interval_ladder(
     axis: &Axis,
     shortest: f64,
     longest: f64,
-    cheap: f64,
+    cheap_enough: f64,
 ) -> Vec<Option<f64>> {
     let (Some(current), Some(&smallest)) = (axis.current, axis.values.first()) else {
         return vec![None];
     };
     let values = || axis.values.iter().copied();
-    let first = if cheap > current {
-        values().find(|&value| value >= cheap && axis.is_round(value)).unwrap_or(smallest)
+    let first = if cheap_enough > current {
+        values().find(|&value| value >= cheap_enough && axis.is_round(value)).unwrap_or(smallest)
     } else if axis.is_chosen {
         values().rfind(|&value| value <= current).unwrap_or(smallest)
     } else {

@@ -16,7 +16,7 @@ use super::lines;
 use super::node_fault::NodeFault;
 use super::recommendation::tune;
 use super::review::{Reviewer, Steps};
-use super::trials::{Effort, Trials};
+use super::trials::{Effort, KnownLengths, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::Settings;
 
@@ -71,7 +71,7 @@ impl Question {
         goals.add_logs_of(&settings.current);
         check_length_of_trials(&settings.current, &goals)?;
         for change in set {
-            settings.follow(&change.key);
+            settings.adapt_to_override(&change.key);
         }
 
         let mut unrestricted = settings.clone();
@@ -139,7 +139,7 @@ impl Question {
     ) -> Result<Vec<HarmCurve>, Error> {
         let review = &advice.tuning.chosen;
         let mut curves = Vec::new();
-        for (&fault, &survived) in &review.survived {
+        for (&fault, &survived) in &review.longest_survived {
             if survived.is_finite() {
                 let scenario = lines::worse_case(&self.settings, &review.setting, fault)?;
                 let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
@@ -170,7 +170,7 @@ impl Question {
             let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
             let mut survived = Vec::new();
             for fault in OtherTimeout::FAULTS {
-                survived.push(trials.longest_survived(fault, 0.0..f64::INFINITY)?);
+                survived.push(trials.longest_survived(fault, KnownLengths::default())?);
             }
             others.push(OtherTimeout { setting, detection: detection.time.value, survived });
         }

@@ -62,12 +62,13 @@ pub(crate) fn tune(
 ) -> Result<Tuning, Error> {
     let settings = reviewer.settings;
     let goals = reviewer.goals;
+    // The table compares the survived delay with that of the current setting, so ask for that row.
     let current = reviewer.review(&settings.unchanged()?, &[NodeFault::Slow])?;
 
-    let is_kept = current.misses(goals).is_empty() && lines::allows_current(settings);
+    let current_suffices = current.misses(goals).is_empty() && lines::allows_current(settings);
     // If not one crash is detected, the cluster lacks something that no timeout gives it.
-    let needs_search =
-        !is_kept && !matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
+    let detects_no_crash = matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
+    let needs_search = !current_suffices && !detects_no_crash;
     let found = if needs_search { Search::new(reviewer, &current).recommend()? } else { None };
 
     let Compromises { faster, slower, excluded } = if needs_search && found.is_none() {
@@ -93,10 +94,12 @@ pub(crate) fn tune(
     // whether the search has found something.
     let is_current = chosen.setting.assignments.is_empty();
     let is_advisable = inadvisable.is_none() && !chosen.has_riskier_takeover;
-    let is_allowed = is_kept || !is_current;
+    // The current setting can meet the goals, and still not be among the values of `--over`.
+    let is_allowed = current_suffices || !is_current;
     let meets_goals =
         is_advisable && is_allowed && chosen.cluster_works() && chosen.misses(goals).is_empty();
 
+    // If both are the same setting, the chosen one has the more complete table.
     let current = if is_current { chosen.clone() } else { current };
     Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, faster, slower, excluded })
 }
@@ -119,6 +122,7 @@ fn find_compromises(
     let mut wider = Search { settings: unrestricted, ..Search::new(reviewer, current) };
     let mut excluded = wider.recommend()?;
     if current.takeover.is_some() {
+        // Also allow a more harmful takeover, and take the result with fewer warnings.
         let riskier = Search { allows_riskier_takeover: true, ..wider }.recommend()?;
         excluded =
             [excluded, riskier].into_iter().flatten().min_by_key(|one| lines::warnings(one).len());
@@ -232,19 +236,19 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
     ) -> Result<Option<Setting>, Error> {
         sort_by_number(&mut proposals, |one| one.detection);
         let mut confirmed = Vec::new();
-        let mut fastest = f64::INFINITY;
+        let mut best_time = f64::INFINITY;
         for proposal in proposals {
-            if proposal.detection <= CLEAR_FACTOR * fastest
+            if proposal.detection <= CLEAR_FACTOR * best_time
                 && let Some(setting) = self.confirm(proposal)?
             {
-                let detection = self.detection(&setting, Effort::ROUGH)?;
-                fastest = fastest.min(detection);
+                let detection = self.detection_time(&setting, Effort::ROUGH)?;
+                best_time = best_time.min(detection);
                 confirmed.push((setting, detection));
             }
         }
 
         sort_by_number(&mut confirmed, |(one, _)| lines::distance(one, &self.current.setting));
-        let smallest = confirmed.into_iter().find(|(_, time)| *time <= CLEAR_FACTOR * fastest);
+        let smallest = confirmed.into_iter().find(|(_, time)| *time <= CLEAR_FACTOR * best_time);
         Ok(smallest.map(|(setting, _)| setting))
     }
 
@@ -285,11 +289,11 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
     fn intervals(&self) -> Vec<Option<f64>> {
         let goals = self.reviewer.goals;
 
-        // The number of messages is inversely proportional to the interval. From `cheap` on,
-        // intervals meet the goal for messages.
+        // The number of messages is inversely proportional to the interval. If the current one
+        // sends twice as many as the goal allows, an interval must be at least twice as long.
         let Review { baseline, setting, .. } = self.current;
         let excess = goals.messages.map_or(0.0, |goal| goal.shortfall(baseline.messages_per_s));
-        let cheap = excess * setting.interval().seconds();
+        let cheap_enough = excess * setting.interval().seconds();
 
         let covers_delay = INTERVAL_PER_DELAY * goals.length_of(NodeFault::Slow).seconds();
         let (detection_time, longest) = match self.aim {
@@ -299,8 +303,8 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
                 covers_delay.max(goals.longest_fault().unwrap_or_default().seconds()),
             ),
         };
-        let shortest = (detection_time / MOST_HEARTBEATS).max(cheap);
-        lines::interval_ladder(&self.settings.intervals, shortest, longest, cheap)
+        let shortest = (detection_time / MOST_HEARTBEATS).max(cheap_enough);
+        lines::interval_ladder(&self.settings.intervals, shortest, longest, cheap_enough)
     }
 
     /// The settings of a line that could help.
@@ -313,7 +317,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
 
         // A shorter interval must not put needlessly many heartbeats into the timeout.
         let current = &self.current.setting;
-        let heartbeats = |one: &Setting| one.wait() / one.interval().seconds();
+        let heartbeats = |one: &Setting| one.longest_timeout() / one.interval().seconds();
         all.retain(|one| {
             one.interval() >= current.interval()
                 || heartbeats(one) <= MOST_HEARTBEATS.max(heartbeats(current))
@@ -329,15 +333,16 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         let is_too_slow =
             matches!(self.aim, Aim::LongestWithin(limit) if self.current.detection.high > limit);
         let deadline_could_help = survival.is_some() && !is_too_slow;
-        if has_same_wait(&all) && !deadline_could_help {
+        if has_same_timeout(&all) && !deadline_could_help {
             return Vec::new();
         }
 
         // Safety is no reason to shorten the timeout. A compromise that gives up the goal for the
         // detection time may still come down to that goal.
         if let Aim::ShortestSafe = self.aim {
-            let shortest = current.wait().min(detection.map_or(f64::INFINITY, Span::seconds));
-            all.retain(|one| one.is_round && one.wait() >= shortest);
+            let shortest =
+                current.longest_timeout().min(detection.map_or(f64::INFINITY, Span::seconds));
+            all.retain(|one| one.is_round && one.longest_timeout() >= shortest);
         }
         all
     }
@@ -354,7 +359,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
 
         // If all values are about equally fast, only safety can choose between them.
         if let Aim::LongestWithin(limit) = self.aim
-            && !has_same_wait(all)
+            && !has_same_timeout(all)
         {
             // Begin with the longest value that is fast enough, and continue with shorter ones.
             settings.truncate(self.count_fast_enough(&settings, (1.0 - margin) * limit)?);
@@ -362,7 +367,8 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         } else {
             // Begin with the shortest value that is safe, and continue with longer ones.
             let values = Vec::from_iter(settings.iter().map(|one| one.value));
-            let first_safe = boundary(&values, 0.0, |position| {
+            let first_guess = 0.0;
+            let first_safe = boundary(&values, first_guess, |position| {
                 self.is_safe(&settings[position], Effort::ROUGH, margin).map(side)
             })?;
             settings.drain(..first_safe);
@@ -374,7 +380,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         {
             return Ok(None);
         }
-        let detection = self.detection(first, Effort::ROUGH)?;
+        let detection = self.detection_time(first, Effort::ROUGH)?;
         let is_fast_enough = match self.aim {
             Aim::LongestWithin(limit) => detection <= (1.0 - margin) * limit,
             Aim::ShortestSafe => true,
@@ -384,9 +390,9 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
 
     /// How many of these settings seem to detect a failure within `limit`.
     fn count_fast_enough(&mut self, settings: &[Setting], limit: f64) -> Result<usize, Error> {
-        let waits = Vec::from_iter(settings.iter().map(Setting::wait));
-        boundary(&waits, limit, |position| {
-            Ok(self.detection(&settings[position], Effort::ROUGH)? - limit)
+        let timeouts = Vec::from_iter(settings.iter().map(Setting::longest_timeout));
+        boundary(&timeouts, limit, |position| {
+            Ok(self.detection_time(&settings[position], Effort::ROUGH)? - limit)
         })
     }
 
@@ -416,7 +422,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
                 // The first setting that is fast enough decides, because the later ones are
                 // usually shorter, and so no safer.
                 Aim::LongestWithin(limit) => {
-                    if self.detection(setting, Effort::FULL)? > (1.0 - margin) * limit {
+                    if self.detection_time(setting, Effort::FULL)? > (1.0 - margin) * limit {
                         continue;
                     }
                     let is_confirmed = self.is_safe(setting, Effort::FULL, margin)?
@@ -446,7 +452,7 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
 
         // A setting must be clearly faster than the best so far. With this starting value, the
         // first one only needs to beat the current setting.
-        let mut shortest = CLEAR_FACTOR * self.current.detection.value;
+        let mut time_to_beat = CLEAR_FACTOR * self.current.detection.value;
         let mut fastest = None;
         for line in self.groups_of_lines().iter().flatten() {
             let mut all = self.settings_along(line);
@@ -462,26 +468,29 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
                 return Ok(Some(setting.clone()));
             }
 
-            let time = self.detection(setting, Effort::ROUGH)?;
-            if CLEAR_FACTOR * time < shortest {
+            let time = self.detection_time(setting, Effort::ROUGH)?;
+            if CLEAR_FACTOR * time < time_to_beat {
                 fastest = Some(setting.clone());
-                shortest = time;
+                time_to_beat = time;
             }
         }
         Ok(fastest)
     }
 
+    /// Whether it meets the goals other than the detection time, with no forbidden takeover risk.
     fn is_safe(&mut self, setting: &Setting, effort: Effort, margin: f64) -> Result<bool, Error> {
-        Ok(self.reviewer.is_safe(setting, effort, margin)?
+        Ok(self.reviewer.meets_goals_except_detection(setting, effort, margin)?
             && (self.allows_riskier_takeover || !self.reviewer.has_riskier_takeover(setting)?))
     }
 
-    fn detection(&mut self, setting: &Setting, effort: Effort) -> Result<f64, Error> {
+    /// The number that is compared with the goal for the detection time.
+    fn detection_time(&mut self, setting: &Setting, effort: Effort) -> Result<f64, Error> {
         Ok(effort.decisive(self.reviewer.slowest_detection(setting, effort)?))
     }
 }
 
 /// Whether the values of a line hardly change the time until a verdict.
-fn has_same_wait(line: &[Setting]) -> bool {
-    matches!(line, [first, .., last] if last.wait() < CLEAR_FACTOR * first.wait())
+fn has_same_timeout(line: &[Setting]) -> bool {
+    let [first, .., last] = line else { return false };
+    last.longest_timeout() < CLEAR_FACTOR * first.longest_timeout()
 }

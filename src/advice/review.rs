@@ -2,7 +2,8 @@
 //!
 //! A *cell* of the table is one result of many trials, such as "a dead machine is detected within
 //! 12 s" or "a pause of 8 s does no harm". Cells are expensive, so the [`Reviewer`] only simulates
-//! those that are asked for, and none twice.
+//! those that are asked for, and none twice. The search in `recommendation` asks for single cells
+//! while it tries settings, and for a whole [`Review`] of each setting that the answer may show.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -17,12 +18,10 @@ use serde::de::DeserializeOwned;
 use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::lines;
 use super::node_fault::NodeFault;
-use super::trials::{Baseline, Detection, Effort, Takeover, Trials};
+use super::trials::{Baseline, Detection, Effort, KnownLengths, Takeover, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
 
-/// Heavy packet loss costs a working cluster a few percent of its time. The count shows that.
-const TOLERATED_SHARE_LOST: f64 = 0.05;
 /// Crashes must always be detected. Some checks cannot see the other faults.
 const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
 
@@ -55,11 +54,12 @@ pub(crate) struct Review {
     pub baseline: Baseline,
     /// Why the cluster does not work at all with this setting; `None` if it works.
     pub breakdown: Option<Breakdown>,
-    /// The slowest of the failures that the goal is about.
+    /// The time that is compared with the goal; see [`Reviewer::slowest_detection`].
     pub detection: Bounds,
+    /// The detection time of each fault whose row was asked for.
     pub detections: BTreeMap<NodeFault, Detection>,
-    /// The longest harmless lengths. They are infinite if no length did harm.
-    pub survived: BTreeMap<NodeFault, f64>,
+    /// Up to which length each fault does no harm; infinite if no length did harm.
+    pub longest_survived: BTreeMap<NodeFault, f64>,
     pub takeover: Option<Takeover>,
     /// Whether a takeover evicts clearly more nodes than with the current setting.
     pub has_riskier_takeover: bool,
@@ -76,14 +76,15 @@ impl Review {
         self.has_riskier_takeover || !lines::warnings(&self.setting).is_empty()
     }
 
-    /// What is survived of all the faults that a goal names.
-    pub(crate) fn survival(&self, goal: SurvivalGoal) -> f64 {
-        goal.faults().iter().map(|fault| self.survived[fault]).fold(f64::INFINITY, f64::min)
+    /// The length up to which all faults of a goal are survived. If a pause is survived up to 8 s
+    /// and an outage up to 6 s, that is 6 s for a goal about both.
+    pub(crate) fn longest_survived_for(&self, goal: SurvivalGoal) -> f64 {
+        goal.faults().iter().map(|fault| self.longest_survived[fault]).fold(f64::INFINITY, f64::min)
     }
 
-    /// The factor by which a fault of a goal is longer than what is survived.
-    pub(crate) fn excess_of(&self, goal: SurvivalGoal) -> f64 {
-        goal.length.seconds() / self.survival(goal)
+    /// Like [`Self::shortfall`], but for one of several goals for survival.
+    pub(crate) fn survival_shortfall(&self, goal: SurvivalGoal) -> f64 {
+        goal.length.seconds() / self.longest_survived_for(goal)
     }
 
     /// The factor by which it misses a goal; `None` without that goal. Up to 1, the goal is met.
@@ -91,7 +92,7 @@ impl Review {
         let factor = match kind {
             GoalKind::Detection => self.detection.high / goals.detection?.limit.seconds(),
             GoalKind::Survival => {
-                goals.to_survive().map(|goal| self.excess_of(goal)).reduce(f64::max)?
+                goals.to_survive().map(|goal| self.survival_shortfall(goal)).reduce(f64::max)?
             }
             GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
         };
@@ -124,14 +125,19 @@ impl Review {
     }
 }
 
-/// A cell of the table.
+/// A cell of the table. Each kind is filled by one method of the [`Reviewer`], and so always has a
+/// value of the same type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cell {
+    /// A [`Baseline`].
     Baseline,
+    /// A [`Detection`].
     Detection(NodeFault),
-    /// Whether faults up to this length do no harm.
-    Survives(NodeFault, Span),
+    /// A `bool`: whether the fault does no harm up to this length.
+    IsHarmlessUpTo(NodeFault, Span),
+    /// An `f64`, in seconds.
     LongestSurvived(NodeFault),
+    /// An `Option<Takeover>`.
     Takeover,
 }
 
@@ -140,6 +146,7 @@ pub(crate) struct Reviewer<'a, S> {
     pub(super) settings: &'a Settings,
     pub(super) goals: &'a Goals,
     steps: &'a mut S,
+    /// A setting is identified by its assignments. [`Cell`] lists the types of the values.
     cells: BTreeMap<(Vec<String>, Effort, Cell), Box<dyn Any>>,
 }
 
@@ -148,11 +155,11 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         Reviewer { settings, goals, steps, cells: BTreeMap::new() }
     }
 
-    /// The cells that the goals need, and the rows of `further` faults.
+    /// Fills in the cells that the goals need, and also the rows of the faults in `extra_rows`.
     pub(super) fn review(
         &mut self,
         setting: &Setting,
-        further: &[NodeFault],
+        extra_rows: &[NodeFault],
     ) -> Result<Review, Error> {
         let goals = self.goals;
         let effort = Effort::FULL;
@@ -162,7 +169,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             breakdown: self.breakdown(setting, effort)?,
             detection: self.slowest_detection(setting, effort)?,
             detections: BTreeMap::new(),
-            survived: BTreeMap::new(),
+            longest_survived: BTreeMap::new(),
             takeover: self.takeover(setting)?,
             has_riskier_takeover: self.has_riskier_takeover(setting)?,
         };
@@ -171,33 +178,39 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             if fault.unsimulated_in(&self.settings.current).is_some() {
                 continue;
             }
-            if further.contains(&fault) && fault.needs_detection() {
+            if extra_rows.contains(&fault) && fault.needs_detection() {
                 review.detections.insert(fault, self.detection(setting, effort, fault)?);
             }
             let goal = goals.length_of(fault);
-            if !goal.is_zero() || (further.contains(&fault) && fault.is_survivable()) {
-                review.survived.insert(fault, self.survived(setting, fault, goal)?);
+            if !goal.is_zero() || (extra_rows.contains(&fault) && fault.is_survivable()) {
+                review.longest_survived.insert(fault, self.longest_survived(setting, fault, goal)?);
             }
         }
         Ok(review)
     }
 
-    /// The longest harmless length of a fault. A `goal` other than zero is tried first, so that
-    /// the result agrees with the trials that have judged it.
-    fn survived(&mut self, setting: &Setting, fault: NodeFault, goal: Span) -> Result<f64, Error> {
+    /// The longest harmless length of a fault. `goal` is the length that must be survived, or zero.
+    fn longest_survived(
+        &mut self,
+        setting: &Setting,
+        fault: NodeFault,
+        goal: Span,
+    ) -> Result<f64, Error> {
         // In a cluster that is down already, a fault finds nothing to harm.
         if breakdown_without_faults(self.baseline(setting)?).is_some() {
             return Ok(0.0);
         }
 
-        let mut known = 0.0..f64::INFINITY;
+        // Trials are random, so new ones could contradict those that have judged the goal. To rule
+        // that out, begin with these: the goal with its margin, and if that does harm, without it.
+        let mut known = KnownLengths::default();
         if !goal.is_zero() {
             for length in [goal.scaled(1.0 + self.goals.margin), goal] {
-                if self.survives(setting, Effort::FULL, fault, length)? {
-                    known.start = length.seconds();
+                if self.is_harmless_up_to(setting, Effort::FULL, fault, length)? {
+                    known.harmless = length.seconds();
                     break;
                 }
-                known.end = length.seconds();
+                known.harmful = Some(length.seconds());
             }
         }
         self.cell(setting, Effort::FULL, Cell::LongestSurvived(fault), |trials| {
@@ -236,21 +249,27 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         let mut faults = CRASHES.to_vec();
         faults.push(NodeFault::Pause);
         if setting.scenario.faults.iter().any(|fault| fault.kind() == "hang") {
+            // The table has no row for a hang. A trial of the detection time injects a fault that
+            // does not end, so a stall can stand in for it: in both, the application does no work.
             faults.push(NodeFault::Stall);
         }
 
         let mut times = Vec::new();
         for fault in faults {
             let Detection { time, undetected } = self.detection(setting, effort, fault)?;
-            if fault != NodeFault::Pause || undetected < 1.0 {
+            let is_invisible_pause = fault == NodeFault::Pause && undetected >= 1.0;
+            if !is_invisible_pause {
                 times.push(time);
             }
         }
         Ok(times.into_iter().reduce(Bounds::max).expect("crashes count"))
     }
 
-    /// Whether it meets the goals that a longer timeout helps with. Survival needs this margin.
-    pub(super) fn is_safe(
+    /// Whether a setting survives the faults of the goals, lengthened by `margin`, stays within
+    /// the limit for messages, and lets nodes start and stay up. A search checks these together,
+    /// because all of them call for longer timeouts or intervals. Only the goal for the detection
+    /// time calls for shorter ones.
+    pub(super) fn meets_goals_except_detection(
         &mut self,
         setting: &Setting,
         effort: Effort,
@@ -258,16 +277,21 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     ) -> Result<bool, Error> {
         for goal in self.goals.to_survive() {
             for fault in goal.faults() {
-                if !self.survives(setting, effort, fault, goal.length.scaled(1.0 + margin))? {
+                if !self.is_harmless_up_to(
+                    setting,
+                    effort,
+                    fault,
+                    goal.length.scaled(1.0 + margin),
+                )? {
                     return Ok(false);
                 }
             }
         }
 
         let baseline = self.baseline(setting)?;
-        let is_costly =
+        let sends_too_much =
             self.goals.messages.is_some_and(|goal| goal.shortfall(baseline.messages_per_s) > 1.0);
-        Ok(!is_costly
+        Ok(!sends_too_much
             && breakdown_without_faults(baseline).is_none()
             && self.can_start(setting, effort)?)
     }
@@ -293,25 +317,28 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         fault: NodeFault,
     ) -> Result<Detection, Error> {
         let goal = self.goals.detection_or_default();
-        let limits = [1.0, 1.0 - self.goals.margin].map(|share| share * goal.limit.seconds());
+        // The result will be compared with the goal, without and with its margin: 30 s and 24 s,
+        // say. Trials are added while it is unclear on which side of these times the result lies.
+        let thresholds = [1.0, 1.0 - self.goals.margin].map(|share| share * goal.limit.seconds());
         self.cell(setting, effort, Cell::Detection(fault), |trials| {
-            trials.detection(fault, goal.detected_by, goal.statistic, &limits)
+            trials.detection(fault, goal.detected_by, goal.statistic, &thresholds)
         })
     }
 
+    /// Whether a restarted node can finish its start before it is killed again.
     fn can_start(&mut self, setting: &Setting, effort: Effort) -> Result<bool, Error> {
-        self.survives(setting, effort, NodeFault::Start, setting.scenario.members.startup)
+        self.is_harmless_up_to(setting, effort, NodeFault::Start, setting.scenario.members.startup)
     }
 
-    fn survives(
+    fn is_harmless_up_to(
         &mut self,
         setting: &Setting,
         effort: Effort,
         fault: NodeFault,
         length: Span,
     ) -> Result<bool, Error> {
-        self.cell(setting, effort, Cell::Survives(fault, length), |trials| {
-            trials.survives(fault, length.seconds())
+        self.cell(setting, effort, Cell::IsHarmlessUpTo(fault, length), |trials| {
+            trials.is_harmless_up_to(fault, length.seconds())
         })
     }
 
@@ -327,12 +354,12 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         T: Clone + Serialize + DeserializeOwned + 'static,
     {
         let key = (setting.assignments.clone(), effort, cell);
-        if let Some(known) = self.cells.get(&key).and_then(|known| known.downcast_ref::<T>()) {
-            return Ok(known.clone());
+        if let Some(value) = self.cells.get(&key).and_then(|value| value.downcast_ref::<T>()) {
+            return Ok(value.clone());
         }
 
         let scenario = match cell {
-            Cell::Survives(fault, _) | Cell::LongestSurvived(fault) => {
+            Cell::IsHarmlessUpTo(fault, _) | Cell::LongestSurvived(fault) => {
                 lines::worse_case(self.settings, setting, fault)?
             }
             _ => self.settings.with(&setting.assignments)?,
@@ -344,6 +371,11 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         Ok(result)
     }
 }
+
+/// A cluster that is without a leader, or has a node marked down, for this share of the time does
+/// not work. The limit is above zero, because heavy packet loss costs even a working cluster a few
+/// percent. The user sees such a smaller loss in the answer's count of false positives.
+const TOLERATED_SHARE_LOST: f64 = 0.05;
 
 fn breakdown_without_faults(
     Baseline { leaderless, marked_down, .. }: Baseline,

@@ -29,29 +29,16 @@ use super::independence::{faults_that_delay_verdicts, independent_members};
 use super::node_fault::NodeFault;
 use super::workers::Workers;
 
-/// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report,
-/// and one that corrects it.
-const HEARTBEATS_TO_REACT: f64 = 4.0;
-/// Split votes rarely delay the first leader for more rounds.
-const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
 /// After this many reaction times, every timeout has expired. A longer silence changes nothing.
 const REACTIONS_IN_LONGEST_FAULT: f64 = 4.0;
-/// A whole table was measured to take as long as five to seven batches of its longest trials.
-const BATCHES_IN_TABLE: f64 = 6.0;
 /// The timers of real processes are off by up to this share.
 pub(crate) const TIMER_ERROR: f64 = 0.03;
-/// The ladder of shorter lengths has one rung for this many trials of a promise.
-const TRIALS_PER_RUNG: usize = 5;
 /// Failures that stay undetected are tried again for this many times as long.
 const LONGER_WAIT: f64 = 8.0;
 /// A fault that returns less often than once in so many reaction times cannot move a p99.
 const TOO_RARE_TO_DELAY: f64 = 100.0;
 /// While a goal lies within the interval of a detection time, up to this many batches are tried.
 const MOST_BATCHES: usize = 10;
-/// So many nodes lose their monitor in the trials. That shows if a risk of 0.5 % for each doubles.
-const NODES_IN_TAKEOVERS: usize = 5000;
-/// A chart of harm has this many lengths.
-const LENGTHS_IN_CHART: u32 = 12;
 
 /// How much is simulated. Each effort has seeds of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,9 +48,10 @@ pub(crate) struct Effort {
 }
 
 impl Effort {
-    /// For the steps of a search. Its result is confirmed.
+    /// For the steps of a search, whose result is later confirmed with the full effort.
     pub(crate) const ROUGH: Effort = Effort { trials: 50 };
-    /// For a promise. Harm in 1 % of the cases shows in these trials with a probability of 95 %.
+    /// For a *promise*, which is a figure that the answer states. Harm in 1 % of the cases shows in
+    /// these trials with a probability of 95 %.
     pub(crate) const FULL: Effort = Effort { trials: 300 };
 
     /// How many trials of a detection time are added at once. For a promise about a quantile, they
@@ -120,6 +108,13 @@ impl Takeover {
     }
 }
 
+/// What earlier trials have shown about a fault. Its longest survived length lies between the two.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct KnownLengths {
+    pub harmless: f64,
+    pub harmful: Option<f64>,
+}
+
 /// The nodes of one role, such as all monitors or all followers.
 type Role = [FaultTarget];
 
@@ -135,8 +130,8 @@ pub(crate) struct Trials<'a> {
     reaction: f64,
     /// The faults that never end. Every run has them.
     permanent: Vec<FaultConfig>,
-    /// How many runs were used. Each has a seed of its own.
-    runs: u64,
+    /// How many runs were used so far. The next one gets the next number, and so a new seed.
+    runs_used: u64,
 }
 
 /// A run that is being prepared.
@@ -146,13 +141,22 @@ struct Run<'a> {
     streams: RandomStreams,
     /// For the choice of its faults.
     random: Random,
+    /// The part of the run after its warm-up.
     measured: Range<f64>,
     network: Network<'a>,
     startup: Span,
     restart: Option<RestartPolicy>,
     /// What the faults of the scenario do in it.
     planned: Vec<(Time, FaultEvent)>,
+    /// The faults under trial, one for each trial in this run.
     injected: Vec<Injection>,
+}
+
+impl Run<'_> {
+    /// The time so many seconds after the start of the measured time.
+    fn time(&self, seconds: f64) -> Time {
+        time_in_run(self.measured.start + seconds)
+    }
 }
 
 /// How often a run has done harm, and for how many nanoseconds. The number alone would not do: a
@@ -196,6 +200,12 @@ struct Injection {
 
 impl<'a> Trials<'a> {
     pub(crate) fn new(scenario: &'a Scenario, effort: Effort, workers: Workers<'a>) -> Trials<'a> {
+        /// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a
+        /// report, and one that corrects it.
+        const HEARTBEATS_TO_REACT: f64 = 4.0;
+        /// Split votes rarely delay the first leader for more rounds.
+        const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
+
         let scale = scenario.time_scale();
         let reaction = scale.longest_timeout
             + scale.recovery
@@ -211,7 +221,7 @@ impl<'a> Trials<'a> {
             .iter()
             .filter_map(|fault| fault.as_permanent(scenario.warmup..scenario.duration))
             .collect();
-        Trials { scenario, effort, workers, scale, warmup, reaction, permanent, runs: 0 }
+        Trials { scenario, effort, workers, scale, warmup, reaction, permanent, runs_used: 0 }
     }
 
     pub(crate) fn baseline(&mut self) -> Result<Baseline, Error> {
@@ -220,7 +230,8 @@ impl<'a> Trials<'a> {
         let EngineOutput { outcome, traffic, .. } = self.simulate_trial(&run)?;
 
         let share = |nanos: u128| nanos as f64 / Span::from_seconds(length).nanos() as f64;
-        // One node that is always marked down would hardly show in the average of many.
+        // One node that is always marked down would hardly show in the average of many. So if some
+        // nodes are stuck in that state, the downtime is divided only among those.
         let nodes = match outcome.stuck_down {
             0 => self.scenario.watched_nodes().into(),
             stuck => stuck,
@@ -238,14 +249,15 @@ impl<'a> Trials<'a> {
 
     /// The detection time of a member, or of the leader if there is one. Faults that recur stay,
     /// because they delay real verdicts, too. Trials are added in batches until it is clear
-    /// whether the time is below each of the `limits`.
+    /// whether the time is below each of the `thresholds`.
     pub(crate) fn detection(
         &mut self,
         fault: NodeFault,
         by: DetectedBy,
         statistic: Statistic,
-        limits: &[f64],
+        thresholds: &[f64],
     ) -> Result<Detection, Error> {
+        // The first role is that of the members, or of the leader if they elect one.
         let members = &self.roles(fault)[0];
         let mut recurring = faults_that_delay_verdicts(self.scenario);
         recurring.retain(|one| {
@@ -260,7 +272,8 @@ impl<'a> Trials<'a> {
 
         // After a false positive, nodes tell each other that the node is alive. TCP can deliver
         // such stale news minutes later, and so revive a node that has died since. If a pilot run
-        // shows that this can happen, the trials must be much longer.
+        // shows that this can happen, the trials must be much longer. The pilot takes a number even
+        // if it is not simulated, and the seeds of all later runs depend on that.
         let pilot = self.next_run(LONGER_WAIT * wait, &recurring);
         let has_stale_news = self.scenario.network.has_tcp()
             && self.scenario.topology_properties().heartbeats.are_relayed
@@ -271,7 +284,7 @@ impl<'a> Trials<'a> {
         }
 
         let trial = |trials: &Self, number, _| {
-            let run = trials.run(number, LONGER_WAIT * wait, &recurring);
+            let run = trials.prepare_run(number, LONGER_WAIT * wait, &recurring);
             trials.detection_times(run, fault, members, by, wait)
         };
         let per_run = self.trials_per_run(members);
@@ -293,15 +306,17 @@ impl<'a> Trials<'a> {
             // of 31 s does not yet decide a goal of 30 s.
             let time = statistic_of(&times_by_run, statistic);
             let lacks_upper_limit = time.value.is_finite() && time.high.is_infinite();
-            let is_near_limit = limits.iter().any(|limit| (time.value..=time.high).contains(limit));
-            let is_decided = !lacks_upper_limit && !is_near_limit;
+            let is_near_threshold =
+                thresholds.iter().any(|one| (time.value..=time.high).contains(one));
+            let is_decided = !lacks_upper_limit && !is_near_threshold;
             if is_decided || trials_done >= most_trials {
                 break time;
             }
         };
 
         if has_stale_news && time.value > wait / 2.0 {
-            // Verdicts come late in these runs, so longer runs would show even later revivals.
+            // The verdicts need more than half of the longer wait, so even longer runs would
+            // probably show later revivals. No upper limit can be promised.
             time.high = f64::INFINITY;
         }
         let undetected = times_by_run.iter().flatten().filter(|time| time.is_infinite()).count();
@@ -318,7 +333,7 @@ impl<'a> Trials<'a> {
         wait: f64,
     ) -> Result<bool, Error> {
         let runs = ENOUGH_RUNS.div_ceil(self.trials_per_run(members));
-        let detected = self.first_with(runs, |trials, number, _| {
+        let detected = self.try_until_true(runs, |trials, number, _| {
             let times =
                 trials.detection_times(trials.quiet_run(number), fault, members, by, wait)?;
             Ok(times.into_iter().any(f64::is_finite))
@@ -355,45 +370,52 @@ impl<'a> Trials<'a> {
         Ok(times)
     }
 
-    /// The longest fault that does no harm at a node of any role; infinite if none does. Earlier
-    /// trials have shown that `known.start` is harmless, and that a finite `known.end` is not.
+    /// The longest fault that does no harm at a node of any role; infinite if none does harm.
     pub(crate) fn longest_survived(
         &mut self,
         fault: NodeFault,
-        known: Range<f64>,
+        known: KnownLengths,
     ) -> Result<f64, Error> {
         // Finer steps than the error of the timers would mean nothing.
         let shorter = |length| round_with((1.0 - TIMER_ERROR) * length, 2, f64::floor);
-        let longest = if known.end.is_finite() {
-            known.end
-        } else {
-            (self.time_unnoticed(fault) + self.longest_fault()).max(known.start)
-        };
-        let mut length = if known.end.is_finite() { shorter(longest) } else { longest };
+
+        // Begin just below a length that is known to do harm, or else with the longest fault that
+        // is worth trying.
+        let longest = known.harmful.unwrap_or_else(|| {
+            (self.time_unnoticed(fault) + self.longest_fault()).max(known.harmless)
+        });
+        let mut length = known.harmful.map_or(longest, shorter);
 
         // The search gives up at a length that is lost in the error of the timers.
         let probe_limit = self.scenario.round_trip_limit().filter(|_| fault == NodeFault::Slow);
         let shortest =
-            known.start.max(TIMER_ERROR * probe_limit.map_or(self.scale.gap, Span::seconds));
+            known.harmless.max(TIMER_ERROR * probe_limit.map_or(self.scale.gap, Span::seconds));
 
         // Each role can only lower the length. A ladder finds the first harm roughly, and then
-        // the length falls until all trials are harmless.
+        // the length falls until all trials are harmless. If no ladder finds any harm, and none is
+        // known, the length stays at `longest`, which the last line reports as infinite.
         for role in self.roles(fault) {
             length = self.first_harmful_length(fault, &role, length)?.map_or(length, shorter);
-            while (shortest..longest).contains(&length) && self.does_harm(fault, &role, length)? {
+            while (shortest..longest).contains(&length)
+                && self.any_trial_does_harm(fault, &role, length)?
+            {
                 length = shorter(length);
             }
             if length < shortest {
-                return Ok(known.start);
+                return Ok(known.harmless);
             }
         }
         Ok(if length < longest { length } else { f64::INFINITY })
     }
 
     /// Whether no fault up to this length does harm at a node of any role.
-    pub(crate) fn survives(&mut self, fault: NodeFault, length: f64) -> Result<bool, Error> {
+    pub(crate) fn is_harmless_up_to(
+        &mut self,
+        fault: NodeFault,
+        length: f64,
+    ) -> Result<bool, Error> {
         for role in self.roles(fault) {
-            if self.does_harm(fault, &role, length)?
+            if self.any_trial_does_harm(fault, &role, length)?
                 || self.first_harmful_length(fault, &role, length)?.is_some()
             {
                 return Ok(false);
@@ -404,6 +426,10 @@ impl<'a> Trials<'a> {
 
     /// Cuts a monitor off until it is replaced. `None` if it has no successor.
     pub(crate) fn takeover(&mut self) -> Result<Option<Takeover>, Error> {
+        /// So many nodes lose their monitor in all trials together. That is enough to show if a
+        /// risk of 0.5 % for each node doubles.
+        const NODES_IN_TAKEOVERS: usize = 5000;
+
         let Some(replaced_after) = self.scenario.monitor_replaced_after() else { return Ok(None) };
         let cluster = self.scenario.cluster();
         let monitors =
@@ -429,6 +455,8 @@ impl<'a> Trials<'a> {
         fault: NodeFault,
         survived: f64,
     ) -> Result<Vec<[f64; 2]>, Error> {
+        const LENGTHS_IN_CHART: u32 = 12;
+
         let mut points = vec![[survived, 0.0]];
         let step =
             survived.max(self.scale.longest_timeout + self.scale.gap) / f64::from(LENGTHS_IN_CHART);
@@ -436,8 +464,9 @@ impl<'a> Trials<'a> {
             let length = survived + f64::from(number) * step;
             let mut worst = 0;
             for role in self.roles(fault) {
-                let trial =
-                    |trials: &Self, number, _| trials.is_harmed(number, fault, &role, length, 1);
+                let trial = |trials: &Self, number, _| {
+                    trials.run_does_harm(number, fault, &role, length, 1)
+                };
                 let results = self.try_all(self.effort.trials, trial)?;
                 worst = worst.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
             }
@@ -450,37 +479,46 @@ impl<'a> Trials<'a> {
         Ok(points)
     }
 
-    /// Climbs a ladder of lengths. A bisection would not do: a monitor that is replaced in a long
-    /// pause may only do harm after a shorter one.
+    /// Climbs a ladder of lengths up to `longest`, with one run for each rung. A bisection would
+    /// not do, because a longer fault is not always worse: a long pause gets a monitor replaced,
+    /// so it may only do harm when it returns from a shorter one.
     fn first_harmful_length(
         &mut self,
         fault: NodeFault,
         role: &Role,
         longest: f64,
     ) -> Result<Option<f64>, Error> {
+        /// The ladder takes about this many times fewer trials than the effort has.
+        const LADDER_DISCOUNT: usize = 5;
+
         let per_run = self.trials_per_run(role);
-        let rungs = (self.effort.trials / per_run / TRIALS_PER_RUNG).max(ENOUGH_RUNS);
+        let rungs = (self.effort.trials / per_run / LADDER_DISCOUNT).max(ENOUGH_RUNS);
         let length_of = |rung: usize| longest * (rung + 1) as f64 / rungs as f64;
-        let harmful = self.first_with(rungs, |trials, number, rung| {
-            trials.is_harmed(number, fault, role, length_of(rung), per_run)
+        let harmful = self.try_until_true(rungs, |trials, number, rung| {
+            trials.run_does_harm(number, fault, role, length_of(rung), per_run)
         })?;
         Ok(harmful.map(length_of))
     }
 
     /// Whether any of the trials of this length does harm.
-    fn does_harm(&mut self, fault: NodeFault, role: &Role, length: f64) -> Result<bool, Error> {
-        // All starts of a run have the same phase.
+    fn any_trial_does_harm(
+        &mut self,
+        fault: NodeFault,
+        role: &Role,
+        length: f64,
+    ) -> Result<bool, Error> {
+        // All starts of a run have the same phase, so together they only count as one trial.
         let per_run =
             if fault == NodeFault::Start && length > 0.0 { 1 } else { self.trials_per_run(role) };
         let harmful = self
-            .first_with(self.effort.trials.div_ceil(per_run), |trials, number, _| {
-                trials.is_harmed(number, fault, role, length, per_run)
+            .try_until_true(self.effort.trials.div_ceil(per_run), |trials, number, _| {
+                trials.run_does_harm(number, fault, role, length, per_run)
             })?;
         Ok(harmful.is_some())
     }
 
-    /// Whether one run with some of these faults does harm.
-    fn is_harmed(
+    /// Whether the run with this `number` does harm if `count` of its nodes get the fault.
+    fn run_does_harm(
         &self,
         number: u64,
         fault: NodeFault,
@@ -520,7 +558,7 @@ impl<'a> Trials<'a> {
         }
     }
 
-    /// Gives the fault to nodes that are far apart, each in a phase of its own.
+    /// Gives the fault to `count` nodes that are far apart, each in a phase of its own.
     fn add_faults(
         &self,
         run: &mut Run<'a>,
@@ -533,8 +571,10 @@ impl<'a> Trials<'a> {
         for number in 0..count {
             let target = role[(first + number * role.len() / count) % role.len()];
             let start = run.random.fraction() * self.scale.cycle;
-            // For a cluster whose timers all run fast, the fault lasts longer.
-            let length = length * (1.0 + TIMER_ERROR * (2.0 * run.random.fraction() - 1.0));
+            // Timers that all run 3 % fast act like a fault that is 3 % longer. So the length
+            // varies instead of the timers.
+            let from_minus_one_to_one = 2.0 * run.random.fraction() - 1.0;
+            let length = length * (1.0 + TIMER_ERROR * from_minus_one_to_one);
             // A delay stays until the cluster has had time to react to the first late reply.
             let end = start + length + if fault == NodeFault::Slow { self.reaction } else { 0.0 };
             self.inject(
@@ -569,8 +609,8 @@ impl<'a> Trials<'a> {
         roles
     }
 
-    /// How many trials of a role share a run, which saves its warm-up. An interval needs several
-    /// runs.
+    /// How many trials of a role share a run, which saves its warm-up. The number is limited,
+    /// because a 95 % interval can only be calculated from several runs.
     fn trials_per_run(&self, role: &Role) -> usize {
         match role[0] {
             FaultTarget::Node(node) if self.scenario.cluster().is_member(node) => {
@@ -592,6 +632,9 @@ impl<'a> Trials<'a> {
     /// A rough estimate of the messages for a table of faults, if a cluster needs so many
     /// seconds to react to one.
     pub(super) fn messages_of_table(scenario: &Scenario, reaction: f64) -> f64 {
+        /// A whole table was measured to take as long as 5 to 7 batches of its longest trials.
+        const BATCHES_IN_TABLE: f64 = 6.0;
+
         let duration = Span::from_seconds(REACTIONS_IN_LONGEST_FAULT * reaction);
         let of_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).messages;
         of_run * Effort::FULL.trials as f64 * BATCHES_IN_TABLE
@@ -605,9 +648,9 @@ impl<'a> Trials<'a> {
         trial: impl Fn(&Self, u64, usize) -> Result<T, Error> + Sync,
         is_last: impl Fn(&T) -> bool + Sync,
     ) -> Result<Vec<T>, Error> {
-        let trial = |position| trial(self, self.runs + 1 + position as u64, position);
+        let trial = |position| trial(self, self.runs_used + 1 + position as u64, position);
         let results = self.workers.until(count, trial, is_last)?;
-        self.runs += results.len() as u64;
+        self.runs_used += results.len() as u64;
         Ok(results)
     }
 
@@ -621,7 +664,7 @@ impl<'a> Trials<'a> {
     }
 
     /// The position of the first of `count` new runs for which `trial` is true.
-    fn first_with(
+    fn try_until_true(
         &mut self,
         count: usize,
         trial: impl Fn(&Self, u64, usize) -> Result<bool, Error> + Sync,
@@ -631,13 +674,13 @@ impl<'a> Trials<'a> {
 
     /// A new run, for a step that needs only one.
     fn next_run(&mut self, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
-        self.runs += 1;
-        self.run(self.runs, length, recurring)
+        self.runs_used += 1;
+        self.prepare_run(self.runs_used, length, recurring)
     }
 
     /// A run whose measured time has this length. It begins in a random phase of the heartbeats, of
     /// the checks, of the push-pulls, and of these recurring faults.
-    fn run(&self, number: u64, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
+    fn prepare_run(&self, number: u64, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
         let streams =
             RandomStreams::new(self.scenario.seed, mix(self.effort.trials as u64) ^ number);
         let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
@@ -663,13 +706,14 @@ impl<'a> Trials<'a> {
 
         let faults = [recurring, &self.permanent].concat();
         let faults = Vec::from_iter(faults.iter().enumerate());
-        run.planned = plan_all(&faults, &self.scenario.cluster(), time(run.measured.end), streams);
+        run.planned =
+            plan_all(&faults, &self.scenario.cluster(), time_in_run(run.measured.end), streams);
         run
     }
 
     /// A run without recurring faults, in which no packet is lost by chance.
     fn quiet_run(&self, number: u64) -> Run<'a> {
-        let mut run = self.run(number, 0.0, &[]);
+        let mut run = self.prepare_run(number, 0.0, &[]);
         run.network = run.network.without_loss();
         run.planned.retain(|(_, event)| !event.begins_chance_loss());
         run
@@ -702,10 +746,11 @@ impl<'a> Trials<'a> {
     }
 
     fn simulate_trial(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
+        /// Far above the ids of the planned faults, so that none is used twice.
+        const FIRST_ID: u64 = u64::MAX / 2;
+
         let mut faults = run.planned.clone();
-        // Planned faults have low numbers.
-        for (fault_id, Injection { during, target, effect }) in (u64::MAX / 2..).zip(&run.injected)
-        {
+        for (fault_id, Injection { during, target, effect }) in (FIRST_ID..).zip(&run.injected) {
             let begin = FaultEvent::Begin { fault_id, target: *target, effect: effect.clone() };
             faults.push((run.time(during.start), begin));
             faults.push((run.time(during.end), FaultEvent::End { fault_id }));
@@ -714,7 +759,7 @@ impl<'a> Trials<'a> {
 
         let planned = PlannedRun {
             faults,
-            measured: time(run.measured.start)..time(run.measured.end),
+            measured: time_in_run(run.measured.start)..time_in_run(run.measured.end),
             network: &run.network,
             random_streams: run.streams,
             restart: run.restart.clone(),
@@ -724,19 +769,13 @@ impl<'a> Trials<'a> {
     }
 }
 
-impl Run<'_> {
-    /// The time so many seconds after the start of the measured time.
-    fn time(&self, seconds: f64) -> Time {
-        time(self.measured.start + seconds)
-    }
-}
-
-fn time(seconds: f64) -> Time {
+fn time_in_run(seconds: f64) -> Time {
     Time::ZERO + Span::from_seconds(seconds)
 }
 
-/// All starts of a run have the same length. A large cluster has few runs, so they take turns with
-/// the extremes.
+/// By which factor the error of the timers changes the length of the starts in a run. All starts of
+/// a run have the same length, and a large cluster has few runs. Random factors could then miss the
+/// extremes, so the runs take turns with them.
 fn timer_factor(run: u64) -> f64 {
     let errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
     1.0 + errors[run as usize % errors.len()]
@@ -755,7 +794,7 @@ fn detection_time(
         return seconds(crash.detection(by.detection_time(crash)));
     }
 
-    // Only crashes have records.
+    // Other faults than crashes leave no record, so look for the verdict in the history.
     let history = output.history.as_ref()?;
     let node = if let FaultTarget::Node(node) = target {
         node

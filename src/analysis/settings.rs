@@ -24,14 +24,6 @@ use hbsim_sim::theory::is_overloaded;
 use crate::analysis::search::{boundary, side};
 use axis::Axis;
 
-/// Real processes reply more slowly than networks. So a probe keeps its timeout, or gets at least
-/// this share of the interval.
-const SHARE_TO_REPLY: f64 = 0.25;
-/// A line ends at this multiple of the current timeout, or of [`USUAL_FAULT`] if that is longer.
-const LARGEST_FACTOR: f64 = 32.0;
-/// The seconds that the usual faults of a machine last.
-const USUAL_FAULT: f64 = 4.0;
-
 pub(crate) const INTERVAL: &str = "topology.interval";
 
 /// A scenario with all its possible intervals and timeouts.
@@ -39,7 +31,7 @@ pub(crate) const INTERVAL: &str = "topology.interval";
 pub(crate) struct Settings {
     /// The scenario as it is.
     pub current: Scenario,
-    /// Whether lines have settings of which hbsim or the vendor warns.
+    /// Whether lines also have the settings that hbsim or the vendor warns against.
     pub allows_warnings: bool,
     /// Rounds a time that follows from the timeout, such as the longest election timeout.
     pub round: fn(f64) -> f64,
@@ -88,8 +80,9 @@ impl Setting {
         self.scenario.heartbeat_timing().interval
     }
 
-    /// The longest silence until a verdict, as far as the keys state it. A search begins with it.
-    pub(crate) fn wait(&self) -> f64 {
+    /// The longest silence until a verdict, as far as the keys state it. A search takes it as its
+    /// first guess of the detection time.
+    pub(crate) fn longest_timeout(&self) -> f64 {
         self.scenario.time_scale().longest_timeout
     }
 
@@ -138,7 +131,7 @@ impl Settings {
 
     /// Takes note that a key was set directly. If it overrules a parameter of the real system, the
     /// search varies hbsim's own key instead, but within the limits of that parameter.
-    pub(crate) fn follow(&mut self, key: &str) {
+    pub(crate) fn adapt_to_override(&mut self, key: &str) {
         let [intervals, timeouts] = own_axes(&self.current);
         if key == INTERVAL {
             self.intervals = intervals;
@@ -187,6 +180,7 @@ impl Settings {
         self.current
             .parameters
             .iter()
+            // Those with a role are the interval and the timeout, and those with words no numbers.
             .filter(|one| one.role.is_none() && one.value.is_some() && one.words.is_empty())
             .map(Axis::of_parameter)
             .collect()
@@ -201,15 +195,18 @@ impl Settings {
     ) -> Result<Option<Setting>, Error> {
         let current = self.unchanged()?;
         // A setting waits longer if its timeout is longer, or else its limit for stalls.
-        let waits =
-            |one: &Setting| (one.wait(), one.scenario.topology_properties().process.stall_limit);
+        let waits = |one: &Setting| {
+            (one.longest_timeout(), one.scenario.topology_properties().process.stall_limit)
+        };
 
         let mut found = Vec::new();
         for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
             let mut longer = self.along(&line, silence);
             longer.retain(|one| one.is_round && waits(one) > waits(&current));
             let values = Vec::from_iter(longer.iter().map(|one| one.value));
-            let first = boundary(&values, 0.0, |position| Ok(side(helps(&longer[position]))))?;
+            let first_guess = 0.0;
+            let first =
+                boundary(&values, first_guess, |position| Ok(side(helps(&longer[position]))))?;
             // If no value of this line helps, `first` is beyond its end.
             found.extend(longer.into_iter().nth(first));
         }
@@ -223,6 +220,11 @@ impl Settings {
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
     /// time of `needed` seconds.
     pub(crate) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
+        /// A line ends at this multiple of the current timeout, or of `USUAL_FAULT` if longer.
+        const LARGEST_FACTOR: f64 = 32.0;
+        /// The seconds that the usual faults of a machine last.
+        const USUAL_FAULT: f64 = 4.0;
+
         // Without an axis, a line is a single setting, which only counts if it changes something.
         let mut values = Vec::from_iter(line.axis.with_two_digits().map(Some));
         if line.axis.values.is_empty() {
@@ -259,6 +261,10 @@ impl Settings {
 
     /// Whether the setting can work, and changes nothing that the user wants to keep.
     fn is_usable(&self, setting: &Setting) -> bool {
+        /// Real processes reply more slowly than networks. So a probe keeps its timeout, or gets at
+        /// least this share of the interval.
+        const SHARE_TO_REPLY: f64 = 0.25;
+
         let scenario = &setting.scenario;
         let old = self.current.heartbeat_timing();
         let new = scenario.heartbeat_timing();
@@ -271,7 +277,8 @@ impl Settings {
         let changes_kept = new.interval != old.interval && self.is_kept(INTERVAL)
             || scenario.parameters_unlike(&self.current).any(|(one, _)| self.is_kept(&one.name));
 
-        // A warning about values that stay is no reason against changing others.
+        // A *trap* is a warning about certain values. It only counts if it is about a key that this
+        // setting changes.
         let keys = Vec::from_iter(setting.assignments.iter().map(|set| key_of(set)));
         can_reply
             && !changes_kept
@@ -282,7 +289,7 @@ impl Settings {
     /// Whether the setting really has the values that were asked for. A system may round a
     /// parameter, or another key may overrule it.
     fn took_effect(&self, setting: &Setting, line: &Line, value: Option<f64>) -> bool {
-        self.in_own_units(line, value).into_iter().all(|(name, value)| {
+        self.changed_keys(line, value).into_iter().all(|(name, value)| {
             let parameter = setting.scenario.parameters.iter().find(|one| one.name == name);
             // The low precision ignores errors of floating-point arithmetic.
             parameter.and_then(|one| one.value).is_none_or(|actual| actual as f32 == value as f32)
@@ -291,7 +298,7 @@ impl Settings {
 
     /// The keys that a setting changes, with their new values as the real system counts them. For
     /// example, 45 s become `("session.timeout.ms", 45000)`.
-    fn in_own_units<'a>(&'a self, line: &'a Line, value: Option<f64>) -> Vec<(&'a str, f64)> {
+    fn changed_keys<'a>(&'a self, line: &'a Line, value: Option<f64>) -> Vec<(&'a str, f64)> {
         let mut changes = Vec::new();
         for (axis, value) in [(&self.intervals, line.interval), (&line.axis, value)] {
             if let Some(value) = value {
@@ -347,7 +354,7 @@ impl Settings {
         }
 
         // Some parameters must change with others, such as the deadline for renewing a lease.
-        let changed = self.in_own_units(line, new_value);
+        let changed = self.changed_keys(line, new_value);
         let mut further = Vec::new();
         for (name, value) in self.current.following_parameters(&changed) {
             further.push(format!("{name}={}", precise_number(value)));

@@ -39,7 +39,7 @@ pub(super) fn trade_off_chart(advice: &Advice) -> Option<Chart> {
 
     let mut curves = Vec::new();
     for (position, fault) in OtherTimeout::FAULTS.into_iter().enumerate() {
-        let Some(&survived) = chosen.survived.get(&fault) else { continue };
+        let Some(&survived) = chosen.longest_survived.get(&fault) else { continue };
         let mut points = vec![[detection, survived]];
         points.extend(
             advice.other_timeouts.iter().map(|one| [one.detection, one.survived[position]]),

@@ -7,7 +7,7 @@ use hbsim_report::{DataTable, serialize_precisely};
 use hbsim_sim::model::in_one_unit;
 use serde::Serialize;
 
-use super::{Advice, offer, timeout_of_system};
+use super::{Advice, offered_detection_goal, timeout_of_system};
 use crate::advice::cascade::CascadeRisk;
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
@@ -66,7 +66,7 @@ struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
 /// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
 fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16] {
-    let survived = |fault| review.survived.get(&fault).copied();
+    let survived = |fault| review.longest_survived.get(&fault).copied();
     let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
     let is_chosen = review.setting.assignments == advice.tuning.chosen.setting.assignments;
     let count = is_chosen.then_some(&advice.count);
@@ -128,7 +128,8 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
     let setting = &review.setting;
     let time = review.detection;
     let [value, low, high, offer] =
-        [time.value, time.low, time.high, offer(review)].map(|one| Number(Some(one)));
+        [time.value, time.low, time.high, offered_detection_goal(review)]
+            .map(|one| Number(Some(one)));
 
     let mut numbers = BTreeMap::new();
     for (name, figure) in figures(advice, review) {

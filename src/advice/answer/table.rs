@@ -27,6 +27,7 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
         [label, figure_for_goal(advice, kind, chosen), goal, figure_for_goal(advice, kind, current)]
     };
 
+    // Without a goal or a change, the table of faults says enough about detection times.
     if advice.is_changed() || goals.detection.is_some() {
         let label = format!("detection time ({})", goals.detection_or_default().label());
         let limit = goals.detection.map(|goal| format_seconds(goal.limit.seconds()));
@@ -36,12 +37,12 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     for goal in goals.to_survive() {
         let subject = if advice.scenario.is_unmeasured_preset() { "the model " } else { "" };
         let label = format!("{subject}survives {} of", goal.fault.map_or("a silence", noun));
-        let is_missed = !chosen.cluster_works() || chosen.excess_of(goal) > 1.0;
+        let is_missed = !chosen.cluster_works() || chosen.survival_shortfall(goal) > 1.0;
         rows.push([
             label,
-            length_text(chosen.survival(goal)),
+            length_text(chosen.longest_survived_for(goal)),
             goal_cell(advice, &format_seconds(goal.length.seconds()), is_missed),
-            length_text(current.survival(goal)),
+            length_text(current.longest_survived_for(goal)),
         ]);
     }
 
@@ -61,7 +62,7 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     }
 
     let label = format!("false positives in {}", short_duration(advice.count.simulated_s));
-    let count = match advice.limit_of_zero() {
+    let count = match advice.upper_limit_of_zero_count() {
         Some(limit) => format!("0 (at most {limit})"),
         None => with_interval(advice.count.false_positives, short_number),
     };
@@ -111,6 +112,7 @@ fn setting_rows(advice: &Advice) -> Vec<[String; 4]> {
 
     let mut rows = Vec::new();
     for (new, old) in chosen.parameters.iter().zip(&current.parameters) {
+        // Without a change, list the parameters that are the interval and the timeout.
         let is_shown =
             if advice.is_changed() { new.value != old.value } else { new.role.is_some() };
         if is_shown && new.value.is_some() {
@@ -178,9 +180,9 @@ fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
     let chosen = &advice.tuning.chosen;
     let Some(detection) = chosen.detections.get(&fault) else { return String::new() };
     // Whether a stall is detected depends on who sends the heartbeats, which the scenario may not
-    // say.
-    if fault == NodeFault::Stall && advice.assumes_worse_stall && chosen.detection.value.is_finite()
-    {
+    // say. But if a failure goes undetected, such as a hang, the measured result is shown.
+    let detects_failures = chosen.detection.value.is_finite();
+    if fault == NodeFault::Stall && advice.assumes_worse_stall && detects_failures {
         return "unknown".to_owned();
     }
     match detection.undetected {
@@ -191,7 +193,7 @@ fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
 }
 
 fn survival_cell(advice: &Advice, fault: NodeFault) -> String {
-    match advice.tuning.chosen.survived.get(&fault) {
+    match advice.tuning.chosen.longest_survived.get(&fault) {
         None => String::new(),
         Some(&f64::INFINITY) => "any length tried".to_owned(),
         Some(_) if fault == NodeFault::Slow => survived_delay(advice),
@@ -202,8 +204,8 @@ fn survival_cell(advice: &Advice, fault: NodeFault) -> String {
 /// A shorter interval can leave less time for a reply. Then the old value is shown, too.
 fn survived_delay(advice: &Advice) -> String {
     let Tuning { chosen, current, .. } = &advice.tuning;
-    let new = chosen.survived[&NodeFault::Slow];
-    let old = current.survived[&NodeFault::Slow];
+    let new = chosen.longest_survived[&NodeFault::Slow];
+    let old = current.longest_survived[&NodeFault::Slow];
     if new < old && chosen.setting.interval() < current.setting.interval() {
         format!("{} round trip (was {})", length_text(new), length_text(old))
     } else {
@@ -227,8 +229,10 @@ pub(super) fn figure_for_goal(advice: &Advice, kind: GoalKind, review: &Review) 
             }
         }
         GoalKind::Survival => {
-            let missed = goals.to_survive().filter(|goal| review.excess_of(*goal) > 1.0);
-            length_text(missed.map(|goal| review.survival(goal)).fold(f64::INFINITY, f64::min))
+            let missed = goals.to_survive().filter(|goal| review.survival_shortfall(*goal) > 1.0);
+            length_text(
+                missed.map(|goal| review.longest_survived_for(goal)).fold(f64::INFINITY, f64::min),
+            )
         }
         GoalKind::Messages if advice.is_changed() => {
             format!("{}/s", short_number(review.baseline.messages_per_s))
@@ -256,7 +260,7 @@ pub(super) fn row_name(fault: NodeFault) -> &'static str {
 /// Shortens a long name of a parameter to its last part, if that is clear enough.
 fn short_name<'a>(name: &'a str, scenario: &Scenario) -> &'a str {
     let last_part = name.rsplit('.').next().unwrap_or(name);
-    // Kafka's names end in their unit.
+    // Kafka's names end in their unit, as `session.timeout.ms` does.
     let is_clear =
         last_part != "ms" && scenario.parameters.iter().all(|other| other.name != last_part);
     if name.len() > LONGEST_NAME && is_clear { last_part } else { name }
@@ -266,7 +270,7 @@ fn length_text(seconds: f64) -> String {
     if seconds.is_finite() { format_seconds(seconds) } else { "any length".to_owned() }
 }
 
-/// Long times are in seconds, like the goal.
+/// Even long times are written in seconds and not in minutes, because the goal beside them is, too.
 fn in_seconds(time: f64) -> String {
     match time {
         100.0..f64::INFINITY => format!("{} s", short_number(time)),

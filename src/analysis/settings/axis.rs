@@ -32,7 +32,8 @@ pub(crate) struct Axis {
 impl Axis {
     /// Multiples of `step` with two digits, or with three if they start with 1 or 2.
     pub(crate) fn new(key: &str, unit: Option<f64>, step: f64) -> Axis {
-        // Durations end before 10,000 s, and numbers before 1000.
+        // Each value is three digits, from 100 to 990, times a power of ten. So durations run from
+        // 1 ms to 9900 s, and numbers from 0.1 to 990, before they are rounded to the step.
         let decades = if unit.is_some() { -5..=1 } else { -3..=0 };
         let step = step * unit.unwrap_or(1.0);
 

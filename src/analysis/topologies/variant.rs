@@ -67,8 +67,9 @@ impl Variant {
         }
         let KindChange { document, dropped, .. } = change_kinds(document, files, tried)?;
 
-        // `run` would refuse an option that is meant for another topology, so its table is
-        // replaced.
+        // The new topology has dropped the keys that it does not know. If the user has set one of
+        // them with an option, `hbsim run` would refuse that. So a further change replaces the
+        // whole table by the keys that remain.
         for path in &dropped {
             if base.is_given(path)
                 && let Some((table, _)) = path.split_once('.')
@@ -98,7 +99,7 @@ impl Variant {
             return Err(Error::invalid(reason).with_help(help));
         }
 
-        settings.follow(DETECTOR_KIND);
+        settings.adapt_to_override(DETECTOR_KIND);
         // Round values would be too far apart to match a detection time.
         settings.round = |seconds| seconds;
         let timeouts = valid_timeouts(settings);
