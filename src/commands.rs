@@ -69,7 +69,7 @@ fn dispatch(request: Request, session: &Session) -> Result<Report, Error> {
             Job::prepare(request, session)?.execute(&mut Workspace::new(session))
         }
         Request::Why { scenario, run, wrong_opinion, crash, first } => {
-            why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash, *first)?, session)
+            why::why(scenario, *run, why::Topic::new(*wrong_opinion, *crash, *first)?, session)
         }
         Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, session),
         Request::Check { scenario } => check(scenario, session, None)?.into_report(),

@@ -194,7 +194,8 @@ impl ShownMetrics {
 impl ExperimentOptions {
     /// Prints what a job would cost.
     pub(super) fn dry_run(&self, job: &Job, session: &Session) -> Result<Status, Error> {
-        print_cost(job.cost(&self.resources.apply_to(session), self.output.out.is_none(), clock)?)
+        let keeps_runs_in_memory = self.output.out.is_none();
+        print_cost(job.cost(&self.resources.apply_to(session), keeps_runs_in_memory, clock)?)
     }
 
     /// Simulates a job, stores its results and prints its report.
@@ -210,30 +211,30 @@ impl ExperimentOptions {
         mut inputs: Vec<PathBuf>,
         add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
     ) -> Result<Status, Error> {
-        let shown = self.output.shown.read()?;
-        self.output.chart.check(&self.output.report, &shown)?;
+        let metrics = self.output.shown.read()?;
+        self.output.chart.check(&self.output.report, &metrics)?;
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
         let detail = if self.output.all { Detail::Sections } else { Detail::Overview };
-        let so_far = |journal: &Journal| AnswerSoFar::of(job, journal, &shown, detail, session);
+        let so_far = |journal: &Journal| AnswerSoFar::of(job, journal, &metrics, detail, session);
         // This becomes a view of the journal that outlives the workspace, so that the finished runs
         // can still be shown after Ctrl-C.
         let mut finished_runs = Journal::in_memory();
 
-        // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
-        // behind.
+        // `with_progress` also catches Ctrl-C. All files are created inside it, so that an
+        // interruption leaves no half-written file behind.
         let limited = self.resources.apply_to(session);
         let result = with_progress(limited, self.output.quiet, |session, display| {
             let store = self.store(job);
             let mut workspace = self.workspace(session)?;
 
             // All outputs are opened first, so that a wrong path is found before the long wait.
-            let mut files = Vec::new();
+            let mut report_files = Vec::new();
             for path in &self.output.report {
-                files.push(self.output.create_report(path)?);
+                report_files.push(self.output.create_report(path)?);
             }
-            let table = self.output.create_table(job, &inputs)?;
+            let csv_file = self.output.create_csv_file(job, &inputs)?;
             if let Some(store) = &store {
                 store.open(&mut workspace, &inputs)?;
             }
@@ -243,15 +244,15 @@ impl ExperimentOptions {
             let report =
                 display.with_table(|| so_far(&finished_runs), || job.execute(&mut workspace))?;
 
-            if let Some(table) = table {
+            if let Some(csv_file) = csv_file {
                 let format = workspace.csv;
-                job.write_data(&report, &mut workspace, format, table.content()?)?;
-                table.finish()?;
+                job.write_data(&report, &mut workspace, format, csv_file.content()?)?;
+                csv_file.finish()?;
             }
             if let Some(store) = &store {
                 store.finish(&mut workspace)?;
             }
-            Ok::<_, Error>((report, files, workspace))
+            Ok::<_, Error>((report, report_files, workspace))
         });
 
         if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Interrupted)
@@ -260,10 +261,10 @@ impl ExperimentOptions {
             // The terminal may be gone, and that must not change the exit code.
             _ = self.output.print_interrupted(answer);
         }
-        let (report, files, mut workspace) = result?;
+        let (report, report_files, mut workspace) = result?;
 
         // The result is printed even if a report could not be written.
-        let written = files.into_iter().try_for_each(|(file, format)| {
+        let written = report_files.into_iter().try_for_each(|(file, format)| {
             file.write(&self.output.chart.text_of(&report, format)?)?;
             Ok::<_, Error>(())
         });
@@ -310,7 +311,7 @@ impl ExperimentOptions {
     fn workspace(&self, session: &Session) -> Result<Workspace, Error> {
         let workspace = Workspace::new(session);
         Ok(Workspace {
-            shown: self.output.shown.read()?,
+            shown_metrics: self.output.shown.read()?,
             control: workspace.control.with_fast_path(!self.no_fast_path),
             detail: self.output.detail(),
             csv: DataFormat::Csv { all_columns: self.output.all_columns },
@@ -330,7 +331,7 @@ impl OutputOptions {
         }
     }
 
-    /// Prepares a file of `--report`.
+    /// Prepares a file of `--report`, unless the folder of `--out` would replace it.
     fn create_report(&self, path: &Path) -> Result<(OutputFile, ReportFormat), Error> {
         if self.out.as_ref().is_some_and(|folder| path.starts_with(folder)) {
             let reason = format!(
@@ -343,7 +344,7 @@ impl OutputOptions {
     }
 
     /// Prepares the file of `--out`, if that names no folder.
-    fn create_table(&self, job: &Job, inputs: &[PathBuf]) -> Result<Option<OutputFile>, Error> {
+    fn create_csv_file(&self, job: &Job, inputs: &[PathBuf]) -> Result<Option<OutputFile>, Error> {
         let Some(path) = self.out.as_deref().filter(|out| is_single_table(out)) else {
             return Ok(None);
         };
@@ -358,7 +359,8 @@ impl OutputOptions {
             inputs.iter().any(|input| input.canonicalize().is_ok_and(|input| input == target))
         });
 
-        // A CSV file has no place for a signature, so even one of hbsim may have been edited.
+        // A report has a signature by which hbsim recognises it as its own. A CSV file has no place
+        // for one, so an existing file is only replaced on request.
         let (replaces, help) = if is_input {
             (Replaces::Nothing, "the scenario reads it, so use another name")
         } else if self.replace {

@@ -25,10 +25,11 @@ use crate::commands::AnswerSoFar;
 /// The bar appears after this time, so that short simulations show none.
 const SHOW_BAR_AFTER: Duration = Duration::from_secs(1);
 const DRAWINGS_PER_S: u8 = 10;
-/// The table is renewed this often, unless that would take more than one part in `TABLE_SHARE` of a
-/// core's time.
+/// The shortest pause before the table is renewed.
 const RENEW_TABLE_AFTER: Duration = Duration::from_millis(300);
-const TABLE_SHARE: u32 = 10;
+/// The pause also lasts this many times as long as the last table took to make, so that tables take
+/// little time from the simulation.
+const PAUSE_PER_WORK: u32 = 10;
 /// Without a terminal, the remaining time is printed once after this time, if it is long.
 const ESTIMATE_AFTER: Duration = Duration::from_secs(5);
 const LONG_WAIT_S: f64 = 60.0;
@@ -51,8 +52,10 @@ pub(super) struct ProgressDisplay {
     window: Window,
     /// When the first progress was reported. Short runs before that say nothing about the rest.
     work_began: OnceLock<Duration>,
-    estimate: Once,
-    /// The number of the last line, if lines replace the bar.
+    /// The note about a long wait is considered only once.
+    long_wait_note: Once,
+    /// The time slot in which the last line was printed. It is only `Some` if lines for another
+    /// program replace the bar.
     last_line: Option<AtomicU64>,
 }
 
@@ -73,7 +76,7 @@ impl ProgressDisplay {
             bar,
             window,
             work_began: OnceLock::new(),
-            estimate: Once::new(),
+            long_wait_note: Once::new(),
             last_line,
         }
     }
@@ -97,8 +100,8 @@ impl ProgressDisplay {
                 if let Some(answer) = so_far() {
                     self.window.show(table_so_far(answer));
                 }
-                pause =
-                    RENEW_TABLE_AFTER.max(TABLE_SHARE * self.bar.elapsed().saturating_sub(before));
+                let time_for_table = self.bar.elapsed().saturating_sub(before);
+                pause = RENEW_TABLE_AFTER.max(PAUSE_PER_WORK * time_for_table);
             }
         };
 
@@ -138,7 +141,7 @@ impl ProgressDisplay {
             self.bar.set_position((progress.share_done * BAR_STEPS as f64) as u64);
             self.bar.set_message(message(progress, elapsed, working));
         } else if working > ESTIMATE_AFTER {
-            self.estimate.call_once(|| {
+            self.long_wait_note.call_once(|| {
                 if let Some(left) = seconds_left(progress, working)
                     && left >= LONG_WAIT_S
                 {

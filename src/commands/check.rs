@@ -42,7 +42,8 @@ pub(crate) fn check(
     }
 
     let plan = Plan::of_scenarios(vec![scenario.clone()]);
-    let cost = plan.cost(0);
+    let only_group = 0;
+    let cost = plan.cost(only_group);
     let keeps_runs = true;
     let threads = session.threads_for(&plan, keeps_runs);
 
@@ -60,9 +61,10 @@ pub(crate) fn check(
 
     let mut numbers = [cost.messages, cost.memory_bytes].map(precise_number);
     if scenario.topology.own().is_some() {
-        check_repeatable(&scenario, &session.control_single_runs(&scenario, 2)?)?;
+        let runs = 2;
+        check_repeatable(&scenario, &session.control_single_runs(&scenario, runs)?)?;
         lines.push(("protocol", "a short run gave the same events twice".to_owned()));
-        // What its code sends and remembers is not known.
+        // What its code sends and remembers is not known, so the data table has empty cells.
         numbers = Default::default();
     } else {
         let per_pair = format_bytes(cost.pair_bytes);
@@ -77,7 +79,7 @@ pub(crate) fn check(
         {
             lines.push((
                 "estimated time",
-                rough_duration(seconds_of(&plan, 0, clock)? / threads as f64),
+                rough_duration(seconds_of(&plan, only_group, clock)? / threads as f64),
             ));
         }
     }
@@ -149,6 +151,7 @@ pub(super) fn cost_of_cells(
     clock: Clock,
 ) -> Result<CostEstimate, Error> {
     let groups = plan.cheapest_first();
+    // The processor time for all runs of each group.
     let mut seconds = vec![0.0; plan.groups() as usize];
     if threads_or_refusal.is_ok() {
         // In a large sweep, one group stands for its neighbours, in proportion to their messages.
@@ -164,6 +167,32 @@ pub(super) fn cost_of_cells(
         if threads_or_refusal.is_ok() { rough_duration(seconds) } else { "unknown".to_owned() }
     };
 
+    let table = table_of_cells(plan, |group| time_text(seconds[group as usize]))?;
+
+    let threads = *threads_or_refusal.as_ref().unwrap_or(&1) as f64;
+    let memory = groups.iter().map(|group| plan.cost(*group).memory_bytes).fold(0.0, f64::max);
+    // Threads cannot share a run, so the whole takes at least as long as the longest run.
+    let mut total_seconds = seconds.iter().sum::<f64>() / threads;
+    for &group in &groups {
+        let one_run = seconds[group as usize] / f64::from(plan.replications(group));
+        total_seconds = total_seconds.max(one_run);
+    }
+    let totals = Block::Lines(format!(
+        "{} cells in {} groups with shared simulations, up to {} of memory\n\
+         estimated time in all, on {}: {}",
+        format_number(f64::from(plan.cells())),
+        format_number(f64::from(plan.groups())),
+        format_bytes(memory * threads),
+        counted(threads, "thread"),
+        time_text(total_seconds),
+    ));
+    let report = Report::of_blocks(vec![Block::Table(table), totals]);
+    Ok(CostEstimate { report, refusal: threads_or_refusal.err() })
+}
+
+/// A row for each cell, and for each impossible combination. `time_text` is the time of a group.
+fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<ReportTable, Error> {
+    // A heading that begins with `#` marks a column of numbers.
     let is_sweep = !plan.axes().is_empty();
     let mut columns = vec![if is_sweep { "#cell" } else { "" }.to_owned()];
     let costs = ["runs", "messages per run", "processor time", "memory per run", "group"];
@@ -195,7 +224,7 @@ pub(super) fn cost_of_cells(
         } else if plan.cells_in_group(group)[0] == cell {
             line.extend([
                 format_number(plan.cost(group).messages),
-                time_text(seconds[group as usize]),
+                time_text(group),
                 format_bytes(plan.cost(group).memory_bytes),
             ]);
         } else {
@@ -208,24 +237,5 @@ pub(super) fn cost_of_cells(
     }
     let mut table = ReportTable::new(&columns, lines);
     table.add_notes(notes.into_iter());
-
-    let threads = *threads_or_refusal.as_ref().unwrap_or(&1) as f64;
-    let memory = groups.iter().map(|group| plan.cost(*group).memory_bytes).fold(0.0, f64::max);
-    // Threads cannot share a run, so the whole takes at least as long as the longest run.
-    let mut total_seconds = seconds.iter().sum::<f64>() / threads;
-    for &group in &groups {
-        let one_run = seconds[group as usize] / f64::from(plan.replications(group));
-        total_seconds = total_seconds.max(one_run);
-    }
-    let totals = Block::Lines(format!(
-        "{} cells in {} groups with shared simulations, up to {} of memory\n\
-         estimated time in all, on {}: {}",
-        format_number(f64::from(plan.cells())),
-        format_number(f64::from(plan.groups())),
-        format_bytes(memory * threads),
-        counted(threads, "thread"),
-        time_text(total_seconds),
-    ));
-    let report = Report::of_blocks(vec![Block::Table(table), totals]);
-    Ok(CostEstimate { report, refusal: threads_or_refusal.err() })
+    Ok(table)
 }

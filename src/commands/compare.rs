@@ -73,8 +73,12 @@ impl CompareCommand {
             }
         }
 
-        let report = comparison_report(&results, &names, &workspace.shown);
-        workspace.write_tables(&report.data, results.iter().map(|one| (Vec::new(), one)))?;
+        let report = comparison_report(&results, &names, &workspace.shown_metrics);
+        workspace.write_tables(
+            &report.data,
+            results.iter().map(|one| (Vec::new(), one)),
+            workspace.lists_detections,
+        )?;
         let digests: Vec<String> =
             results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();
         workspace.add_to_manifest("digests", digests);

@@ -33,7 +33,8 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
         let has_word = |key: &DeclaredKey| key.declaration.name.split('_').any(|word| word == name);
         sections = key_sections(&nearest_keys(has_word));
     }
-    sections.extend(metrics_section(name, sections.is_empty()));
+    let matches_words = sections.is_empty();
+    sections.extend(metrics_section(name, matches_words));
     sections.extend(selectors_section(name));
     sections.extend(scenarios_section(name)?);
 
@@ -43,19 +44,22 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
     Ok(Report { details: sections, ..Report::default() })
 }
 
-/// The metric of this name, or all of them for `metrics`. `is_search` adds those that contain it.
-fn metrics_section(name: &str, is_search: bool) -> Option<Section> {
+/// The metric of this name, or all of them for `metrics`. If no metric has the name and
+/// `matches_words` is set, `downtime` also finds metrics such as `false_downtime_s`.
+fn metrics_section(name: &str, matches_words: bool) -> Option<Section> {
     // With an underscore at both ends, only whole words of a name match.
     let words = format!("_{}_", name.replace(['.', '-', ' '], "_"));
     let meant = Metric::from_short_name(name).ok();
     let is_meant = |metric: &&Metric| match meant {
         Some(meant) => **metric == meant,
-        None => name == "metrics" || is_search && format!("_{}_", metric.name()).contains(&words),
+        None => {
+            name == "metrics" || matches_words && format!("_{}_", metric.name()).contains(&words)
+        }
     };
     let metrics = Vec::from_iter(Metric::ALL.iter().filter(is_meant));
 
     let mut rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
-    rows.retain(|(names, _)| metrics.iter().any(|metric| lists(names, metric.name())));
+    rows.retain(|(names, _)| metrics.iter().any(|metric| lists_metric(names, metric.name())));
     let usage = "--show NAME puts a metric into the table, and [[expect]] sets a goal for it.";
     (!rows.is_empty())
         .then(|| Section::new("Metrics", [Block::Facts(rows), Block::Note(usage.to_owned())]))
@@ -63,7 +67,7 @@ fn metrics_section(name: &str, is_search: bool) -> Option<Section> {
 
 /// Whether a list of names has this metric. A name that begins with `_` shares its stem with the
 /// first name, so `detection_s_p50, _p90` also lists `detection_s_p90`.
-fn lists(names: &str, metric: &str) -> bool {
+fn lists_metric(names: &str, metric: &str) -> bool {
     names.split(", ").any(|name| match metric.strip_suffix(name) {
         Some(stem) => stem.is_empty() || name.starts_with('_') && names.starts_with(stem),
         None => false,
@@ -74,6 +78,7 @@ fn lists(names: &str, metric: &str) -> bool {
 fn selectors_section(name: &str) -> Option<Section> {
     let mut rows = rows_below(FAULTS_PAGE, "| selector | nodes |");
     if !["selector", "selectors"].contains(&name) {
+        // A cell has selectors such as `"random:5"`, for which `random` and `random:3` both ask.
         let word = name.split(':').next().filter(|word| !word.is_empty())?;
         rows.retain(|(selectors, _)| selectors.split(['"', ':']).any(|known| known == word));
     }
@@ -141,8 +146,9 @@ fn key_section(places: &[&DeclaredKey]) -> Section {
 
     let mut blocks = vec![Block::Paragraph(key.about.to_owned())];
     let table = key.value_type.table();
-    // The keys of a main table say more than an example with one of them.
-    if table.is_none() || !first.table.is_empty() {
+    // A main table, such as `[network]`, gets no facts and no example. Its keys say more.
+    let is_main_table = table.is_some() && first.table.is_empty();
+    if !is_main_table {
         blocks.push(Block::Facts(facts(places)));
         let kind = first.kind.map(|kind| format!("kind = \"{kind}\"\n")).unwrap_or_default();
         let example = format!("{}\n{kind}{}", first.heading, key.example());
@@ -198,6 +204,8 @@ fn contents(table: &TableDeclaration) -> Vec<Block> {
 fn unknown_name(name: &str) -> Error {
     let last_step = name.rsplit('.').next().unwrap_or(name);
     let names = ALL_KEYS.iter().flat_map(|key| key.kind.into_iter().chain([key.declaration.name]));
+    // A preset declares a setting in an array of tables, whose heading ends in `]]`. The next line
+    // is, for example, `name = "session.timeout.ms"`.
     let has_setting = |system: &&BuiltIn| system.text.contains(&format!("]]\nname = \"{name}\""));
     let metrics = Metric::ALL.iter().map(|metric| metric.name());
 
@@ -223,7 +231,7 @@ mod tests {
     fn each_metric_is_explained_in_the_reference() {
         let rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
         for metric in Metric::ALL {
-            assert!(rows.iter().any(|(names, _)| lists(names, metric.name())), "{metric:?}");
+            assert!(rows.iter().any(|(names, _)| lists_metric(names, metric.name())), "{metric:?}");
         }
     }
 

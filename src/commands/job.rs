@@ -85,8 +85,8 @@ impl Job {
     /// the tables.
     pub(crate) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut command_line = self.experiment.command();
-        if !workspace.shown.is_empty() && !command_line.is_empty() {
-            let names = Vec::from_iter(workspace.shown.iter().map(|metric| metric.name()));
+        if !workspace.shown_metrics.is_empty() && !command_line.is_empty() {
+            let names = Vec::from_iter(workspace.shown_metrics.iter().map(|metric| metric.name()));
             command_line += &format!(" --show {}", names.join(","));
         }
 

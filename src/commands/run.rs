@@ -1,4 +1,5 @@
-//! `run`: simulates a scenario.
+//! `run`: simulates a scenario, writes the files of `--out`, and makes the report. For a detailed
+//! report, one of the runs is simulated again to draw its [`timeline`].
 
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
@@ -16,11 +17,6 @@ use hbsim_sim::single_run::run_in_detail;
 use super::command_line::{command_about, command_line};
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
-
-/// A run is only simulated again for its timeline if its messages and its memory are within these
-/// limits.
-const MAX_MESSAGES_TO_REPEAT: f64 = 1e7;
-const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 
 pub(super) struct RunCommand {
     scenario: Scenario,
@@ -67,6 +63,7 @@ impl RunCommand {
         let (result, mut remarks) = self.simulate_with_details(workspace, &mut chart_data)?;
         let CellResult { scenario, records } = &result;
         let summary = &Summary::of(scenario, records);
+        write_files(&result, summary, workspace)?;
 
         let run = RunReport {
             assignments: &self.assignments,
@@ -75,14 +72,13 @@ impl RunCommand {
             summary,
             records,
             chart_data: &chart_data,
-            shown: &workspace.shown.clone(),
+            shown: &workspace.shown_metrics,
             sweep_command: &self.sweep_command,
         };
-
-        write_files(&result, summary, workspace)?;
+        let mut report = texts_and_charts(&run, workspace)?;
+        report.data = summary.table(&workspace.shown_metrics);
         remarks.extend(summary.remarks());
-        let mut report =
-            Report { data: summary.table(run.shown), remarks, ..describe(&run, workspace)? };
+        report.remarks = remarks;
         add_goals(&mut report, scenario, summary, records, &self.why_command);
         Ok(report)
     }
@@ -124,10 +120,11 @@ impl RunCommand {
                  wrong_opinions.csv{why}"
             )));
         }
-        Ok((workspace.result(&plan, 0)?, remarks))
+        Ok((workspace.only_result(&plan)?, remarks))
     }
 }
 
+/// Writes the tables and the scenario, if the workspace has a folder.
 fn write_files(
     result: &CellResult,
     summary: &Summary,
@@ -136,8 +133,9 @@ fn write_files(
     let scenario = &result.scenario;
     let Some(folder) = &workspace.folder else { return Ok(()) };
     // The crashes of a single scenario are few enough to list them unasked.
-    workspace.lists_detections = true;
-    workspace.write_tables(&summary.table(&workspace.shown), [(Vec::new(), result)])?;
+    let lists_detections = true;
+    let table = summary.table(&workspace.shown_metrics);
+    workspace.write_tables(&table, [(Vec::new(), result)], lists_detections)?;
     write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
 
     workspace.add_to_manifest("seed", scenario.seed as i64);
@@ -146,13 +144,13 @@ fn write_files(
     Ok(())
 }
 
-/// The texts and charts, as far as they are needed.
-fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error> {
+/// The part of the report that people read, in as much detail as the workspace asks for.
+fn texts_and_charts(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error> {
     if workspace.detail == Detail::Data {
         return Ok(Report::default());
     }
     let with_details = workspace.detail >= Detail::Sections;
-    // After Ctrl-C, nobody wants to wait for further runs.
+    // An answer so far, such as the one after Ctrl-C, must not wait for further runs.
     let has_timeline = with_details && workspace.unfinished.is_none();
     let timeline = if has_timeline {
         timeline(run.scenario, run.records, &workspace.control)
@@ -181,6 +179,9 @@ pub(crate) fn timeline<'a>(
     records: &[RunRecord],
     control: &RunControl,
 ) -> Result<Option<Timeline<'a>>, Error> {
+    const MAX_MESSAGES_TO_REPEAT: f64 = 1e7;
+    const MAX_BYTES_TO_REPEAT: f64 = 2e9;
+
     let RunCost { messages, memory_bytes, .. } = RunCost::of(scenario);
     if messages > MAX_MESSAGES_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
         return Ok(None);
@@ -200,8 +201,10 @@ pub(crate) fn timeline<'a>(
         Ok(output)
     };
 
-    // A protocol of the user's own must not print its lines a second time.
-    let outcome = repeat(scenario.topology.own().map(|_| EventFilter::nothing()))?.outcome;
+    // The first repetition needs no events. But without any filter, a protocol of the user's own
+    // would print its lines a second time. A filter that selects nothing silences it.
+    let may_print = scenario.topology.own().is_some();
+    let outcome = repeat(may_print.then(EventFilter::nothing))?.outcome;
     let (nodes, filter) = Timeline::choose_nodes(scenario, &outcome);
     let output = repeat(Some(filter))?;
     Ok(Some(Timeline::new(scenario, run, nodes, &output.event_log, output.history)))

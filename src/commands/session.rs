@@ -129,11 +129,11 @@ impl Session {
         scenario: &Scenario,
         runs: u32,
     ) -> Result<RunControl, Error> {
+        /// Progress is counted in whole units of work. Each run has this many.
         const WORK_OF_A_RUN: u64 = 1_000;
-        self.threads_for(
-            &Plan::of_scenarios(vec![Scenario { replications: 1, ..scenario.clone() }]),
-            false,
-        )?;
+
+        // Only the error matters here, and not the number of threads.
+        self.threads_for_unkept_runs(scenario, 1)?;
         let control = self.control().with_work(WORK_OF_A_RUN);
         control.plan(u64::from(runs) * WORK_OF_A_RUN);
         Ok(control)
@@ -141,8 +141,13 @@ impl Session {
 
     /// The number of threads for many short runs of a scenario, which are not kept.
     pub(super) fn threads_for_trials(&self, scenario: &Scenario) -> Result<usize, Error> {
-        let many = Scenario { replications: u32::MAX, ..scenario.clone() };
-        self.threads_for(&Plan::of_scenarios(vec![many]), false)
+        self.threads_for_unkept_runs(scenario, u32::MAX)
+    }
+
+    fn threads_for_unkept_runs(&self, scenario: &Scenario, runs: u32) -> Result<usize, Error> {
+        let plan = Plan::of_scenarios(vec![Scenario { replications: runs, ..scenario.clone() }]);
+        let keeps_runs = false;
+        self.threads_for(&plan, keeps_runs)
     }
 
     /// The number of threads for a plan. Returns an error if its runs need too much time or memory.

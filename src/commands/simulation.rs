@@ -63,5 +63,5 @@ pub(super) fn simulate_all(
     let plan = Plan::of_scenarios(vec![scenario.clone()]);
     let mut workspace = Workspace::new(session);
     workspace.finish_runs(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
-    Ok(workspace.result(&plan, 0)?.records)
+    Ok(workspace.only_result(&plan)?.records)
 }

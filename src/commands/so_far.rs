@@ -44,7 +44,7 @@ impl AnswerSoFar {
             is_read_only: true,
             unfinished: Some(Vec::new()),
             detail,
-            shown: shown.to_vec(),
+            shown_metrics: shown.to_vec(),
             ..Workspace::new(session)
         };
         let report = Job::prepare(request, session).ok()?.execute(&mut workspace).ok()?;

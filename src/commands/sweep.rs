@@ -33,7 +33,7 @@ pub(crate) struct SweepCommand {
     base: ScenarioInput,
     /// Whether the request changes what the file says.
     is_changed: bool,
-    /// See [`own_setting`].
+    /// The texts by which the row with the values of the file is recognised; see [`own_setting`].
     own_setting: Vec<String>,
     /// If hbsim has chosen the values, the command that names them.
     command_to_change: Option<String>,
@@ -68,7 +68,7 @@ impl SweepCommand {
         let sweep = Sweep::extract(&mut document, &axes, filters)?;
         let mut plan = Plan::of_sweep(document, input.input_files(), sweep)?;
         if command_to_change.is_some() {
-            // Nobody needs a warning about hbsim's own choices.
+            // Nobody needs a warning about hbsim's own choices, so keep only those about the input.
             plan.notes = BTreeSet::from_iter(input.read()?.notes());
         }
 
@@ -87,6 +87,7 @@ impl SweepCommand {
     pub(super) fn input_of(&self, cell: u32) -> ScenarioInput {
         let mut input = self.base.clone();
         if input.base_document().is_ok_and(|document| document.at("sweep").is_some()) {
+            // Empty the file's table `[sweep]`, so that it describes a single scenario.
             input.set.push(Assignment::new("sweep", "{}"));
         }
         input.set.extend(self.plan.assignments(cell));
@@ -166,18 +167,20 @@ impl SweepCommand {
         Ok(report)
     }
 
+    /// Summarises the finished runs, one cell after the other.
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let plan = &self.plan;
         let columns = self.columns();
         let mut alternatives = Vec::new();
         let mut row_count = 0;
-        let mut data = Summary::empty_table(&columns.names(), &workspace.shown);
+        let mut data = Summary::empty_table(&columns.names(), &workspace.shown_metrics);
         // Usually the rows of data are dropped here to save memory, and `write_rows` makes them
         // again when they are needed.
         let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
         let mut totals = SweepTotals::default();
 
-        // Each row has texts for the data table, and an alternative for the readable report.
+        // Each row has texts for the data table, and an alternative for the readable report. A cell
+        // that an answer so far leaves out has no texts.
         for (labels, row) in plan.rows() {
             let (texts, mut alternative) = match row {
                 Row::Cell(cell)
@@ -193,7 +196,8 @@ impl SweepCommand {
 
                     let texts = [columns.cells(&labels), summary.cells()].concat();
                     let mut alternative = Alternative::new(labels, &scenario, &summary);
-                    // Mark the row that has the same settings as the file.
+                    // Mark the row that has the same settings as the file. The cheap tests come
+                    // first, so that a large sweep does not resolve the scenario of every row.
                     alternative.is_own = row_count < MAX_ROWS
                         && !self.own_setting.is_empty()
                         && self.own_setting.contains(&scenario.to_resolved_toml()?);
@@ -209,7 +213,7 @@ impl SweepCommand {
             if keeps_rows && !texts.is_empty() {
                 data.rows.push(texts);
             }
-            alternative.keep_what_is_shown(row_count, &workspace.shown);
+            alternative.keep_what_is_shown(row_count, &workspace.shown_metrics);
             if row_count < MAX_SHOWN_CELLS {
                 alternatives.push(alternative);
             }
@@ -217,8 +221,13 @@ impl SweepCommand {
         }
 
         let first = &plan.scenario(0)?;
-        let mut report =
-            sweep_report(alternatives, &workspace.shown, plan.axes(), first, self.is_changed);
+        let mut report = sweep_report(
+            alternatives,
+            &workspace.shown_metrics,
+            plan.axes(),
+            first,
+            self.is_changed,
+        );
         if row_count > MAX_SHOWN_CELLS {
             report.setup += &format!(" This only describes the first {MAX_SHOWN_CELLS} settings.");
         }

@@ -42,7 +42,7 @@ impl TopologiesCommand {
         kinds: &[String],
     ) -> Result<TopologiesCommand, Error> {
         let command = TopologiesCommand::read(input.clone(), kinds)?;
-        let own = command.variants[0].scenario();
+        let own = command.own_scenario();
         input.files.clone_from(&own.files);
         if has_crashes(own) {
             return Ok(command);
@@ -66,7 +66,8 @@ impl TopologiesCommand {
         };
         let own = change_kinds(document.clone(), &files, &tried)?.document;
         let mut own = Variant::own(own, &files)?;
-        // With another detector than a fixed timeout, the own topology has a second column.
+        // The compared topologies get a fixed timeout. If the scenario has another detector, its
+        // topology can therefore appear twice: as it is under the name "yours", and with a timeout.
         let has_other_detector = tried.detectors.iter().any(|kind| kind != "timeout");
         if has_other_detector && kinds.iter().any(|kind| kind == own.name) {
             own.name = "yours";
@@ -82,9 +83,14 @@ impl TopologiesCommand {
         Ok(TopologiesCommand { input, variants, has_added_crash: false })
     }
 
+    /// The scenario with the user's own topology.
+    fn own_scenario(&self) -> &Scenario {
+        self.variants[0].scenario()
+    }
+
     /// What will be simulated, except that the timeouts are not known yet.
     pub(super) fn expected_plan(&self) -> Plan {
-        /// All short runs of a topology take about as long as one kind that is so much longer.
+        /// All short runs of a topology take about as long as one set with this `longer_by`.
         const ALL_SHORT_RUNS: f64 = 3.0;
         let mut scenarios = Vec::new();
         for variant in &self.variants {
@@ -97,7 +103,7 @@ impl TopologiesCommand {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let mut warnings = self.variants[0].scenario().warnings();
+        let mut warnings = self.own_scenario().warnings();
         for note in self.variants.iter().map(Variant::scenario).flat_map(Scenario::notes) {
             if !warnings.contains(&note) {
                 warnings.push(note);
@@ -110,11 +116,11 @@ impl TopologiesCommand {
         let answer = TopologiesReport {
             rows: &self.simulate(workspace)?,
             has_added_crash: self.has_added_crash,
-            shown: &workspace.shown,
+            shown: &workspace.shown_metrics,
             command_for: &|changes| self.command_for(changes),
         };
         let report = answer.report();
-        workspace.write_tables(&report.data, answer.settings())?;
+        workspace.write_tables(&report.data, answer.settings(), workspace.lists_detections)?;
         Ok(report)
     }
 
@@ -127,7 +133,7 @@ impl TopologiesCommand {
                 workspace.session.threads_for_trials(variant.scenario())?;
             }
         }
-        let own = self.variants[0].scenario();
+        let own = self.own_scenario();
         let goal = with_short_runs(workspace, GOAL, own, |simulate| Goal::of(own, simulate))?;
 
         let mut cheapest_first = Vec::from_iter(&self.variants);
@@ -135,7 +141,8 @@ impl TopologiesCommand {
         let mut scenarios = Vec::new();
         let mut calibrated = Vec::new();
         for (cell, variant) in (0..).zip(cheapest_first) {
-            // Even short runs can take a while, so the cheaper topologies get their first result now.
+            // Calibrating this variant can take a while. So first simulate one run of each cheaper
+            // variant, which gives the user something to look at.
             let cheaper = Plan::of_scenarios(scenarios.clone());
             let preview =
                 Runner { preview: Some(1), marks_too_large: true, ..Runner::new(&cheaper) };
@@ -219,6 +226,8 @@ fn with_crash(input: ScenarioInput, scenario: &Scenario) -> ScenarioInput {
     let [from, until] = [0.25, 0.5].map(|share| warmup + (duration - warmup).scaled(share));
     let node = if scenario.topology_properties().elects_leader { "leader" } else { "random:1" };
     let crash = format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
+
+    // Append it to the list of faults, or begin that list.
     match scenario.own_faults().len() + scenario.empty_faults.len() {
         0 => input.set("faults", format!("[{crash}]")),
         count => input.set(&format!("faults.{count}"), crash),

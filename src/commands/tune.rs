@@ -167,7 +167,7 @@ impl NumberedSteps<'_> {
         let plan = Plan::of_step(self.count, vec![scenario]);
         self.count += 1;
         self.workspace.finish_runs(Runner::new(&plan), &mut [])?;
-        self.workspace.result(&plan, 0)
+        self.workspace.only_result(&plan)
     }
 }
 

@@ -34,7 +34,7 @@ pub enum FirstFailure {
 
 /// What to explain. Numbers start at 1.
 #[derive(Clone, Copy)]
-pub(super) enum Subject {
+pub(super) enum Topic {
     WrongOpinion(usize),
     Crash(usize),
     First(FirstFailure),
@@ -45,20 +45,21 @@ pub(super) enum Subject {
 pub(super) fn why(
     input: &ScenarioInput,
     run: u32,
-    subject: Subject,
+    topic: Topic,
     session: &Session,
 ) -> Result<Report, Error> {
     let scenario = &input.read()?;
     check_run(run, scenario)?;
-    let control = &session.control_single_runs(scenario, 2)?;
+    let repetitions = 2;
+    let control = &session.control_single_runs(scenario, repetitions)?;
 
-    let is_diagnosed =
-        scenario.knows_causes() && !matches!(subject, Subject::First(FirstFailure::TwoLeaders));
+    let can_diagnose =
+        scenario.knows_causes() && !matches!(topic, Topic::First(FirstFailure::TwoLeaders));
     let diagnosis =
-        if is_diagnosed { diagnose(input, scenario, run, subject, control)? } else { None };
+        if can_diagnose { diagnose(input, scenario, run, topic, control)? } else { None };
     let report = match diagnosis {
         Some(report) => report,
-        None => show_evidence(input, scenario, run, subject, control)?,
+        None => show_evidence(input, scenario, run, topic, control)?,
     };
     Ok(Report { title: scenario.name.clone(), warnings: scenario.side_effects.clone(), ..report })
 }
@@ -68,14 +69,14 @@ fn show_evidence(
     input: &ScenarioInput,
     scenario: &Scenario,
     run: u32,
-    subject: Subject,
+    topic: Topic,
     control: &RunControl,
 ) -> Result<Report, Error> {
     use TracedRun::{Complete, Failed};
 
     let first = run_traced(scenario, run, EventFilter::nothing(), control)?;
     let case = match &first {
-        Complete(output) => subject.find_case(&output.outcome, run)?,
+        Complete(output) => topic.find_case(&output.outcome, run)?,
         Failed(failure) => Case::Exception(failure),
     };
     let evidence = Evidence::new(scenario, run, case);
@@ -100,7 +101,7 @@ fn show_evidence(
 
     let trace_command = format!("{} --trace - --run {run}", command_about("run", input));
     let mut report = evidence.report(event_log, history, &trace_command);
-    if matches!(first, Failed(_)) && !matches!(subject, Subject::Any) {
+    if matches!(first, Failed(_)) && !matches!(topic, Topic::Any) {
         report.title +=
             " To see another incident, end the run before the failure with --set duration.";
     }
@@ -113,25 +114,27 @@ fn diagnose(
     input: &ScenarioInput,
     scenario: &Scenario,
     run: u32,
-    subject: Subject,
+    topic: Topic,
     control: &RunControl,
 ) -> Result<Option<Report>, Error> {
     let simulate = |filter| {
         run_in_detail(scenario, run, filter, control).ok_or_else(|| control.reason_to_stop())
     };
-    // Only the history has the verdicts of a majority. A run keeps it if it has an event log.
+    // Only the history has the verdicts of a majority. A run keeps its history if it has an event
+    // filter, even one that selects nothing.
     let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
     let output = simulate(is_by_majority.then(EventFilter::nothing))?;
     let outcome = &output.outcome;
     let history = if is_by_majority { output.history.as_ref() } else { None };
 
     // The first false positive is explained by the wrong opinion that led to it.
-    let subject = match (subject, opinion_behind_false_positive(outcome)) {
-        (Subject::First(_), Some((number, _))) => Subject::WrongOpinion(number),
-        (Subject::First(_), None) => return Ok(None),
-        _ => subject.preferring_verdicts(outcome, history),
+    let topic = if let Topic::First(_) = topic {
+        let Some((number, _)) = opinion_behind_false_positive(outcome) else { return Ok(None) };
+        Topic::WrongOpinion(number)
+    } else {
+        topic.preferring_verdicts(outcome, history)
     };
-    let (number, kind) = subject.find(outcome, run)?;
+    let (number, kind) = topic.find(outcome, run)?;
     let incident = Incident { scenario, run, number, kind, outcome, history };
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
@@ -157,6 +160,7 @@ fn diagnose(
         scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
     // A student is to find the cure without help.
     let may_advise = !scenario.is_exercise();
+    // The explanation suggests a change of one of hbsim's keys only if a trial shows that it helps.
     let helps = |setting: &str, is_better: &dyn Fn(&Outcome, &Outcome) -> bool| {
         may_advise
             && !has_parameters
@@ -165,6 +169,8 @@ fn diagnose(
                 .is_some_and(|(after, before)| is_better(&before, &after))
     };
     let mut explanation = incident.explain(&events, &helps);
+
+    // For a wrong opinion, also look for the smallest longer timeout that prevents it.
     match kind {
         IncidentKind::WrongOpinion(opinion) if may_advise => {
             let prevents = |setting: &Setting| {
@@ -211,30 +217,31 @@ pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), Error
         .with_help("use --replications to simulate more"))
 }
 
-impl Subject {
+impl Topic {
     pub(super) fn new(
         wrong_opinion: Option<u32>,
         crash: Option<u32>,
         first: Option<FirstFailure>,
-    ) -> Result<Subject, Error> {
+    ) -> Result<Topic, Error> {
         match (wrong_opinion, crash, first) {
-            (Some(number), None, None) => Ok(Subject::WrongOpinion(number as usize)),
-            (None, Some(number), None) => Ok(Subject::Crash(number as usize)),
-            (None, None, Some(failure)) => Ok(Subject::First(failure)),
-            (None, None, None) => Ok(Subject::Any),
+            (Some(number), None, None) => Ok(Topic::WrongOpinion(number as usize)),
+            (None, Some(number), None) => Ok(Topic::Crash(number as usize)),
+            (None, None, Some(failure)) => Ok(Topic::First(failure)),
+            (None, None, None) => Ok(Topic::Any),
             _ => Err(Error::invalid("only one event can be explained at a time")
                 .with_help("give either `wrong_opinion`, `crash` or `first`")),
         }
     }
 
-    /// The case whose events to list. Without a choice, that is the first one of the gravest kind.
+    /// The case whose events to list. Without a choice, that is the first one of the gravest kind:
+    /// two leaders, a false positive, a wrong opinion, or else a crash.
     fn find_case(self, outcome: &Outcome, run: u32) -> Result<Case<'_>, Error> {
-        if let Subject::Any | Subject::First(FirstFailure::TwoLeaders) = self
+        if let Topic::Any | Topic::First(FirstFailure::TwoLeaders) = self
             && let Some((at, leaders)) = outcome.leadership.and_then(|all| all.first_two_leaders)
         {
             return Ok(Case::TwoLeaders { at, leaders });
         }
-        if let Subject::Any | Subject::First(FirstFailure::FalsePositive) = self
+        if let Topic::Any | Topic::First(FirstFailure::FalsePositive) = self
             && let Some((at, node)) = outcome.first_false_positive
         {
             let observer = opinion_behind_false_positive(outcome).map(|(_, one)| one.pair.observer);
@@ -249,16 +256,17 @@ impl Subject {
 
     /// Most wrong opinions of single nodes do no harm, so one that the majority shared comes first.
     /// The longest is taken, because a short one may only have coincided with the verdict.
-    fn preferring_verdicts(self, outcome: &Outcome, history: Option<&History>) -> Subject {
-        let (Subject::Any, Some(history)) = (self, history) else { return self };
+    fn preferring_verdicts(self, outcome: &Outcome, history: Option<&History>) -> Topic {
+        let (Topic::Any, Some(history)) = (self, history) else { return self };
         let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
             opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
         });
         let longest = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start);
-        longest.map_or(self, |(_, number)| Subject::WrongOpinion(number))
+        longest.map_or(self, |(_, number)| Topic::WrongOpinion(number))
     }
 
-    /// The incident and its number.
+    /// The incident and its number. A [`Topic::First`] only gets here if the run has no such
+    /// failure, and so is always an error.
     fn find(self, outcome: &Outcome, run: u32) -> Result<(usize, IncidentKind<'_>), Error> {
         let Outcome { wrong_opinions, crashes, .. } = outcome;
         let wrong_opinion = |number: usize| {
@@ -268,12 +276,12 @@ impl Subject {
             Some((number, IncidentKind::Crash(crashes.get(number.checked_sub(1)?)?)))
         };
         match self {
-            Subject::WrongOpinion(number) => {
+            Topic::WrongOpinion(number) => {
                 wrong_opinion(number).ok_or_else(|| no_such_wrong_opinion(outcome, number, run))
             }
-            Subject::Crash(number) => crash(number)
+            Topic::Crash(number) => crash(number)
                 .ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run)),
-            Subject::First(failure) => {
+            Topic::First(failure) => {
                 let reason = match failure {
                     FirstFailure::FalsePositive => format!("run {run} has no false positives"),
                     FirstFailure::TwoLeaders => format!("run {run} never has two leaders"),
@@ -282,7 +290,7 @@ impl Subject {
                     "choose another run with --run; a missed goal in [[expect]] names one",
                 ))
             }
-            Subject::Any => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
+            Topic::Any => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
                 let help = "try a longer run with --set duration=1d; with --out, hbsim run lists \
                     the runs that have any in runs.csv";
                 Error::invalid(format!("run {run} has no wrong opinions and no crashes"))

@@ -33,11 +33,11 @@ pub(crate) struct Workspace {
     pub unfinished: Option<Vec<String>>,
     pub detail: Detail,
     /// The metrics that the user has chosen. Without any, reports have their usual ones.
-    pub shown: Vec<Metric>,
+    pub shown_metrics: Vec<Metric>,
     /// The folder for the tables, and their format.
     pub folder: Option<ResultsFolder>,
     pub csv: DataFormat,
-    /// Whether the folder gets `detections.csv`.
+    /// Whether the user has asked for `detections.csv` in the folder.
     pub lists_detections: bool,
     /// What the command has to say for the manifest of this folder.
     pub manifest: Manifest,
@@ -70,7 +70,7 @@ impl Workspace {
             is_read_only: false,
             unfinished: None,
             detail: Detail::Everything,
-            shown: Vec::new(),
+            shown_metrics: Vec::new(),
             folder: None,
             csv: DataFormat::Csv { all_columns: false },
             lists_detections: false,
@@ -93,10 +93,11 @@ impl Workspace {
             return runner.deliver_finished(&mut self.journal, sinks);
         }
 
-        runner.threads = self.session.threads_for(runner.plan, !self.journal.is_on_disk())?;
+        let keeps_runs = !self.journal.is_on_disk();
+        runner.threads = self.session.threads_for(runner.plan, keeps_runs)?;
         self.threads = self.threads.max(runner.threads);
         match runner.run(&mut self.journal, &self.control, sinks) {
-            // Only the workspace can say where the finished runs are.
+            // Replace the plain error by one that says where the finished runs are.
             Err(error) if error == self.control.reason_to_stop() => self.check_interrupted(),
             result => result,
         }
@@ -120,6 +121,7 @@ impl Workspace {
         let threads = self.session.threads_for_trials(scenario)?;
         self.threads = self.threads.max(threads);
         let result = simulate(&self.control, threads);
+        // An interruption is checked first, because this error says where the finished runs are.
         self.check_interrupted()?;
         let result = result?;
         self.journal.add(id, &result)?;
@@ -148,16 +150,22 @@ impl Workspace {
         CellResult::read(plan, cell, &mut self.journal)
     }
 
-    /// Writes `summary.csv` and its details, if there is a folder. Each setting has its cells in
-    /// the columns of the swept keys.
+    /// The runs of a plan that consists of a single scenario.
+    pub(super) fn only_result(&mut self, plan: &Plan) -> Result<CellResult, Error> {
+        self.result(plan, 0)
+    }
+
+    /// Writes `summary.csv` and its details, if there is a folder. Each setting comes with the
+    /// texts that begin its rows and tell it from the others.
     pub(super) fn write_tables<'a>(
         &self,
         summary: &DataTable,
         settings: impl IntoIterator<Item = (Vec<String>, &'a CellResult)>,
+        lists_detections: bool,
     ) -> Result<(), Error> {
         let Some(folder) = &self.folder else { return Ok(()) };
         summary.write(self.csv, folder.file("summary.csv")?)?;
-        let mut details = DetailFiles::create(folder, summary, self.csv, self.lists_detections)?;
+        let mut details = DetailFiles::create(folder, summary, self.csv, lists_detections)?;
         for (keys, CellResult { scenario, records }) in settings {
             details.add(&keys, scenario, records)?;
         }

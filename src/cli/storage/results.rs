@@ -108,7 +108,7 @@ fn report_of_runs(
     let mut workspace = Workspace {
         journal,
         is_read_only: true,
-        shown: metrics,
+        shown_metrics: metrics,
         detail: Detail::Charts,
         ..Workspace::new(session)
     };
