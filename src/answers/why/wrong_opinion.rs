@@ -259,7 +259,8 @@ impl Investigation<'_> {
     /// Names a stall, if one has silenced the subject. The engine has no cause for that, and counts
     /// it as a pause or as latency.
     fn stall_summary(&self) -> Option<String> {
-        self.silencing_stall().map(|_| format!("the application of {} stalled", self.subject))
+        let is_silenced = self.silencing_stall().is_some() || self.stall_beyond_limit().is_some();
+        is_silenced.then(|| format!("the application of {} stalled", self.subject))
     }
 
     /// Says how the subject was silenced: by a stall that made it leave, by a stall that stopped

@@ -237,6 +237,11 @@ fn a_real_system_gets_advice_in_its_own_names() {
             "\nmax.poll.interval.ms=60000",
         ),
         (
+            "kafka-consumer --set max.poll.interval.ms=50s",
+            "because the application of n4",
+            "\nmax.poll.interval.ms=60000",
+        ),
+        (
             "haproxy --set option=httpchk --set \
              faults.0={kind='pause',nodes='n0',at='1m',for='20s'}",
             "Try: --set fall=",
