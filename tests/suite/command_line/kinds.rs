@@ -97,6 +97,8 @@ fn a_node_that_hangs_neither_votes_nor_leads() {
 fn every_built_in_scenario_can_have_each_usual_topology_unless_it_names_a_missing_role() {
     const MISSING_ROLES: [&str; 3] =
         ["this topology has no", "there is no node `m", "there is no node `g"];
+    // Nothing is simulated, so the free memory of this machine must not matter.
+    let session = Session::new().memory(u64::MAX);
     let mut failures = String::new();
     for name in built_in::all_scenarios().map(|built_in| built_in.name()) {
         for kind in USUAL.split(',') {
@@ -106,7 +108,7 @@ fn every_built_in_scenario_can_have_each_usual_topology_unless_it_names_a_missin
             if name == "fencing" {
                 scenario = scenario.set("nodes", "3");
             }
-            let Err(error) = Session::new().answer(&Request::Check { scenario }) else { continue };
+            let Err(error) = session.answer(&Request::Check { scenario }) else { continue };
             let names_role = error.diagnostics().iter().all(|one| {
                 one.help.is_some() && MISSING_ROLES.iter().any(|words| one.reason.contains(words))
             });
