@@ -306,8 +306,11 @@ impl ResultsFolder {
             // Not every system can sync a folder. Its name then reaches the disk a little later.
             let _ = above.sync_all();
         }
-        // If this fails, the next command with this target deletes them.
-        let _ = fs::remove_dir_all(&earlier);
+        // Only delete what was moved aside above. A process with the same id may have left results
+        // under this name that could not be restored.
+        if has_earlier_results {
+            remove(&earlier);
+        }
         Ok(())
     }
 }
@@ -484,8 +487,9 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
             continue;
         }
 
-        if earlier.exists() && !target.exists() {
-            let _ = fs::rename(&earlier, target);
+        let is_only_copy = earlier.exists() && !target.exists();
+        if is_only_copy && fs::rename(&earlier, target).is_err() {
+            continue;
         }
         remove(&earlier);
         remove(&partial);

@@ -170,3 +170,17 @@ fn shards_that_are_killed_give_the_same_results() {
     }
     println!("kills of shards: {kills:?}");
 }
+
+#[test]
+fn earlier_results_that_cannot_be_restored_are_kept() {
+    let folder = TestFolder::new("kills-earlier");
+    folder.hbsim_ok("sweep small.toml --quiet --out out");
+    let expected = folder.results("out");
+    // This is what a kill leaves right after `out` was moved aside.
+    fs::rename(folder.path("out"), folder.path(".out.17.earlier")).expect("it can be renamed");
+    fs::create_dir(folder.path(".out.17.partial")).expect("it can be created");
+
+    // The leftovers match by name, but cannot be moved into `new`, which does not exist yet.
+    folder.hbsim_ok("sweep small.toml --quiet --out new/out");
+    assert_same_files(&folder.results(".out.17.earlier"), &expected, "earlier results");
+}
