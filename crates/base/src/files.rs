@@ -1,9 +1,9 @@
 //! The only module that creates, replaces and deletes files.
 //!
-//! A result appears complete or not at all: it is written under a temporary name beside its target
-//! and renamed at the end. The temporary file is created before the simulation starts, so that a
-//! target that cannot be written is noticed early. hbsim replaces only files that it wrote itself.
-//! Errors name the file.
+//! A result appears complete or not at all: it is written under a temporary name, and renamed at
+//! the end. The temporary file lies beside its target, or further up if the folder of the target
+//! does not exist yet. It is created before the simulation starts, so that a target that cannot be
+//! written is noticed early. hbsim replaces only files that it wrote itself. Errors name the file.
 //!
 //! For example, process 17 writes the folder `out` in these steps:
 //!
@@ -11,11 +11,19 @@
 //! 2. It renames an existing `out` to `.out.17.earlier`.
 //! 3. It renames `.out.17.partial` to `out`, and deletes `.out.17.earlier`.
 //!
-//! If the process is killed on the way, the next command that writes `out` cleans up
-//! (`remove_leftovers`). A single file needs no second step.
+//! A single file needs no second step. If the process is killed on the way, the next command that
+//! writes `out` cleans up (`remove_leftovers`):
+//!
+//! | process 17 has ended      | partial | earlier | `out`  | the next command                  |
+//! |---------------------------|---------|---------|--------|-----------------------------------|
+//! | before step 2             | yes     | no      | either | deletes partial                   |
+//! | between steps 2 and 3     | yes     | yes     | no     | restores earlier, deletes partial |
+//! | within step 3             | no      | yes     | yes    | deletes earlier                   |
+//! | unable to undo its step 2 | no      | yes     | no     | restores earlier                  |
+//!
+//! If the earlier results cannot be restored, nothing is deleted.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
@@ -40,10 +48,14 @@ pub fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("cannot {action} {}: {error}", shown(path)))
 }
 
-/// The error for a target that must not be written, with what to use instead. `what` stands between
-/// `cannot write ` and the path: it is empty for a file, and `results to ` for a folder.
-fn refusal(what: &str, path: &Path, reason: impl Display, help: &str) -> io::Error {
-    io::Error::other(format!("cannot write {what}{}: {reason}\n  = {help}", shown(path)))
+/// The error for a file that must not be written. `help` says what to use instead.
+fn refuse_file(path: &Path, reason: &str, help: &str) -> io::Error {
+    io::Error::other(format!("cannot write {}: {reason}\n  = {help}", shown(path)))
+}
+
+/// The same for a folder of results.
+fn refuse_folder(path: &Path, reason: &str, help: &str) -> io::Error {
+    io::Error::other(format!("cannot write results to {}: {reason}\n  = {help}", shown(path)))
 }
 
 /// A path as text that is safe to print.
@@ -121,7 +133,7 @@ impl Replaces {
 impl OutputFile {
     /// Prepares to write `path`. `help` says what to use instead.
     pub fn create(path: &Path, replaces: Replaces, help: &str) -> io::Result<OutputFile> {
-        let refuse = |reason: &str, help: &str| Err(refusal("", path, reason, help));
+        let refuse = |reason: &str, help: &str| Err(refuse_file(path, reason, help));
         if path.file_name().is_none() {
             return refuse("this is not the name of a file", help);
         }
@@ -167,12 +179,8 @@ impl OutputFile {
     pub fn finish(self) -> io::Result<()> {
         let Partial { path, target, user_path, handle } = &self.partial;
         if target.exists() && self.replaces.objection(target)?.is_some() {
-            return Err(refusal(
-                "",
-                user_path,
-                "another program has written it meanwhile",
-                "use another name",
-            ));
+            let reason = "another program has written it meanwhile";
+            return Err(refuse_file(user_path, reason, "use another name"));
         }
         let written = handle.as_ref().map_or(Ok(()), File::sync_all);
         let moved = written.and_then(|()| fs::rename(path, target));
@@ -205,12 +213,7 @@ impl ResultsFolder {
     pub fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
         let failed = |error: io::Error| file_error("write results to", target, &error);
         if target.file_name().is_none() {
-            return Err(refusal(
-                "results to ",
-                target,
-                "it has no name",
-                "use the name of a new folder",
-            ));
+            return Err(refuse_folder(target, "it has no name", "use the name of a new folder"));
         }
 
         let create = |partial: &Path| fs::create_dir(partial).map(|()| File::open(partial).ok());
@@ -227,7 +230,7 @@ impl ResultsFolder {
             };
             if let Some(foreign) = foreign {
                 let help = "choose an empty folder or a new one";
-                return Err(refusal("results to ", target, format!("it holds {foreign}"), help));
+                return Err(refuse_folder(target, &format!("it holds {foreign}"), help));
             }
         }
         Ok(ResultsFolder { partial })
@@ -287,7 +290,7 @@ impl ResultsFolder {
             // Something may have been added during the simulation.
             if let Some(foreign) = foreign_file(target).map_err(failed)? {
                 let help = "choose another folder";
-                return Err(refusal("results to ", user_path, format!("it holds {foreign}"), help));
+                return Err(refuse_folder(user_path, &format!("it holds {foreign}"), help));
             }
             fs::rename(target, &earlier).map_err(failed)?;
         }
@@ -423,35 +426,48 @@ impl Partial {
         {
             target = behind_link;
         }
-        let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let mut above = target.ancestors().skip(1).filter(|above| *above != Path::new(""));
-        let folder = above.find(|above| above.exists()).unwrap_or(Path::new(".")).to_path_buf();
-        remove_leftovers(&folder, &name, &target);
+        let name = target.file_name().unwrap_or_default().to_string_lossy();
+        let folder = nearest_existing_folder(&target);
+        remove_leftovers(folder, &name, &target);
 
-        // Try again only if another process has taken the name, or has deleted the new file.
-        let mut attempt = 0;
         loop {
-            let process = std::process::id();
-            let number =
-                if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
-            let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
-            let handle = match create(&path) {
-                Err(error)
-                    if error.kind() == io::ErrorKind::AlreadyExists
-                        && attempt < MAX_SAME_PROCESS_ID =>
-                {
-                    attempt += 1;
-                    continue;
-                }
-                created => created?,
-            };
-
+            let (path, handle) = create_under_free_name(folder, &name, &create)?;
             // Not every file system has locks.
             let _ = handle.as_ref().map(File::lock);
-            // Another process may have deleted it before it was locked.
+            // Until it was locked, another process could take it for a leftover, and delete it.
             if path.exists() {
                 return Ok(Partial { path, target, user_path: user_path.to_path_buf(), handle });
             }
+        }
+    }
+}
+
+/// The folder of `target`, or else the nearest folder above it that exists.
+fn nearest_existing_folder(target: &Path) -> &Path {
+    target.ancestors().skip(1).find(|above| above.exists()).unwrap_or(Path::new("."))
+}
+
+/// Calls `create` for `.name.17.partial` in `folder`, where 17 is the id of this process. If that
+/// exists, it tries `.name.17-1.partial`, and so on. Returns the path and the result of `create`.
+fn create_under_free_name(
+    folder: &Path,
+    name: &str,
+    create: impl Fn(&Path) -> io::Result<Option<File>>,
+) -> io::Result<(PathBuf, Option<File>)> {
+    let process = std::process::id();
+    let mut attempt = 0;
+    loop {
+        let number =
+            if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
+        let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
+        match create(&path) {
+            Err(error)
+                if error.kind() == io::ErrorKind::AlreadyExists
+                    && attempt < MAX_SAME_PROCESS_ID =>
+            {
+                attempt += 1;
+            }
+            created => return Ok((path, created?)),
         }
     }
 }
@@ -469,20 +485,21 @@ fn remove(path: &Path) {
 }
 
 /// Deletes the temporary files of processes that have ended, and restores earlier results that they
-/// had moved away.
+/// had moved away. The description of this module has a table of the cases.
 fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
     let Ok(entries) = fs::read_dir(folder) else { return };
     for path in entries.filter_map(|entry| Some(entry.ok()?.path())) {
-        let Some(suffix) = suffix_of(&path, name) else { continue };
-        let partial = path.with_extension(PARTIAL);
-        let earlier = path.with_extension(EARLIER);
-        if suffix == EARLIER && partial.exists() {
-            // It is handled with the partial folder.
+        if suffix_of(&path, name).is_none() {
             continue;
         }
+        // `path` is one of these two, which belong to the same process.
+        let partial = path.with_extension(PARTIAL);
+        let earlier = path.with_extension(EARLIER);
 
-        // A process that is still running holds the lock.
-        let Ok(file) = File::open(&path) else { continue };
+        // A process that is still running holds the lock on `partial`. If there is only `earlier`,
+        // its lock keeps two commands from cleaning up at once.
+        let to_lock = if partial.exists() { &partial } else { &earlier };
+        let Ok(file) = File::open(to_lock) else { continue };
         if file.try_lock().is_err() {
             continue;
         }

@@ -9,10 +9,12 @@ mod base;
 mod go;
 mod histogram;
 mod jvm;
+mod losses;
 mod measurements;
 mod pauses;
 mod ping;
 mod ping_series;
+mod ping_summary;
 mod prometheus;
 mod round_trips;
 #[cfg(test)]

@@ -242,85 +242,85 @@ impl Scenario {
         let none = DefaultValue::None;
         let without_detector = "required, except for topologies that detect failures themselves";
         ScenarioKeys::declaration()
-            .with(
+            .with_key(
                 "cluster",
                 "The nodes.",
                 <ClusterConfig as FromValue>::value_type(),
                 required.clone(),
             )
-            .with(
+            .with_key(
                 "topology",
                 "Who sends messages to whom, and who watches whom.",
                 ValueType::Table(TopologyConfig::table),
                 required,
             )
-            .with(
+            .with_key(
                 "detector",
                 "How long a node may be silent.",
                 <DetectorConfig as FromValue<HeartbeatTiming>>::value_type(),
                 DefaultValue::Computed(without_detector),
             )
-            .with(
+            .with_key(
                 "verdict",
                 "When a suspected node is declared dead, and when it is trusted again.",
                 <VerdictConfig as FromValue<bool>>::value_type(),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "actions",
                 "What happens after a verdict.",
                 <Actions as FromValue>::value_type(),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "clients",
                 "Requests to the nodes.",
                 <Clients as FromValue<ClientsReadContext>>::value_type(),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "conditions",
                 "How the network and the processes behave.",
                 Conditions::name_or_table(),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "network",
                 "Latency and packet loss.",
                 ValueType::Table(NetworkConfig::table),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "faults",
                 "What goes wrong.",
                 list(<FaultConfig as Table<FaultReadContext<'_>>>::declaration),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "expect",
                 "Goals for the result.",
                 list(<Expectation as Table>::declaration),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "parameters",
                 "The settings of a real system.",
                 list(<Parameter as Table>::declaration),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "rules",
                 "Limits for these settings.",
                 list(<Rule as Table>::declaration),
                 none.clone(),
             )
-            .with(
+            .with_key(
                 "not_simulated",
                 "What the scenario leaves out of that system.",
                 list(<NotSimulated as Table>::declaration),
                 none.clone(),
             )
-            .with("sweep", "Values to try.", ValueType::Settings, none)
+            .with_key("sweep", "Values to try.", ValueType::Settings, none)
     }
 
     /// Reads all tables. If one is invalid, the others are still read, to find all errors at once.

@@ -62,23 +62,50 @@ use crate::error::SourceLocation;
 ///
 /// # What it generates
 ///
-/// Without `window` and the descriptions, the example becomes the plain struct and about this:
+/// This table has one field of each kind:
 ///
 /// ```text
-/// impl Table<HeartbeatTiming> for Chen {
+/// struct Example(heartbeats: HeartbeatTiming) {
+///     margin: Span = required("2s"),
+///     grace: Span = optional::<Span>() => grace.unwrap_or(margin),
+///     interval: Span => heartbeats.interval,
+///     #[serde(flatten)]
+///     options: Options,
+/// }
+/// check Example::check;
+/// ```
+///
+/// Without the descriptions, it becomes the plain struct and about this:
+///
+/// ```text
+/// impl Table<HeartbeatTiming> for Example {
 ///     fn declaration() -> TableDeclaration {
-///         let mut declaration = TableDeclaration::new("Chen");
-///         required("2s").above(0).declare(&mut declaration, "margin");
+///         let mut declaration = TableDeclaration::new("Example");
+///         required("2s").declare(&mut declaration, "margin");
+///         optional::<Span>().declare(&mut declaration, "grace");
+///         NotAKey.declare(&mut declaration, "interval");
+///         keys_of::<Options>().declare(&mut declaration, "options");
 ///         declaration
 ///     }
 ///
-///     fn read(table: &mut TableReader, heartbeats: &HeartbeatTiming) -> Option<Chen> {
-///         let margin = required("2s").above(0).read(table, "margin", heartbeats);
+///     fn read(table: &mut TableReader, heartbeats: &HeartbeatTiming) -> Option<Example> {
+///         // 1. Read. `None` means that an error was reported.
+///         let margin: Option<Span> = required("2s").read(table, "margin", heartbeats);
+///         let grace: Option<Option<Span>> = optional::<Span>().read(table, "grace", heartbeats);
+///         let interval: Option<()> = NotAKey.read(table, "interval", heartbeats);
+///         let options: Option<Options> = keys_of::<Options>().read(table, "options", heartbeats);
 ///
-///         let margin = margin?;
-///         let interval = heartbeats.interval;
-///         let mut read = Chen { margin, interval };
-///         if !table.has_errors() { Chen::check(&mut read, table, heartbeats); }
+///         // 2. Unwrap and convert.
+///         let margin: Span = margin?;
+///         let grace: Option<Span> = grace?;
+///         let grace: Span = grace.unwrap_or(margin);
+///         let interval: () = interval?;
+///         let interval: Span = heartbeats.interval;
+///         let options: Options = options?;
+///
+///         // 3. Check.
+///         let mut read = Example { margin, grace, interval, options };
+///         if !table.has_errors() { Example::check(&mut read, table, heartbeats); }
 ///         (!table.has_errors()).then_some(read)
 ///     }
 /// }
@@ -136,7 +163,7 @@ macro_rules! table {
                 let mut declaration =
                     $crate::config::TableDeclaration::new(stringify!($name), about);
                 $(
-                    $crate::table!(@field_reader $type; $($key)?; $($computed)?)
+                    $crate::table!(@field_reader $type $(= $key)? $(=> $computed)?)
                         .declare::<$context_type>(
                             &mut declaration, stringify!($field), concat!($($doc),*),
                         );
@@ -152,19 +179,21 @@ macro_rules! table {
                 table: &mut $crate::config::TableReader<'_>,
                 $context: &$context_type,
             ) -> Option<Self> {
-                // All keys are read before any `?`, so that all errors are reported at once.
+                // 1. Read all keys before any `?`, so that all errors are reported at once.
                 $(
-                    let $field = $crate::table!(@field_reader $type; $($key)?; $($computed)?)
+                    let $field = $crate::table!(@field_reader $type $(= $key)? $(=> $computed)?)
                         .read(table, stringify!($field), concat!($($doc),*), $context);
                 )*
                 $(table.require_one_of(&[$(&[$(stringify!($set_key)),+]),+]);)*
 
-                // Unwrap the fields in their order, so that each `=> expression` can use the values
-                // above it.
+                // 2. Unwrap and convert the fields in their order, so that each `=> expression` can
+                // use the values above it.
                 $(
                     let $field = $field?;
                     $(let $field: $type = $computed;)?
                 )*
+
+                // 3. Check the whole table.
                 let mut read = $name { $($field),* };
                 $(if !table.has_errors() { $check(&mut read, table, $context); })?
                 (!table.has_errors()).then_some(read)
@@ -194,15 +223,15 @@ macro_rules! table {
             }
         }
     };
-    // These rules choose the field reader from `type; key; computed`.
-    // `name: Type = key` reads a value of the type of the field.
-    (@field_reader $type:ty; $key:expr;) => { $crate::config::Key::<$type>::typed($key) };
-    // `name: Type = key => computed` reads a value of the type that the key states.
-    (@field_reader $type:ty; $key:expr; $computed:expr) => { $key };
-    // `name: Type => computed` reads nothing.
-    (@field_reader $type:ty; ; $computed:expr) => { $crate::config::NotAKey };
-    // `name: Type` reads all keys of that type.
-    (@field_reader $type:ty; ;) => { $crate::config::keys_of::<$type>() };
+    // These rules choose the field reader by what follows `name:` in the field.
+    // A key that has the type of its field.
+    (@field_reader $type:ty = $key:expr) => { $crate::config::Key::<$type>::typed($key) };
+    // A key that states its own type, because its value is converted.
+    (@field_reader $type:ty = $key:expr => $computed:expr) => { $key };
+    // A field that is only computed.
+    (@field_reader $type:ty => $computed:expr) => { $crate::config::NotAKey };
+    // All keys of another table.
+    (@field_reader $type:ty) => { $crate::config::keys_of::<$type>() };
 }
 
 /// A table of the scenario file. Implemented by [`table!`](crate::table) and
@@ -294,19 +323,10 @@ pub enum DefaultValue {
 }
 
 impl DefaultValue {
-    /// `text` describes a computed default, and takes precedence. `value` is `None` for a required
-    /// key. It comes as TOML, because the code that writes all tables as TOML is needed anyway.
-    fn new(
-        text: Option<&'static str>,
-        value: Option<Result<toml::Value, toml::ser::Error>>,
-    ) -> DefaultValue {
-        match (text, value) {
-            (Some(text), _) => DefaultValue::Computed(text),
-            (None, None) => DefaultValue::Required,
-            (None, Some(Ok(value))) => DefaultValue::Value(serde_json::json!(value)),
-            // TOML has no value for `None`.
-            (None, Some(Err(_))) => DefaultValue::None,
-        }
+    /// The value comes as TOML, because the code that writes all tables as TOML is needed anyway.
+    /// A default that TOML cannot express is not shown.
+    fn from_toml(value: Result<toml::Value, toml::ser::Error>) -> DefaultValue {
+        value.map_or(DefaultValue::None, |value| DefaultValue::Value(serde_json::json!(value)))
     }
 }
 
@@ -373,7 +393,7 @@ impl TableDeclaration {
     }
 
     /// This table with a key that code reads in its own way.
-    pub fn with(
+    pub fn with_key(
         mut self,
         name: &'static str,
         about: &'static str,
@@ -394,8 +414,8 @@ impl TableDeclaration {
 
 /// How the value of a key is read, and what stands for it if it is missing.
 pub struct Key<T> {
-    /// `None` if the key is required.
-    default: Option<T>,
+    if_missing: IfMissing<T>,
+    /// What the schema and the manual say about a missing key, instead of `if_missing`.
     default_text: Option<&'static str>,
     bounds: Bounds,
     pub(super) example: Option<&'static str>,
@@ -404,21 +424,30 @@ pub struct Key<T> {
     pub(super) synonym: Option<&'static str>,
 }
 
+/// What reading gives for a key that the table does not have.
+enum IfMissing<T> {
+    /// An error.
+    Required,
+    /// This value, which is the `None` of the `Option` that `T` is.
+    Optional(T),
+    /// This value.
+    Default(T),
+}
+
 /// A key that must be given. The error message shows the example, which is TOML; a text needs no
 /// quotes.
 pub fn required<T>(example: &'static str) -> Key<T> {
-    Key { example: Some(example), ..Key::new(None) }
+    Key { example: Some(example), ..Key::new(IfMissing::Required) }
 }
 
 /// A key with a default.
 pub fn default<T>(value: T) -> Key<T> {
-    Key::new(Some(value))
+    Key::new(IfMissing::Default(value))
 }
 
 /// A key that can be left out.
 pub fn optional<T>() -> Key<Option<T>> {
-    // The key has a default, and that default is `None`.
-    Key::new(Some(None))
+    Key::new(IfMissing::Optional(None))
 }
 
 impl<T> Key<T> {
@@ -427,9 +456,9 @@ impl<T> Key<T> {
         key
     }
 
-    fn new(default: Option<T>) -> Key<T> {
+    fn new(if_missing: IfMissing<T>) -> Key<T> {
         Key {
-            default,
+            if_missing,
             default_text: None,
             bounds: UNBOUNDED,
             example: None,
@@ -469,9 +498,10 @@ impl<T> Key<T> {
         Key { example: Some(example), ..self }
     }
 
-    /// Describes a default that depends on other keys, for the schema and the manual.
-    pub fn or(self, default: &'static str) -> Key<T> {
-        Key { default_text: Some(default), ..self }
+    /// Says in words what applies if the key is missing, as in `optional().or("no limit")`. Unlike
+    /// [`Option::or`], it supplies no value: the text is only for the schema and the manual.
+    pub fn or(self, description: &'static str) -> Key<T> {
+        Key { default_text: Some(description), ..self }
     }
 
     /// The key has no effect without another one.
@@ -501,7 +531,14 @@ impl<T> Key<T> {
     where
         T: FromValue<C> + Serialize,
     {
-        let default = DefaultValue::new(self.default_text, self.default.map(toml::Value::try_from));
+        let default = match (self.default_text, self.if_missing) {
+            (Some(text), _) => DefaultValue::Computed(text),
+            (None, IfMissing::Required) => DefaultValue::Required,
+            (None, IfMissing::Optional(_)) => DefaultValue::None,
+            (None, IfMissing::Default(value)) => {
+                DefaultValue::from_toml(toml::Value::try_from(value))
+            }
+        };
         KeyDeclaration {
             name: name.trim_start_matches("r#"),
             about: about.trim(),
@@ -527,10 +564,13 @@ impl<T> Key<T> {
         table.add_key(name, &self);
 
         let Some(value) = table.value(name) else {
-            if self.default.is_none() {
-                table.report_missing(name, self.example.unwrap_or_default(), about.trim());
-            }
-            return self.default;
+            return match self.if_missing {
+                IfMissing::Required => {
+                    table.report_missing(name, self.example.unwrap_or_default(), about.trim());
+                    None
+                }
+                IfMissing::Optional(value) | IfMissing::Default(value) => Some(value),
+            };
         };
         if let Some(other) = self.needs
             && !table.has(other)

@@ -63,6 +63,23 @@ fn required_name(table: &TableDeclaration) -> String {
 }
 
 /// The first layer: which keys the table can have.
+///
+/// A key of a kind is written twice. Under `properties` it has only a description, and must be
+/// there because all other keys are forbidden. Its type can differ between kinds, so that stands
+/// under `then`. For a kind `a` with the key `x`, and a kind `b` with the key `y`, this is about:
+///
+/// ```text
+/// { "properties": { "kind": { "enum": ["a", "b"] },
+///                   "x": { "description": "- kind `a`: …" },
+///                   "y": { "description": "- kind `b`: …" } },
+///   "additionalProperties": false,
+///   "if": <kind is "a">,
+///   "then": { "properties": { "x": <type> }, "propertyNames": { "enum": ["kind", "x"] } },
+///   "else": {
+///     "if": <kind is "b">,
+///     "then": { "properties": { "y": <type> }, "propertyNames": { "enum": ["kind", "y"] } },
+///     "else": {} } }
+/// ```
 pub fn allowed_keys(table: &TableDeclaration) -> Value {
     let mut properties = properties_of(table);
     let kinds = table.all_kinds();
@@ -80,12 +97,7 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
     for (kind, declaration) in kinds {
         let own = properties_of(declaration);
         for (name, property) in &own {
-            // Several kinds can have a key of this name, so its description has a line for each.
-            let shared = properties.entry(name).or_insert(json!({}));
-            let earlier = shared["description"].as_str().unwrap_or_default();
-            let about = property["description"].as_str().unwrap_or_default();
-            let description = format!("{earlier}\n- kind `{kind}`: {about}");
-            shared["description"] = description.trim().into();
+            describe_for_kind(properties.entry(name).or_insert(json!({})), kind, property);
         }
         let names: Vec<&String> = common.iter().chain(own.keys()).collect();
         conditions.push((*kind, json!({ "properties": own, "propertyNames": { "enum": names } })));
@@ -96,6 +108,23 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
     schema["description"] = json!(table.about);
     schema["properties"] = Value::Object(properties);
     schema["additionalProperties"] = json!(false);
+    schema
+}
+
+/// Adds a line with the description of `of_kind` to `shared`, because several kinds can have a key
+/// of the same name.
+fn describe_for_kind(shared: &mut Value, kind: &str, of_kind: &Value) {
+    let earlier = shared["description"].as_str().unwrap_or_default();
+    let about = of_kind["description"].as_str().unwrap_or_default();
+    let description = format!("{earlier}\n- kind `{kind}`: {about}");
+    shared["description"] = description.trim().into();
+}
+
+/// Lets a schema accept the keys that it does not name, because it describes only a part of a
+/// table. JSON Schema does so by default, but the strict mode of the editor tool Tombi warns of
+/// such keys unless the schema says so.
+fn with_other_keys(mut schema: Value) -> Value {
+    schema["additionalProperties"] = json!(true);
     schema
 }
 
@@ -135,11 +164,10 @@ pub fn required_keys(table: &TableDeclaration) -> Value {
     let kinds = table.all_kinds();
     if !kinds.is_empty() {
         let of_kinds = kinds.iter().map(|(kind, table)| (*kind, requirements(table))).collect();
-        let needs_kind = json!({ "required": ["kind"], "additionalProperties": true });
+        let needs_kind = with_other_keys(json!({ "required": ["kind"] }));
         schema = json!({ "allOf": [schema, needs_kind, conditional_on_kind(of_kinds)] });
     }
-    schema["additionalProperties"] = json!(true);
-    schema
+    with_other_keys(schema)
 }
 
 /// The required keys that do not depend on `kind`.
@@ -165,13 +193,12 @@ fn requirements(table: &TableDeclaration) -> Value {
         "properties": nested,
         "dependencies": dependencies,
         "allOf": alternatives,
-        "additionalProperties": true,
     });
     // Leave out the keywords that require nothing.
     if let Value::Object(parts) = &mut schema {
         parts.retain(|_, part| *part != json!([]) && *part != json!({}));
     }
-    schema
+    with_other_keys(schema)
 }
 
 /// The required keys of the tables in a value, if there are any.
@@ -186,20 +213,15 @@ fn nested_requirements(value_type: &ValueType) -> Option<Value> {
 /// Applies a schema to each kind of a table, as a chain of `if`, `then` and `else`.
 fn conditional_on_kind(schemas: Vec<(&str, Value)>) -> Value {
     let mut chain = json!({});
-    for (kind, mut then) in schemas.into_iter().rev() {
-        then["additionalProperties"] = json!(true);
-        chain = json!({ "if": has_kind(&[kind]), "then": then, "else": chain });
+    for (kind, then) in schemas.into_iter().rev() {
+        chain = json!({ "if": has_kind(&[kind]), "then": with_other_keys(then), "else": chain });
     }
     chain
 }
 
 /// A schema that matches the tables with one of these kinds.
 pub fn has_kind(kinds: &[&str]) -> Value {
-    json!({
-        "properties": { "kind": { "enum": kinds } },
-        "required": ["kind"],
-        "additionalProperties": true,
-    })
+    with_other_keys(json!({ "properties": { "kind": { "enum": kinds } }, "required": ["kind"] }))
 }
 
 /// Requires exactly one of these sets of keys, without the keys of the others.
@@ -209,9 +231,7 @@ fn one_key_set(sets: KeySets) -> Value {
         // The schema `false` forbids a key.
         let others = sets.concat().into_iter().filter(|key| !set.contains(key));
         let forbidden = BTreeMap::from_iter(others.map(|key| (key, false)));
-        alternatives.push(
-            json!({ "required": set, "properties": forbidden, "additionalProperties": true }),
-        );
+        alternatives.push(with_other_keys(json!({ "required": set, "properties": forbidden })));
     }
     json!({ "anyOf": alternatives })
 }
@@ -259,7 +279,7 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             });
             bounded(map, *size, ["minProperties", "maxProperties"])
         }
-        ValueType::Settings => json!({ "type": "object", "additionalProperties": true }),
+        ValueType::Settings => with_other_keys(json!({ "type": "object" })),
         ValueType::AnyOf(types) => {
             json!({ "anyOf": types.iter().map(type_schema).collect::<Vec<_>>() })
         }

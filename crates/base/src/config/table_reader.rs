@@ -9,7 +9,20 @@
 //!    "did you mean `timeout`?", and no second one about the missing key.
 //!
 //! A *misfit* is an error about a key that could be right in another scenario. A sweep can often
-//! drop such a key and go on.
+//! drop such a key and go on. The other errors are *plain*.
+//!
+//! Besides its name, a key can have a *synonym*, which is accepted, and a *wrong name*, a common
+//! mistake that is refused with a hint. For a key that nothing has asked for, the first row that
+//! fits applies:
+//!
+//! | the written key is                     | help                             | error  |
+//! |----------------------------------------|----------------------------------|--------|
+//! | the synonym of an absent key           |                                  | none   |
+//! | the wrong name of an absent key        | did you mean (that key)?         | plain  |
+//! | close to a required key that is absent | did you mean (that key)?         | plain  |
+//! | close to another key                   | did you mean (that key)?         | misfit |
+//! | one word of longer keys: `timeout`     | did you mean `probe_timeout`?    | misfit |
+//! | anything else                          | its keys are …                   | misfit |
 
 use std::collections::BTreeMap;
 
@@ -58,6 +71,33 @@ struct MissingKeys {
     names: Vec<&'static str>,
     reason: String,
     help: String,
+}
+
+/// How the keys of a table relate to the sets of a rule `one_of`. The examples are for the sets
+/// `[min, max]` and `[mean]`.
+enum GivenKeys {
+    /// They are one of the sets: `min` and `max`.
+    Complete,
+    /// Further keys would make them one of the sets: `min` alone, or no key.
+    Incomplete,
+    /// No set has them all: `min` and `mean`.
+    Conflicting,
+}
+
+impl GivenKeys {
+    fn classify(given: &[&str], sets: KeySets) -> GivenKeys {
+        if sets.iter().any(|set| contains_all(set, given) && contains_all(given, set)) {
+            GivenKeys::Complete
+        } else if sets.iter().any(|set| contains_all(set, given)) {
+            GivenKeys::Incomplete
+        } else {
+            GivenKeys::Conflicting
+        }
+    }
+}
+
+fn contains_all(keys: &[&str], part: &[&str]) -> bool {
+    part.iter().all(|key| keys.contains(key))
 }
 
 /// The key of a value that is being read, to report errors about it.
@@ -235,8 +275,9 @@ impl<'a> TableReader<'a> {
         read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
     ) -> Option<T> {
         if !self.has(key) {
-            let reason = format!("{} needs [{key}]", self.title);
-            let help = format!("write [{key}] and below it {example}");
+            let path = self.position(key).path();
+            let reason = format!("{} needs [{path}]", self.title);
+            let help = format!("write [{path}] and below it {example}");
             self.missing_keys.push(MissingKeys { names: vec![key], reason, help });
         }
         self.optional_table(key, read)
@@ -249,7 +290,7 @@ impl<'a> TableReader<'a> {
         read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
     ) -> Option<T> {
         let entry = self.entry(key)?;
-        read_table(&entry.value, key, self.diagnostics, read)
+        read_table(&entry.value, &self.position(key).path(), self.diagnostics, read)
     }
 
     /// Reads the table under `key`. If it is missing, an empty one is read.
@@ -259,7 +300,7 @@ impl<'a> TableReader<'a> {
         read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
     ) -> Option<T> {
         let value = self.entry(key).map_or(&EMPTY_TABLE, |entry| &entry.value);
-        read_table(value, key, self.diagnostics, read)
+        read_table(value, &self.position(key).path(), self.diagnostics, read)
     }
 
     /// Reads each table of the list under `key`.
@@ -269,19 +310,20 @@ impl<'a> TableReader<'a> {
         mut read: impl FnMut(&mut TableReader<'a>) -> Option<T>,
     ) -> Vec<T> {
         let Some(TableEntry { value, .. }) = self.entry(key) else { return Vec::new() };
+        let path = self.position(key).path();
         let ValueKind::List(items) = &value.kind else {
             let reason =
-                format!("[[{key}]] must be a list of tables, found {}", value.kind.describe());
-            let help = format!("write [[{key}]] with double brackets above each table");
+                format!("[[{path}]] must be a list of tables, found {}", value.kind.describe());
+            let help = format!("write [[{path}]] with double brackets above each table");
             self.diagnostics.add(&value.origin, reason, Some(help));
             return Vec::new();
         };
 
         let mut tables = Vec::new();
         for (number, item) in items.iter().enumerate() {
-            let path = format!("{key}.{number}");
-            let title = format!("[[{key}]]");
-            if let Some(table) = read_titled(item, &path, title, self.diagnostics, &mut read) {
+            let item_path = format!("{path}.{number}");
+            let title = format!("[[{path}]]");
+            if let Some(table) = read_titled(item, &item_path, title, self.diagnostics, &mut read) {
                 tables.push(table);
             }
         }
@@ -296,38 +338,41 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reports an error unless exactly the keys of one of these sets are present.
-    ///
-    /// With the sets `[min, max]` and `[mean]`, `min` alone is incomplete, and `min` with `mean` is
-    /// a conflict.
     pub fn require_one_of(&mut self, sets: KeySets) {
         let names = self.keys.iter().map(|known| known.name);
         let given: Vec<&'static str> =
             names.filter(|key| self.has(key) && sets.concat().contains(key)).collect();
-        let is_subset = |part: &[&str], all: &[&str]| part.iter().all(|key| all.contains(key));
-        if sets.iter().any(|set| is_subset(&given, set) && is_subset(set, &given)) {
-            return;
-        }
 
+        match GivenKeys::classify(&given, sets) {
+            GivenKeys::Complete => {}
+            GivenKeys::Incomplete => {
+                let (alternatives, help) = self.describe_sets(sets);
+                let reason = format!("{} needs {alternatives}", self.title);
+                self.missing_keys.push(MissingKeys { names: sets.concat(), reason, help });
+            }
+            GivenKeys::Conflicting => {
+                let (last, others) = given.split_last().expect("a conflict needs keys");
+                let reason = format!("`{}` and `{last}` exclude each other", others.join("`, `"));
+                let (_, help) = self.describe_sets(sets);
+                self.report(last, reason, help);
+            }
+        }
+    }
+
+    /// The sets in words, and a help with an example of each.
+    fn describe_sets(&self, sets: KeySets) -> (String, String) {
         let mut alternatives = Vec::new();
         let mut examples = Vec::new();
         for set in sets {
-            // A set that only adds keys to a shorter one is not listed.
-            if sets.iter().any(|other| other.len() < set.len() && is_subset(other, set)) {
+            let extends_shorter_set =
+                sets.iter().any(|other| other.len() < set.len() && contains_all(set, other));
+            if extends_shorter_set {
                 continue;
             }
             alternatives.push(format!("`{}`", set.join("` and `")));
             examples.push(Vec::from_iter(set.iter().map(|key| self.assignment(key))).join(" and "));
         }
-        let help = format!("write {}", examples.join(", or "));
-
-        let is_incomplete = sets.iter().any(|set| is_subset(&given, set));
-        if is_incomplete {
-            let reason = format!("{} needs {}", self.title, alternatives.join(", or "));
-            self.missing_keys.push(MissingKeys { names: sets.concat(), reason, help });
-        } else if let Some((last, others)) = given.split_last() {
-            let reason = format!("`{}` and `{last}` exclude each other", others.join("`, `"));
-            self.report(last, reason, help);
-        }
+        (alternatives.join(", or "), format!("write {}", examples.join(", or ")))
     }
 
     /// A key with an example of its value, if there is one.
@@ -339,14 +384,14 @@ impl<'a> TableReader<'a> {
         self.keys.iter().find(|known| known.name == name)
     }
 
-    /// Reports that the value of `key` contradicts other keys. If the key is missing, the error is
-    /// in the table. `key` can be a path such as `channels.0.name`.
+    /// Reports a misfit: the value of `key` contradicts other keys. If the key is missing, the
+    /// error is in the table. `key` can be a path such as `channels.0.name`.
     pub fn report(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
         let misfit = self.position(key).misfit(MisfitCause::Conflict);
         self.diagnostics.add_misfit(self.origin_of(key), reason, help, misfit);
     }
 
-    /// Reports that `key` would have no effect, because of other keys.
+    /// Reports a misfit: `key` would have no effect, because of other keys.
     pub fn report_unused(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
         let misfit = self.position(key).misfit(MisfitCause::Unused);
         self.diagnostics.add_misfit(self.origin_of(key), reason, help, misfit);
@@ -402,6 +447,7 @@ impl<'a> TableReader<'a> {
         self.entries.iter().filter(|(key, _)| !is_known(key)).take(MAX_REPORTED).collect()
     }
 
+    /// The description of this module has a table of the cases.
     fn report_unknown_key(&self, key: &str, origin: &SourceLocation) {
         let reason = format!("`{}` is not a key of {}", printable(key), self.title);
         let suggestion = self.suggestion(key);
@@ -486,7 +532,10 @@ impl<'a> ValuePosition<'a> {
             return read_table(value, &self.path(), self.diagnostics, read);
         }
         let title = title_of(&self.path());
-        self.report(value, format!("{title} must be a table, found {}", value.kind.describe()))
+        self.report_invalid(
+            value,
+            format!("{title} must be a table, found {}", value.kind.describe()),
+        )
     }
 
     fn path(&self) -> String {
@@ -550,13 +599,13 @@ impl<'a> ValuePosition<'a> {
         None
     }
 
-    /// Reports an error in `value`. Its help will be the example of the key. Returns `None`.
-    pub fn report<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
+    /// Reports a plain error in `value`. Its help will be the example of the key. Returns `None`.
+    pub fn report_invalid<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
         self.diagnostics.add(&value.origin, reason, None);
         None
     }
 
-    /// Reports an error in `value` and says what to write instead. Returns `None`.
+    /// Reports a plain error in `value` and says what to write instead. Returns `None`.
     pub fn report_with_help<T>(
         &self,
         value: &Value,

@@ -128,7 +128,8 @@ impl ValueType {
         })
     }
 
-    /// A valid value of this type, as TOML.
+    /// A value of this type as TOML, to show its form. It need not be valid: it ignores patterns,
+    /// and a list always has one item.
     pub(super) fn example(&self) -> String {
         match self {
             ValueType::Text { noun, .. } => format!("\"{noun}\""),

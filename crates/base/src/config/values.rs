@@ -45,7 +45,7 @@ impl<C> FromValue<C> for Span {
             // changed by that.
             ValueKind::Text(text) => match printable(text).parse() {
                 Ok(span) => Some(span),
-                Err(error) => position.report(value, error.to_string()),
+                Err(error) => position.report_invalid(value, error.to_string()),
             },
             _ => position.mismatch(value, <Span as FromValue<C>>::value_type()),
         }
@@ -65,7 +65,7 @@ impl<C> FromValue<C> for Frequency {
         match &value.kind {
             ValueKind::Text(text) => match printable(text).parse() {
                 Ok(frequency) => Some(frequency),
-                Err(reason) => position.report(value, reason),
+                Err(reason) => position.report_invalid(value, reason),
             },
             _ => position.mismatch(value, ValueType::Rate),
         }
@@ -150,8 +150,10 @@ impl<C> FromValue<C> for String {
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<String> {
         match &value.kind {
             ValueKind::Text(text) => Some(text.clone()),
-            other => position
-                .report(value, format!("expected a text in quotes, found {}", other.describe())),
+            other => position.report_invalid(
+                value,
+                format!("expected a text in quotes, found {}", other.describe()),
+            ),
         }
     }
 }

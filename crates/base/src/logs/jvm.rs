@@ -27,7 +27,8 @@ use crate::units::range::TimeRange;
 
 /// The time between two pauses, if the log has no times at all.
 const ASSUMED_GAP_SECONDS: f64 = 10.0;
-/// The process has restarted if its uptime falls by half, or by this much.
+/// The process has restarted if its uptime falls by more than half, or by more than this: from
+/// 100 s to below 50 s, or from 10 000 s to below 9400 s.
 const RESTART_JUMP_SECONDS: f64 = 600.0;
 /// The uptime does not show how long a restart has taken, so this is assumed.
 const ASSUMED_RESTART_SECONDS: f64 = 1.0;
@@ -64,10 +65,17 @@ struct Reader {
     stalls: Vec<LoggedPause>,
     /// The name of the next safepoint. Java 9 to 12 write it in a line of its own.
     safepoint_name: Option<String>,
-    /// A collection of Java 8 that has not ended yet, and the number of its open brackets.
-    open_collection: Option<(LoggedPause, usize)>,
+    open_collection: Option<OpenCollection>,
     /// The numbers of the lines that are incomplete.
     damaged: Vec<usize>,
+}
+
+/// A collection of Java 8 whose first bracket has not been closed yet.
+struct OpenCollection {
+    /// Its length is not known yet.
+    pause: LoggedPause,
+    /// The number of open brackets.
+    depth: usize,
 }
 
 impl Reader {
@@ -113,7 +121,8 @@ impl Reader {
     fn advance(&mut self, time: Option<Timestamp>, uptime: Option<f64>) {
         if let Some(uptime) = uptime {
             let last = self.uptimes.last().unwrap_or(uptime);
-            let has_restarted = uptime < last - (last / 2.0).min(RESTART_JUMP_SECONDS);
+            let tolerated_fall = (last / 2.0).min(RESTART_JUMP_SECONDS);
+            let has_restarted = uptime < last - tolerated_fall;
             let elapsed = if has_restarted { ASSUMED_RESTART_SECONDS } else { uptime - last };
             self.now = self.now.plus(elapsed);
             self.uptimes.add(uptime, has_restarted, self.now.line.unwrap_or_default());
@@ -187,46 +196,60 @@ impl Reader {
     ///
     /// The collection is *open* until its first bracket is closed, so the depth of brackets is
     /// counted across lines. Its length stands right before the closing bracket.
+    ///
+    /// If a line starts a collection while one is open, only the time tells what has happened:
+    ///
+    /// ```text
+    /// 5.000: [GC (CMS Final Remark) …
+    /// 5.001: [GC …, 0.02 secs] …, 0.25 secs]    nested: one pause of 0.25 s
+    ///
+    /// 5.000: [GC (Allocation Failure) …         cut off: this line counts as damaged
+    /// 9.000: [GC …, 0.02 secs]                  one pause of 0.02 s
+    /// ```
     fn read_java_8_collection(&mut self, message: &str) {
-        // If a line starts a collection while one is open, the new one is either a part of the open
-        // one, or the open one was cut off. Only the time since its start tells which.
-        let is_nested = self.open_collection.as_ref().is_some_and(|(open, _)| {
-            self.uptimes.last().is_some() && self.now.at - open.start.at < NESTED_WITHIN_SECONDS
-        });
+        let is_nested = self.is_within_open_collection();
 
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
-            // While a collection is open, a new one can only start at the beginning of a line.
-            let may_start = self.open_collection.is_none() || (at == 0 && !is_nested);
+            let cuts_off_open_one = at == 0 && !is_nested;
+            let may_start = self.open_collection.is_none() || cuts_off_open_one;
             if bracket == "[" && may_start && starts_collection(inside) {
                 self.discard_open_collection();
                 let pause =
                     LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
-                self.open_collection = Some((pause, 0));
+                self.open_collection = Some(OpenCollection { pause, depth: 0 });
             }
 
-            let Some((pause, depth)) = &mut self.open_collection else { continue };
+            let Some(open) = &mut self.open_collection else { continue };
             match bracket {
                 // A range of addresses ends in a parenthesis, so its bracket is never closed.
                 "[" if inside.starts_with("0x") => {}
-                "[" => *depth += 1,
-                _ => *depth -= 1,
+                "[" => open.depth += 1,
+                _ => open.depth -= 1,
             }
-            if *depth == 0 {
+            if open.depth == 0 {
                 if let Some(length) = message[..at].rsplit(", ").next().and_then(leading_duration) {
-                    self.collections.push(LoggedPause { length, ..pause.clone() });
+                    self.collections.push(LoggedPause { length, ..open.pause.clone() });
                 }
                 self.open_collection = None;
             }
         }
     }
 
+    /// Whether the uptime shows that the open collection has only just started.
+    fn is_within_open_collection(&self) -> bool {
+        let Some(open) = &self.open_collection else { return false };
+        self.uptimes.last().is_some() && self.now.at - open.pause.start.at < NESTED_WITHIN_SECONDS
+    }
+
     fn discard_open_collection(&mut self) {
-        if let Some((pause, _)) = self.open_collection.take() {
-            self.damaged.extend(pause.start.line);
+        if let Some(open) = self.open_collection.take() {
+            self.damaged.extend(open.pause.start.line);
         }
     }
 
+    /// Gives each pause its final place in the log: by the wall clock if all pauses have a date,
+    /// otherwise by the uptime, and at even distances if the log has no times.
     fn into_log(self, file: &str) -> PauseLog {
         let mut log = PauseLog::new(file);
         log.note_damaged(&self.damaged);
@@ -246,42 +269,57 @@ impl Reader {
             log.entries =
                 if self.safepoints.is_empty() { self.collections } else { self.safepoints };
             log.entries.extend(self.stalls);
-            for pause in &mut log.entries {
-                pause.start.at = log.duration;
-                log.duration += pause.length + ASSUMED_GAP_SECONDS;
-            }
+            log.duration = space_evenly(&mut log.entries);
             return log;
         }
 
         let mut pauses = [self.collections, self.safepoints, self.stalls].concat();
-        let mut last_line_at = self.now.at;
+        let covered;
         // The wall clock is preferred, because rotated logs may have been joined in any order.
-        if pauses.iter().all(|pause| pause.start.time.is_some()) {
-            log.period = self.period;
-        }
-        if let Some(TimeRange { from, until }) = log.period {
-            last_line_at = until.unix - from.unix;
-            for pause in &mut pauses {
-                pause.start.at = pause.start.time.unwrap_or(from).unix - from.unix;
-            }
+        if let Some(TimeRange { from, until }) = self.period
+            && pauses.iter().all(|pause| pause.start.time.is_some())
+        {
+            place_by_wall_clock(&mut pauses, from);
+            covered = covered_time(&pauses, until.unix - from.unix);
+            log.period =
+                Some(TimeRange { from: from.plus(covered.from), until: from.plus(covered.until) });
+        } else {
+            covered = covered_time(&pauses, self.now.at);
         }
 
-        // A pause can start before the first line, or end after the last. The log must cover it.
-        let times = pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
-        let times = sorted(times.chain([0.0, last_line_at]));
-        let start = times[0];
-        let end = times[times.len() - 1];
+        // A log begins at zero.
         for pause in &mut pauses {
-            pause.start.at -= start;
+            pause.start.at -= covered.from;
         }
-        if let Some(period) = &mut log.period {
-            *period = TimeRange { from: period.from.plus(start), until: period.from.plus(end) };
-        }
-
         log.entries = with_long_pauses_joined(without_duplicates(pauses));
-        log.duration = end - start;
+        log.duration = covered.until - covered.from;
         log
     }
+}
+
+/// Lets each pause be followed by the assumed gap. Returns the time that all this takes.
+fn space_evenly(pauses: &mut [LoggedPause]) -> f64 {
+    let mut duration = 0.0;
+    for pause in pauses {
+        pause.start.at = duration;
+        duration += pause.length + ASSUMED_GAP_SECONDS;
+    }
+    duration
+}
+
+/// Counts the start of each pause from `first_line` by the wall clock, instead of by the uptime.
+fn place_by_wall_clock(pauses: &mut [LoggedPause], first_line: Timestamp) {
+    for pause in pauses {
+        pause.start.at = pause.start.time.unwrap_or(first_line).unix - first_line.unix;
+    }
+}
+
+/// The time that covers all lines and all pauses, in seconds from the first line. A pause can
+/// start before the first line, or end after the last.
+fn covered_time(pauses: &[LoggedPause], last_line_at: f64) -> TimeRange {
+    let times = pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
+    let times = sorted(times.chain([0.0, last_line_at]));
+    TimeRange { from: times[0], until: times[times.len() - 1] }
 }
 
 /// The uptime in `12.345: …`, and the rest.

@@ -4,21 +4,39 @@
 //! Ordinary pings become `latency` and `loss`. Outages, slow replies and pauses become the events
 //! of a fault of the kind `replay`. The *base* is an existing conditions file, which supplies what
 //! the logs cannot show.
+//!
+//! ```text
+//! name = "measured"
+//! about = "judged by ping.log alone (…)"
+//! notes = […]
+//! latency = { kind = "mixture", parts = […] }
+//! loss = 0.0015
+//! single_losses = 2
+//!
+//! [[faults]]
+//! name = "ping.log"
+//! kind = "replay"
+//! nodes = "each"
+//! period = "16m 40s"
+//! events = [
+//!   { kind = "outage", at = "9s", for = "4s", source = "…" },
+//! ]
+//! ```
 
-use super::round_trips::one_way_loss;
-use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog};
+use super::losses::{Losses, one_way_loss};
+use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, ping_summary};
 use crate::units::Span;
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 
 /// How many outages, and how many events of each other kind, fit into a conditions file. The
-/// longest ones are kept.
+/// longest outages, gaps and pauses are kept, the slowest replies, and the earliest lossy periods.
 const MAX_OUTAGES: usize = 5000;
 pub(super) const MAX_EVENTS: usize = 2000;
 /// How many events of each kind say where they are in their log.
 const DESCRIBED_EVENTS: usize = 100;
 /// Pauses up to this length are only replayed if they are among the `DESCRIBED_EVENTS` longest.
 const SHORT_PAUSE_SECONDS: f64 = 0.05;
-/// Two logs are replayed together if each covers this share of their common period.
+/// Two logs are replayed together if each covers this share of their `joint_period`.
 const MIN_OVERLAP: f64 = 0.9;
 
 /// The logs of one node. There is at least one.
@@ -58,14 +76,15 @@ impl Measurements {
     pub fn notes(&self, base: &BaseConditions) -> Vec<String> {
         let mut notes = Vec::new();
         if let Some(log) = &self.pings {
-            notes.push(describe(log, &log.summary()));
+            notes.push(describe(log, &ping_summary::summary(log)));
         }
         if let Some(log) = &self.pauses {
             notes.push(describe(log, &log.summary()));
-            if let Some(omitted) = log.longest(MAX_EVENTS + 1).get(MAX_EVENTS)
-                && omitted.length > SHORT_PAUSE_SECONDS
+            let limit = pause_limit(log);
+            if let Some(longest_omitted) = log.longest(limit + 1).get(limit)
+                && longest_omitted.length > SHORT_PAUSE_SECONDS
             {
-                let length = short_duration(omitted.length);
+                let length = short_duration(longest_omitted.length);
                 notes.push(format!("Only pauses above {length} are replayed."));
             }
         }
@@ -106,65 +125,91 @@ impl Measurements {
     /// The text of the conditions file. The logs replace what they can measure, and the rest of
     /// `base` remains.
     pub fn to_conditions(&self, base: &BaseConditions) -> String {
+        let mut replays = Vec::new();
+        let network = if let Some(log) = &self.pings {
+            let (network, replay) = interpret_pings(log);
+            replays.push(replay);
+            network.to_toml()
+        } else {
+            base.network()
+        };
+        if let Some(log) = &self.pauses {
+            replays.push(Replay::of(log, with_few_sources(log.longest(pause_limit(log)))));
+        }
+        if let Some(period) = self.joint_period() {
+            replays = vec![Replay::merged(self.files(), replays, period)];
+        }
+
         let about = quoted(&self.about(base));
         let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
-        let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n");
-        let mut replays = Vec::new();
-
-        if let Some(log) = &self.pings {
-            let (outages, mut single_losses) = log.outages(MAX_OUTAGES);
-            let slow_threshold = log.slow_threshold(MAX_EVENTS);
-            let slow = log.slow_replies(slow_threshold);
-            let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
-            let mut lossy = Vec::new();
-            for period in log.lossy_periods().into_iter().take(MAX_EVENTS) {
-                single_losses -= period.single_losses;
-                lossy.push(period.event);
-            }
-            let events = [outages, slow, lossy, gaps].map(with_few_sources).concat();
-            replays.push(Replay { name: log.name(), period: log.duration, events });
-
-            // One more loss is counted, so that no result relies on every single heartbeat.
-            let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
-            text +=
-                &format!("latency = {}\n", distribution(&log.one_way_latencies(slow_threshold)));
-            text += &format!("loss = {loss}\nsingle_losses = {single_losses}\n");
-        } else {
-            text += &base.network();
-        }
+        // The faults come last, because TOML puts every key after `[[faults]]` into that table.
+        let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n{network}");
         text += &base.faults();
-
-        if let Some(log) = &self.pauses {
-            let long =
-                log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
-            let events = with_few_sources(log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS)));
-            replays.push(Replay { name: log.name(), period: log.duration, events });
-        }
-
-        // Logs of the same period become one fault, in which their events coincide as they did.
-        if let Some((start, period)) = self.common_period() {
-            let mut events = Vec::new();
-            for mut event in replays.into_iter().flat_map(|replay| replay.events) {
-                let Some(time) = event.start.time else { continue };
-                event.start.at = time.unix - start;
-                events.push(event);
-            }
-            replays = vec![Replay { name: self.files(), period, events }];
-        }
         text.extend(replays.into_iter().map(Replay::into_toml));
         text
     }
 
-    /// The start in Unix time and the length of the period, if both logs cover about the same one.
-    fn common_period(&self) -> Option<(f64, f64)> {
+    /// The time from the earlier start of the two logs to the later end. `None` unless both logs
+    /// cover nearly all of it.
+    fn joint_period(&self) -> Option<JointPeriod> {
         let pings = self.pings.as_ref()?;
         let of_pings = pings.period?;
         let of_pauses = self.pauses.as_ref()?.period?;
 
         let start = of_pings.from.unix.min(of_pauses.from.unix);
         let length = of_pings.until.unix.max(of_pauses.until.unix) - start + pings.interval();
-        (self.duration() >= MIN_OVERLAP * length).then_some((start, length))
+        (self.duration() >= MIN_OVERLAP * length).then_some(JointPeriod { start, length })
     }
+}
+
+struct JointPeriod {
+    /// In Unix time.
+    start: f64,
+    length: f64,
+}
+
+/// What the pings that are not replayed say about the network.
+struct Network {
+    /// In one direction, in ascending order.
+    latencies: Vec<f64>,
+    replies: usize,
+    single_losses: usize,
+}
+
+impl Network {
+    fn to_toml(&self) -> String {
+        let latency = distribution(&self.latencies);
+        // One more loss is counted, so that no result relies on every single heartbeat.
+        let loss = precise_number(one_way_loss(self.single_losses + 1, self.replies));
+        format!("latency = {latency}\nloss = {loss}\nsingle_losses = {}\n", self.single_losses)
+    }
+}
+
+/// Divides a log into the usual behaviour of the network, and the events that are replayed.
+fn interpret_pings(log: &PingLog) -> (Network, Replay) {
+    let losses = Losses::of(log);
+    let (outages, mut single_losses) = losses.outages(MAX_OUTAGES);
+    let mut lossy = Vec::new();
+    for period in losses.lossy_periods().into_iter().take(MAX_EVENTS) {
+        // The period replays these losses, so they must not raise the usual packet loss, too.
+        single_losses -= period.single_losses;
+        lossy.push(period.event);
+    }
+
+    let slow_threshold = log.slow_threshold(MAX_EVENTS);
+    let slow = log.slow_replies(slow_threshold);
+    let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
+    let events = [outages, slow, lossy, gaps].map(with_few_sources).concat();
+
+    let latencies = log.one_way_latencies(slow_threshold);
+    let network = Network { latencies, replies: log.round_trips().count(), single_losses };
+    (network, Replay::of(log, events))
+}
+
+/// How many of the longest pauses are replayed.
+fn pause_limit(log: &PauseLog) -> usize {
+    let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
+    long.clamp(DESCRIBED_EVENTS, MAX_EVENTS)
 }
 
 /// The name of a log, what was read from it, and what was skipped.
@@ -189,6 +234,22 @@ struct Replay {
 }
 
 impl Replay {
+    fn of<T>(log: &Log<T>, events: Vec<LogEvent>) -> Replay {
+        Replay { name: log.name(), period: log.duration, events }
+    }
+
+    /// One fault for logs of the same period, in which their events coincide as they did.
+    fn merged(name: String, replays: Vec<Replay>, period: JointPeriod) -> Replay {
+        let mut events = Vec::new();
+        for mut event in replays.into_iter().flat_map(|replay| replay.events) {
+            // Only the wall clock relates the logs, so an event without a date is left out.
+            let Some(time) = event.start.time else { continue };
+            event.start.at = time.unix - period.start;
+            events.push(event);
+        }
+        Replay { name, period: period.length, events }
+    }
+
     fn into_toml(mut self) -> String {
         sort_by_number(&mut self.events, |event| event.start.at);
         let mut rows = Vec::new();

@@ -14,7 +14,8 @@
 //! ```
 //!
 //! Usually `ping` sends at a fixed rate. Two kinds of series wait for each reply instead, so a loss
-//! takes longer there: those of Windows, and a *loop* of the shell around `ping -c 1`.
+//! takes longer there: those of Windows, and a *loop* of the shell around `ping -c 1`. See
+//! [`Pacing`].
 
 use std::collections::BTreeSet;
 
@@ -27,6 +28,8 @@ use crate::units::range::TimeRange;
 const SEQUENCE_NUMBERS: i64 = 65_536;
 /// A reply is at most this many pings late.
 const MAX_LATE: i64 = 1000;
+/// A lower number is only taken to have wrapped around if it skips fewer pings than this.
+const MAX_SKIPPED_AT_WRAP: i64 = 1000;
 /// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of
 /// pings in this way.
 const MAX_PINGS_WITHOUT_LINE: usize = 260_000;
@@ -47,12 +50,44 @@ pub(super) struct PingSeries {
     pub host: String,
     /// One for each sequence number.
     pub entries: Vec<Entry>,
-    /// The sequence number of the first entry; `None` on Windows.
+    /// The sequence number of the first entry; `None` until a heading or a numbered line shows it.
     pub first_sequence: Option<i64>,
     /// The time between two pings, according to the statistics at the end.
     pub interval: Option<f64>,
     /// Whether each ping was a command of its own.
     pub is_loop: bool,
+}
+
+/// When a command sends its next ping.
+#[derive(Clone, Copy, PartialEq)]
+enum Pacing {
+    /// After a fixed interval, with or without a reply.
+    FixedRate,
+    /// After the reply, or after the timeout of Windows.
+    Windows,
+    /// After the `ping -c 1` before it has exited.
+    ShellLoop,
+}
+
+impl Pacing {
+    /// How long a lost ping holds up the next one.
+    fn seconds_per_loss(self) -> f64 {
+        match self {
+            Pacing::FixedRate => 0.0,
+            Pacing::Windows => SECONDS_PER_WINDOWS_LOSS,
+            Pacing::ShellLoop => SECONDS_UNTIL_EXIT + 1.0,
+        }
+    }
+}
+
+/// Where a sequence number belongs in a series.
+enum Place {
+    /// At this index of the entries, which can be beyond their end.
+    At(usize),
+    /// Before the first entry. An excerpt can begin with such late replies.
+    BeforeFirst,
+    /// Nowhere, because the number has jumped back.
+    OutOfOrder,
 }
 
 /// What the log says about one ping.
@@ -227,37 +262,46 @@ impl PingSeries {
         self.entries.iter().any(Entry::has_reply)
     }
 
-    /// The index of the entry with this sequence number, which is negative for a ping before the
-    /// first entry. `None` if the number has jumped back.
+    /// Finds the place of a sequence number. The numbers form a circle, on which 0 follows 65 535.
     ///
-    /// After the numbers 1 to 5000, the number 5003 has index 5002, and 4990 is a late reply with
-    /// index 4989. The number 7 is too far behind for a late reply, and gives `None`.
-    fn index_of(&self, sequence: i64) -> Option<i64> {
-        let count = self.entries.len() as i64;
-        let expected = (self.first_sequence.unwrap_or(sequence) + count) % SEQUENCE_NUMBERS;
+    /// | expected | `sequence` | meaning                                          |
+    /// |----------|------------|--------------------------------------------------|
+    /// | 5001     | 4990       | a late reply, 11 behind                          |
+    /// | 2        | 65 535     | a late reply from before the wrap, 3 behind      |
+    /// | 5001     | 5003       | 2 ahead                                          |
+    /// | 65 534   | 1          | 3 ahead, after the wrap                          |
+    /// | 5001     | 7          | out of order: too far for a late reply or a wrap |
+    fn place_of(&self, sequence: i64) -> Place {
+        let count = self.entries.len();
+        let expected = (self.first_sequence.unwrap_or(sequence) + count as i64) % SEQUENCE_NUMBERS;
         let ahead = (sequence - expected).rem_euclid(SEQUENCE_NUMBERS);
-        if ahead >= SEQUENCE_NUMBERS - MAX_LATE {
-            // The number is a little behind, so this is a late reply.
-            Some(count + ahead - SEQUENCE_NUMBERS)
-        } else if sequence >= expected || ahead < MAX_LATE {
-            // The number has gone up, or has just wrapped around.
-            Some(count + ahead)
+        let behind = SEQUENCE_NUMBERS - ahead;
+
+        if behind <= MAX_LATE {
+            count.checked_sub(behind as usize).map_or(Place::BeforeFirst, Place::At)
+        } else if sequence >= expected || ahead < MAX_SKIPPED_AT_WRAP {
+            Place::At(count + ahead as usize)
         } else {
-            None
+            Place::OutOfOrder
         }
     }
 
     /// Whether `entry` is a reply to a ping that already has one.
-    fn is_second_reply(&self, index: i64, entry: &Entry) -> bool {
-        let Ok(index) = usize::try_from(index) else { return false };
+    fn is_second_reply(&self, index: usize, entry: &Entry) -> bool {
         entry.has_reply() && self.entries.get(index).is_some_and(Entry::has_reply)
     }
 
     /// Whether a line shows that the command was started again: it has the number of a first ping,
     /// 0 or 1, and does not fit into this series.
     pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
-        sequence <= 1
-            && self.index_of(sequence).is_none_or(|index| self.is_second_reply(index, entry))
+        if sequence > 1 {
+            return false;
+        }
+        match self.place_of(sequence) {
+            Place::At(index) => self.is_second_reply(index, entry),
+            Place::BeforeFirst => false,
+            Place::OutOfOrder => true,
+        }
     }
 
     /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
@@ -268,12 +312,14 @@ impl PingSeries {
             *first = sequence;
         }
 
-        let index = self.index_of(sequence).ok_or(Refusal::OutOfOrder)?;
+        let index = match self.place_of(sequence) {
+            Place::At(index) => index,
+            Place::BeforeFirst => return Ok(()),
+            Place::OutOfOrder => return Err(Refusal::OutOfOrder),
+        };
         if self.is_second_reply(index, &entry) {
             return Err(Refusal::OutOfOrder);
         }
-        // An excerpt can begin with late replies, whose index is negative.
-        let Ok(index) = usize::try_from(index) else { return Ok(()) };
 
         self.add_losses_until(index + 1, entry.line);
         Refusal::check_size(index + 1, entry.line)?;
@@ -285,28 +331,34 @@ impl PingSeries {
 
     /// Adds the lost pings that only the statistics at the end show. If the last line has number
     /// 97, and 100 pings were sent, the last three were lost.
-    ///
-    /// If the log has fewer replies than the statistics, it is an excerpt. The pings after its last
-    /// line may then just have been cut off, so they only count as lost if the statistics have
-    /// enough losses that the excerpt does not show. Suppose that it shows the numbers 51 to 90,
-    /// all with replies. With 90 of 100 received, 10 losses are added. With 98, none is.
     pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
         let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
-        if replies == received {
+        let is_whole_output = replies == received;
+        if is_whole_output {
             self.add_losses_until(sent, line);
             return;
         }
 
-        let Some(first) = self.first_sequence else { return };
-        // This assumes that numbers start at 1, as on Linux. Where they start at 0, `after_last` is
-        // one too large, which the `+ 1` below allows for.
+        let shown_losses = self.entries.len() - replies;
+        let unseen_losses = sent.saturating_sub(received).saturating_sub(shown_losses);
+        let further_losses = self.losses_after_excerpt(sent, unseen_losses);
+        self.add_losses_until(self.entries.len() + further_losses, line);
+    }
+
+    /// How many pings were lost after the last line of an excerpt.
+    ///
+    /// These pings may just have been cut off. So they only count as lost if the statistics have
+    /// enough `unseen_losses`, which the excerpt does not show. Suppose that it shows the numbers
+    /// 51 to 90, all with replies. With 90 of 100 received, the result is 10. With 98, it is 0.
+    fn losses_after_excerpt(&self, sent: usize, unseen_losses: usize) -> usize {
+        let Some(first) = self.first_sequence else { return 0 };
         let last = first + self.entries.len() as i64 - 1;
-        let after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
-        let unseen_losses =
-            sent.saturating_sub(received).saturating_sub(self.entries.len() - replies);
-        if after_last <= unseen_losses + 1 {
-            self.add_losses_until(self.entries.len() + after_last.min(unseen_losses), line);
-        }
+
+        // An excerpt need not show where the numbers start. The last ping has the number `sent` if
+        // they start at 1, as on Linux, and `sent - 1` if they start at 0.
+        let most_after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
+        let fewest_after_last = most_after_last.saturating_sub(1);
+        if unseen_losses < fewest_after_last { 0 } else { unseen_losses.min(most_after_last) }
     }
 
     /// Adds lost pings until there are `count` entries. An absurd count is cut to one more than
@@ -316,15 +368,14 @@ impl PingSeries {
         self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
     }
 
-    /// How long a lost ping holds up the next one, if the command waits for each reply.
-    fn seconds_per_loss(&self) -> Option<f64> {
-        let is_windows = self.first_sequence.is_none();
+    /// The pacing of a complete series. One that never had a sequence number counts as Windows.
+    fn pacing(&self) -> Pacing {
         if self.is_loop {
-            Some(SECONDS_UNTIL_EXIT + 1.0)
-        } else if is_windows {
-            Some(SECONDS_PER_WINDOWS_LOSS)
+            Pacing::ShellLoop
+        } else if self.first_sequence.is_none() {
+            Pacing::Windows
         } else {
-            None
+            Pacing::FixedRate
         }
     }
 
@@ -362,11 +413,17 @@ impl PingSeries {
     /// For each ping, the time until the next one. `None` if the log does not show it.
     ///
     /// Suppose that pings are usually 1 s apart, and two replies have two lost pings between them.
-    /// If the replies are 3 s apart, each interval is 1 s. If they are 30 s apart, the lost pings
-    /// explain only 1.1 s each, and the first reply gets the other 27.8 s.
+    /// The time between the replies is then divided like this:
+    ///
+    /// | time  | pacing     | first reply | each lost ping                          |
+    /// |-------|------------|-------------|-----------------------------------------|
+    /// | 1.5 s | any        | 0.5 s       | 0.5 s, an equal share                   |
+    /// | 3 s   | any        | 1 s         | 1 s                                     |
+    /// | 30 s  | fixed rate | 27.8 s      | 1.1 s, the most that a loss explains    |
+    /// | 30 s  | Windows    | 17.8 s      | 6.1 s, the same and the 5 s of its wait |
     fn measured_intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
         let usual = self.usual_interval(timed)?;
-        let wait = self.seconds_per_loss().unwrap_or_default();
+        let wait = self.pacing().seconds_per_loss();
         let assumed = |entry: &Entry| if entry.has_reply() { usual } else { usual.max(wait) };
         let mut intervals: Vec<f64> = self.entries.iter().map(assumed).collect();
 
@@ -386,7 +443,9 @@ impl PingSeries {
             let equal_share = elapsed / (lost_count + 1.0);
             let after_reply = (elapsed - explained).max(usual.min(equal_share));
             intervals[reply.index] = after_reply;
-            intervals[lost].fill((elapsed - after_reply) / lost_count);
+            for interval in &mut intervals[lost] {
+                *interval = (elapsed - after_reply) / lost_count;
+            }
         }
         Some(intervals)
     }
@@ -394,11 +453,13 @@ impl PingSeries {
     /// The default intervals of `ping`, and a note about them.
     fn assumed_intervals(&self) -> (Vec<f64>, String) {
         let note = "It has no times: one ping a second is assumed";
-        let Some(wait) = self.seconds_per_loss() else {
-            return (vec![1.0; self.entries.len()], format!("{note}."));
+        let system = match self.pacing() {
+            Pacing::FixedRate => return (vec![1.0; self.entries.len()], format!("{note}.")),
+            Pacing::Windows => "as on Windows",
+            Pacing::ShellLoop => "as with ping -c 1",
         };
+        let wait = self.pacing().seconds_per_loss();
         let interval = |entry: &Entry| entry.round_trip.map_or(wait, |time| time.max(1.0));
-        let system = if self.is_loop { "as with ping -c 1" } else { "as on Windows" };
         (
             self.entries.iter().map(interval).collect(),
             format!("{note}, and {wait} s for each lost one, {system}."),
@@ -422,7 +483,7 @@ impl PingSeries {
         // A command without any reply waits before it exits. Where each loss has its own wait, the
         // intervals include that already.
         if !self.has_replies()
-            && self.seconds_per_loss().is_none()
+            && self.pacing() == Pacing::FixedRate
             && let Some(last) = intervals.last_mut()
         {
             *last += SECONDS_UNTIL_EXIT;

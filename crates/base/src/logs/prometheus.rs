@@ -92,37 +92,60 @@ fn read_series(file: &str, text: &str) -> Result<Vec<Series>, FileError> {
     Vec::deserialize(result).map_err(|reason| error(&reason.to_string()))
 }
 
-/// The series of the first of these metrics that the result contains, grouped by machine. No group
-/// is empty, and there is at least one.
-///
-/// `log` gets notes on what was assumed, and its period if there is only one machine.
-fn select<'a, T>(
-    all: &'a [Series],
-    names: &[&str],
-    log: &mut Log<T>,
-) -> Result<Vec<Vec<&'a Series>>, FileError> {
-    // Of the phases of a probe, only the round trip matters.
-    let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
-    let is_present = |name: &str| usable().any(|series| series.name() == name);
-    // Series without a name are the last choice.
-    let Some(name) = names.iter().chain(&[""]).find(|name| is_present(name)) else {
-        let help = format!("query {}", names.join(" or "));
-        return Err(file_error(&log.name(), "holds no suitable series", &help));
-    };
-    if name.is_empty() {
-        log.notes.push(format!("Its series have no name: they are read as {}.", names[0]));
+/// The series of one metric.
+struct Selection<'a> {
+    /// The metric as which they are read.
+    metric: &'a str,
+    /// Whether `metric` is only assumed, because the series have no name.
+    is_assumed: bool,
+    /// The series by machine. No group is empty, and there is at least one.
+    machines: Vec<Vec<&'a Series>>,
+}
+
+impl<'a> Selection<'a> {
+    /// Selects the first of these `metrics` that the result contains. Series without a name are the
+    /// last choice, and are read as the first metric.
+    fn of(file: &str, all: &'a [Series], metrics: &[&'a str]) -> Result<Self, FileError> {
+        // Of the phases of a probe, only the round trip matters.
+        let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
+        let is_present = |name: &str| usable().any(|series| series.name() == name);
+        let Some(&name) = metrics.iter().chain(&[""]).find(|name| is_present(name)) else {
+            let help = format!("query {}", metrics.join(" or "));
+            return Err(file_error(file, "holds no suitable series", &help));
+        };
+
+        let is_assumed = name.is_empty();
+        Ok(Selection {
+            metric: if is_assumed { metrics[0] } else { name },
+            is_assumed,
+            machines: by_machine(usable().filter(|series| series.name() == name)),
+        })
     }
 
+    /// Gives `log` notes on what was assumed, and its period if there is only one machine.
+    fn describe_in<T>(&self, log: &mut Log<T>) {
+        if self.is_assumed {
+            log.notes.push(format!("Its series have no name: they are read as {}.", self.metric));
+        }
+        match &self.machines[..] {
+            [machine] => log.period = period_of(machine),
+            all => log.notes.push(format!("The series of {} machines are joined.", all.len())),
+        }
+    }
+
+    /// The step of the query, as the first series shows it.
+    fn step(&self) -> f64 {
+        self.machines[0][0].step()
+    }
+}
+
+/// Groups series by their machine.
+fn by_machine<'a>(all: impl Iterator<Item = &'a Series>) -> Vec<Vec<&'a Series>> {
     let mut machines: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
-    for series in usable().filter(|series| series.name() == *name) {
+    for series in all {
         machines.entry(series.machine()).or_default().push(series);
     }
-    let machines: Vec<Vec<&Series>> = machines.into_values().collect();
-    match &machines[..] {
-        [machine] => log.period = period_of(machine),
-        _ => log.notes.push(format!("The series of {} machines are joined.", machines.len())),
-    }
-    Ok(machines)
+    machines.into_values().collect()
 }
 
 /// The time from the first to the last sample of these series.
@@ -133,37 +156,62 @@ fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
     Some(TimeRange { from, until })
 }
 
+/// How the failed probes of a series are recognised.
+enum Failures {
+    /// `probe_success` is 0 at these times, which are sorted.
+    At(Vec<f64>),
+    /// Probes of at least this duration seem to have timed out.
+    GuessedTimeout(f64),
+    Unknown,
+}
+
+impl Failures {
+    /// `success` is the series `probe_success` of the same machine.
+    fn of(probes: &Series, success: Option<&Series>) -> Failures {
+        if let Some(success) = success {
+            let failed = success.samples().filter(|(_, value)| *value == 0.0);
+            return Failures::At(sorted(failed.map(|(time, _)| time)));
+        }
+        // The guess needs the whole duration of the probes, not just one phase.
+        if probes.label("phase").is_empty()
+            && let Some(timeout) = probe_timeout(probes)
+        {
+            return Failures::GuessedTimeout(timeout);
+        }
+        Failures::Unknown
+    }
+
+    fn contains(&self, time: f64, duration: f64) -> bool {
+        match self {
+            Failures::At(times) => times.binary_search_by(|failed| failed.total_cmp(&time)).is_ok(),
+            Failures::GuessedTimeout(timeout) => duration >= *timeout,
+            Failures::Unknown => false,
+        }
+    }
+}
+
 /// Reads each sample as a ping.
 pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let all = read_series(file, text)?;
     let mut log = PingLog::new(file);
-    let machines =
-        select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?;
+    let metrics = ["probe_icmp_duration_seconds", "probe_duration_seconds"];
+    let selection = Selection::of(&log.name(), &all, &metrics)?;
+    selection.describe_in(&mut log);
+
     // In reverse, so that the map keeps the first such series of each machine.
     let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
     let successes: BTreeMap<_, _> = successes.map(|series| (series.machine(), series)).collect();
 
     let mut has_guessed = false;
     let mut missing = 0.0;
-    for series in machines.concat() {
-        // `probe_success` is 0 when a probe has failed. Without it, the timeout of the probes must
-        // be guessed, which needs their whole duration and not that of one phase.
-        let mut failures = Vec::new();
-        let mut timeout = None;
-        if let Some(success) = successes.get(&series.machine()) {
-            let failed = success.samples().filter(|(_, value)| *value == 0.0);
-            failures = sorted(failed.map(|(time, _)| time));
-        } else if series.label("phase").is_empty() {
-            timeout = probe_timeout(series);
-            has_guessed |= timeout.is_some();
-        }
+    for series in selection.machines.concat() {
+        let failures = Failures::of(series, successes.get(&series.machine()).copied());
+        has_guessed |= matches!(failures, Failures::GuessedTimeout(_));
 
         let interval = series.step();
         let mut begins = Begins::Host;
         for (time, value) in series.durations() {
-            let has_failed = failures.binary_search_by(|failure| failure.total_cmp(&time)).is_ok();
-            let is_lost =
-                has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
+            let is_lost = value == 0.0 || failures.contains(time, value);
             let sent = Position {
                 at: log.duration,
                 time: Timestamp::from_unix(time),
@@ -216,7 +264,6 @@ fn probe_timeout(series: &Series) -> Option<f64> {
 /// By how much the counters of histograms have grown.
 fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
     let mut histograms = Histograms::default();
-    let mut machines: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
     for series in all {
         if series.name().is_empty() {
             let help = "query the counters without rate() or sum(), such as \
@@ -229,16 +276,14 @@ fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
             .windows(2)
             .map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
         histograms.add(series.name(), series.label("le"), increases.sum());
-        machines.entry(series.machine()).or_default().push(series);
     }
 
-    let periods = machines.values().filter_map(|machine| period_of(machine));
+    let periods = by_machine(all.iter()).into_iter().filter_map(|machine| period_of(&machine));
     histograms.seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
     Ok(histograms)
 }
 
-/// Reads each new maximum as a pause, or each increase of the sum. For example, the maxima 0, 0.2,
-/// 0.2, 0.5 and the sums 3.0, 3.2, 3.2, 3.7 both mean pauses of 0.2 s and 0.5 s.
+/// Reads pauses from histograms, from the maxima of Micrometer, or from its sums.
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     const SUM: &str = "jvm_gc_pause_seconds_sum";
     let all = read_series(file, text)?;
@@ -248,37 +293,28 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     }
 
     let mut log = PauseLog::new(file);
-    let machines =
-        select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
-    let is_sum = machines[0][0].name() == SUM;
-    let step = machines[0][0].step();
+    let metrics = ["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM];
+    let selection = Selection::of(&log.name(), &all, &metrics)?;
+    selection.describe_in(&mut log);
+    let is_sum = selection.metric == SUM;
+    let step = selection.step();
 
-    for machine in machines {
+    for machine in selection.machines {
         let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
         for series in machine {
             let cause = match series.label("action") {
                 "" => "GC",
                 action => action.trim_start_matches("end of "),
             };
-            let mut previous = 0.0;
-            for (time, value) in series.durations() {
-                // A sum starts at zero after a restart, and a series appears with its first pause.
-                let length = if is_sum && value >= previous { value - previous } else { value };
-                // The first value of a sum consists of pauses from before the log.
-                let is_before_log = is_sum && time == first.unix;
-                if value != previous && length > 0.0 && !is_before_log {
-                    // A sample covers the step before it, so the log starts one step earlier than
-                    // its first sample. The pause is taken to end at the time of its sample.
-                    let at = log.duration + step + time - first.unix;
-                    let end =
-                        Position { at, time: Timestamp::from_unix(time), ..Position::default() };
-                    log.entries.push(LoggedPause {
-                        start: end.plus(-length),
-                        length,
-                        cause: printable(cause),
-                    });
-                }
-                previous = value;
+            let pauses =
+                if is_sum { pauses_from_sums(series, first) } else { pauses_from_maxima(series) };
+            for (time, length) in pauses {
+                // A sample covers the step before it, so the log starts one step earlier than its
+                // first sample. The pause is taken to end at the time of its sample.
+                let at = log.duration + step + time - first.unix;
+                let end = Position { at, time: Timestamp::from_unix(time), ..Position::default() };
+                let start = end.plus(-length);
+                log.entries.push(LoggedPause { start, length, cause: printable(cause) });
             }
         }
         log.duration += step + last.unix - first.unix;
@@ -292,4 +328,39 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
         format!("It shows at most one pause of each kind in {step}.")
     });
     Ok(log)
+}
+
+/// The time and the length of a pause for each change of the maximum, unless it becomes 0.
+///
+/// A maximum that falls counts, too: the longer pause has left the window of the metric, and
+/// reveals a shorter one. So 0, 0.5, 0.5, 0.2, 0 means pauses of 0.5 s and 0.2 s.
+fn pauses_from_maxima(series: &Series) -> Vec<(f64, f64)> {
+    let mut pauses = Vec::new();
+    let mut previous = 0.0;
+    for (time, maximum) in series.durations() {
+        if maximum != previous && maximum > 0.0 {
+            pauses.push((time, maximum));
+        }
+        previous = maximum;
+    }
+    pauses
+}
+
+/// The time and the length of a pause for each increase of the sum. So 3.0, 3.2, 3.2, 3.7 means
+/// pauses of 0.2 s and 0.5 s.
+///
+/// A sum at `log_start` consists of pauses from before the log. A series that begins later has
+/// appeared with its first pause, so its first value counts.
+fn pauses_from_sums(series: &Series, log_start: Timestamp) -> Vec<(f64, f64)> {
+    let mut pauses = Vec::new();
+    let mut previous = 0.0;
+    for (time, sum) in series.durations() {
+        let has_restarted = sum < previous;
+        let length = if has_restarted { sum } else { sum - previous };
+        if length > 0.0 && time != log_start.unix {
+            pauses.push((time, length));
+        }
+        previous = sum;
+    }
+    pauses
 }

@@ -1,5 +1,6 @@
 //! What is read from each format, and how it is interpreted.
 
+use super::losses::Losses;
 use super::*;
 
 /// The time of each ping with its round trip in milliseconds: `0:12 1:lost`.
@@ -154,7 +155,8 @@ fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
 /// The longest time for which the conditions of a log silence a node.
 fn longest_silence(text: &str) -> f64 {
     let log = PingLog::read("log", text).expect("it can be read");
-    log.outages(9).0.iter().chain(&log.gaps()).map(|event| event.length).fold(0.0, f64::max)
+    let (outages, _) = Losses::of(&log).outages(9);
+    outages.iter().chain(&log.gaps()).map(|event| event.length).fold(0.0, f64::max)
 }
 
 #[test]
@@ -534,7 +536,8 @@ fn pings_that_are_lost_in_a_row_are_an_outage_unless_chance_explains_them() {
         let has_reply =
             |number: &usize| number % one_in != 100 && !(450..450 + in_a_row).contains(number);
         let text: String = (1..=43_200).filter(has_reply).map(|number| reply(number, 1)).collect();
-        assert_eq!(PingLog::read("log", &text).expect(case).outages(10).0.len(), outages, "{case}");
+        let log = PingLog::read("log", &text).expect(case);
+        assert_eq!(Losses::of(&log).outages(10).0.len(), outages, "{case}");
     }
 }
 

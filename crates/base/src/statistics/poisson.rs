@@ -174,7 +174,7 @@ impl Runs {
         }
 
         // The upper limit allows for one more burst of the largest size. But if bursts are rare, it
-        // rises by no more than the events that they cause on average.
+        // rises by no more than `most_from_bursts`, an upper bound on their expected events.
         let Interval { low, high } = gamma_interval(self.total, dispersion, bursts.largest, tail);
         Interval { low, high: high.min(as_seen.high + most_from_bursts) }
     }

@@ -52,7 +52,7 @@ impl<C> FromValue<C> for Regions {
         let mut first = 0;
         for (name, count) in counts.into_iter().collect::<Option<Vec<_>>>()? {
             let Some(end) = u32::checked_add(first, count).filter(|end| *end <= MAX_COUNT) else {
-                return position.report(
+                return position.report_invalid(
                     value,
                     format!("all regions together have more than {MAX_COUNT} nodes"),
                 );

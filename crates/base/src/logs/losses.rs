@@ -1,0 +1,272 @@
+//! What lost pings say about a network: single losses, outages and lossy periods.
+//!
+//! A *loss group* is a run of pings that were lost in a row. Here `.` is a reply and `x` a loss:
+//!
+//! ```text
+//! ......x..............xxxxxxxx..............x.x..x.xx.x..x..............
+//!   single loss         outage                lossy period
+//! ```
+//!
+//! - A *single loss* is a group of one ping. Single losses give the rate of packet loss.
+//! - An *outage* is a longer group that this rate does not explain.
+//! - A *lossy period* has more groups close together than chance would bring.
+//!
+//! The last two become events, which a simulation replays. All times are in seconds.
+
+use std::cmp::Reverse;
+
+use super::{Begins, LogEvent, Ping, PingLog, Position, ReplayKind};
+use crate::statistics::TAIL;
+use crate::statistics::special::poisson_limits;
+use crate::units::numbers::counted;
+
+/// The packet loss in one direction. A ping travels both ways, so a share of `(1 - loss)²` gets a
+/// reply. For example, 19 lost pings in 100 mean a loss of 10 %.
+pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
+    1.0 - libm::sqrt(replies as f64 / (lost + replies) as f64)
+}
+
+/// Pings that were lost in a row. There is at least one.
+#[derive(Clone, Copy)]
+pub(super) struct LossGroup<'a>(&'a [Ping]);
+
+impl LossGroup<'_> {
+    /// The number of its pings.
+    fn len(self) -> usize {
+        self.0.len()
+    }
+
+    /// When its first ping was sent.
+    fn start(self) -> Position {
+        self.0[0].sent
+    }
+
+    /// The time from its start to the start of a later group.
+    fn distance_to(self, later: LossGroup<'_>) -> f64 {
+        later.start().at - self.start().at
+    }
+}
+
+/// A period in which losses are much more frequent than on average.
+pub(super) struct LossyPeriod {
+    pub event: LogEvent,
+    /// How many of its losses hit only one ping.
+    pub single_losses: usize,
+}
+
+/// The lost pings of a log.
+pub(super) struct Losses<'a> {
+    log: &'a PingLog,
+    /// The usual time between two pings.
+    interval: f64,
+    /// All loss groups, in the order of time.
+    pub groups: Vec<LossGroup<'a>>,
+}
+
+impl<'a> Losses<'a> {
+    pub(super) fn of(log: &'a PingLog) -> Losses<'a> {
+        let is_lost = |ping: &Ping| ping.round_trip.is_none();
+        let runs =
+            log.entries.chunk_by(|a, b| is_lost(a) == is_lost(b) && b.begins != Begins::Host);
+        let groups = runs.filter(|run| is_lost(&run[0])).map(LossGroup).collect();
+        Losses { log, interval: log.interval(), groups }
+    }
+
+    /// The loss groups that are outages, the longest first.
+    ///
+    /// Packet loss also hits several pings in a row by chance. It will do so in a simulation, too,
+    /// so replaying those groups would count them twice. For example, 200 single losses at a rate
+    /// of 1 % come with about 2 pairs. If the log has 3 pairs, none is an outage. If it has 20, 18
+    /// are.
+    pub(super) fn outage_groups(&self) -> Vec<LossGroup<'a>> {
+        /// Fewer single losses do not show how often chance brings several in a row.
+        const MIN_LOSSES_FOR_RATE: usize = 20;
+
+        let periods = self.lossy_periods();
+        let probabilities = self.probabilities_at_single_losses(&periods);
+        let mut candidates = self.groups.clone();
+        candidates.retain(|group| group.len() > 1);
+
+        // Among groups of equal length, those in lossy periods come first. Chance is most likely to
+        // have caused them, so the loop below drops groups from the front.
+        candidates.sort_by_cached_key(|group| {
+            let is_outside_periods = loss_in_period(&periods, *group).is_none();
+            (Reverse(group.len()), is_outside_periods)
+        });
+        if probabilities.len() < MIN_LOSSES_FOR_RATE {
+            return candidates;
+        }
+
+        let mut outages = Vec::new();
+        for equally_long in candidates.chunk_by(|one, other| one.len() == other.len()) {
+            let by_chance = explained_by_chance(equally_long, &probabilities);
+            outages.extend_from_slice(&equally_long[by_chance..]);
+        }
+        outages
+    }
+
+    /// For each single loss, the probability that a ping is lost at that time.
+    fn probabilities_at_single_losses(&self, periods: &[LossyPeriod]) -> Vec<f64> {
+        // After each reply, a loss group either begins or does not. So groups per reply estimate
+        // the probability of a loss, and a long outage counts no more than a single loss.
+        let outside_periods =
+            self.groups.iter().filter(|group| loss_in_period(periods, **group).is_none());
+        let usual_loss = outside_periods.count() as f64 / self.log.round_trips().count() as f64;
+
+        let singles = self.groups.iter().filter(|group| group.len() == 1);
+        singles.map(|group| loss_in_period(periods, *group).unwrap_or(usual_loss)).collect()
+    }
+
+    /// The `limit` longest outages, and the number of all other lost pings.
+    pub(super) fn outages(&self, limit: usize) -> (Vec<LogEvent>, usize) {
+        let mut outages = self.outage_groups();
+        outages.truncate(limit);
+
+        let events = outages.iter().map(|group| self.outage(*group, &outages)).collect();
+        let other_losses = lost_pings(&self.groups) - lost_pings(&outages);
+        (events, other_losses)
+    }
+
+    /// The event for `group`, which is one of `outages`.
+    ///
+    /// Pings show the length of an outage only to within an interval on either side:
+    ///
+    /// ```text
+    /// pings          .    x    x    x    .
+    /// at least            |---------|         2 intervals
+    /// on average          |--------------|    3 intervals, one for each lost ping
+    /// at most        |-------------------|    4 intervals
+    /// ```
+    ///
+    /// Several outages of about the same length fall differently between the pings, so together
+    /// they show how long they are, and each gets the average. An outage without a similar one
+    /// gets the longest time that it may have lasted.
+    pub(super) fn outage(&self, group: LossGroup<'_>, outages: &[LossGroup<'_>]) -> LogEvent {
+        let length = group.0.iter().map(|ping| ping.interval).sum();
+        let cause = counted(group.len() as f64, "lost ping");
+        let mut event = self.log.event(ReplayKind::Outage, group.start(), length, &cause);
+
+        // `similar` includes this outage itself.
+        let similar = outages.iter().filter(|other| other.len().abs_diff(group.len()) <= 1);
+        let is_only_one_of_its_length = similar.take(2).count() == 1;
+        if is_only_one_of_its_length {
+            event.start = event.start.plus(-self.interval);
+            event.length += self.interval;
+        }
+        event
+    }
+
+    /// All lossy periods, in the order of time. The average loss would hide that their losses often
+    /// coincide.
+    ///
+    /// Loss groups form a *cluster* while they follow each other in less than half their mean
+    /// distance. A cluster can have *dense parts*, in which many groups are much closer still.
+    ///
+    /// 1. A cluster that is too unlikely to be chance is a period as a whole, unless at least half
+    ///    of its groups are in dense parts.
+    /// 2. Otherwise, each of its dense parts is a period.
+    ///
+    /// For example, 100 groups in a day have a mean distance of 14 minutes. In such a log:
+    ///
+    /// | cluster                                           | lossy period               |
+    /// |---------------------------------------------------|----------------------------|
+    /// | 4 single losses in 10 minutes                     | none: chance explains them |
+    /// | 4 single losses in 20 seconds                     | all 4, by rule 1           |
+    /// | 10 losses in a minute, and one 5 minutes later    | the first 10, by rule 2    |
+    pub(super) fn lossy_periods(&self) -> Vec<LossyPeriod> {
+        let all_groups = self.groups.len();
+        let mean_distance = self.log.duration / all_groups as f64;
+
+        let mut periods = Vec::new();
+        for cluster in self.groups.chunk_by(|a, b| a.distance_to(*b) < mean_distance / 2.0) {
+            let dense_parts = dense_parts(cluster, mean_distance);
+            let is_mostly_dense = 2 * dense_parts.concat().len() >= cluster.len();
+            if is_too_unlikely(cluster, all_groups, mean_distance) && !is_mostly_dense {
+                periods.push(cluster);
+            } else {
+                periods.extend(dense_parts);
+            }
+        }
+        periods.iter().map(|groups| self.lossy_period(groups)).collect()
+    }
+
+    /// The period from the first to the last of these groups.
+    fn lossy_period(&self, groups: &[LossGroup<'_>]) -> LossyPeriod {
+        // Each group counts as one loss, because the rest of it is an outage.
+        let count = groups.len();
+        let length = first_to_last(groups) + self.interval;
+        // At least half of the pings are taken to have a reply.
+        let replies = ((length / self.interval) as usize).saturating_sub(count).max(count);
+
+        let cause = format!("{count} losses");
+        let mut event = self.log.event(ReplayKind::Loss, groups[0].start(), length, &cause);
+        event.loss = Some(one_way_loss(count, replies));
+        LossyPeriod { event, single_losses: single_losses(groups) }
+    }
+}
+
+/// The number of pings in these groups.
+pub(super) fn lost_pings(groups: &[LossGroup<'_>]) -> usize {
+    groups.iter().map(|group| group.len()).sum()
+}
+
+/// How many of these groups have only one ping.
+pub(super) fn single_losses(groups: &[LossGroup<'_>]) -> usize {
+    groups.iter().filter(|group| group.len() == 1).count()
+}
+
+/// The time from the start of the first group to the start of the last.
+fn first_to_last(groups: &[LossGroup<'_>]) -> f64 {
+    groups[0].distance_to(groups[groups.len() - 1])
+}
+
+/// How many of these equally long groups are put down to chance: all of them, unless they are
+/// significantly more than expected. Then it is the expected number.
+///
+/// `probabilities` has the probability `p` of a loss at each single loss. Each further ping makes
+/// a group `p` times as frequent.
+fn explained_by_chance(groups: &[LossGroup<'_>], probabilities: &[f64]) -> usize {
+    let further_losses = (groups[0].len() - 1) as f64;
+    let expected: f64 = probabilities.iter().map(|loss| libm::pow(*loss, further_losses)).sum();
+    let are_significantly_more = expected < poisson_limits(groups.len() as f64, TAIL).low;
+    if are_significantly_more { expected as usize } else { groups.len() }
+}
+
+/// The parts of a cluster in which many groups are much closer to each other than on average.
+fn dense_parts<'a>(cluster: &'a [LossGroup<'a>], mean_distance: f64) -> Vec<&'a [LossGroup<'a>]> {
+    const MIN_GROUPS: usize = 6;
+    const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
+    const MAX_SECONDS_APART: f64 = 60.0;
+
+    let max_distance = (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_SECONDS_APART);
+    let parts = cluster.chunk_by(|a, b| a.distance_to(*b) < max_distance);
+    parts.filter(|part| part.len() >= MIN_GROUPS).collect()
+}
+
+/// Whether a cluster has several single losses, and independent losses would hardly ever form it
+/// anywhere in a log with `all_groups` loss groups.
+///
+/// If `λ` groups are expected in the time of the cluster, `k` further ones follow its first with a
+/// probability of at most `λ^k / k!` (Poisson). Any group of the log could have been the first.
+fn is_too_unlikely(cluster: &[LossGroup<'_>], all_groups: usize, mean_distance: f64) -> bool {
+    const MIN_SINGLE_LOSSES: usize = 3;
+    const MAX_CHANCE: f64 = 0.001;
+
+    let expected = first_to_last(cluster) / mean_distance;
+    let mut chance = all_groups as f64;
+    for k in 1..cluster.len() {
+        chance = chance * expected / k as f64;
+    }
+    single_losses(cluster) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE
+}
+
+/// The probability that a ping or its reply is lost, if this group starts in a lossy period.
+fn loss_in_period(periods: &[LossyPeriod], group: LossGroup<'_>) -> Option<f64> {
+    for LossyPeriod { event, .. } in periods {
+        if (0.0..event.length).contains(&(group.start().at - event.start.at)) {
+            // This is `1 - (1 - one_way)²`.
+            return event.loss.map(|one_way| one_way * (2.0 - one_way));
+        }
+    }
+    None
+}
