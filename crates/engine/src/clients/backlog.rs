@@ -14,94 +14,105 @@
 //!
 //! - A node is *in service* while clients send to it, whether it works or not.
 //! - The *usual network* is the network without faults. Even there, some attempts can fail.
-//! - Lists of [`Attempts`] are indexed by the number of retries: `[40.0, 5.0]` means 40 first
-//!   attempts and 5 first retries.
+//! - Lists of attempts and of their rates are indexed by the number of retries: `[40.0, 5.0]` means
+//!   40 first attempts and 5 first retries.
 //!
 //! The model runs twice: during a run, because heartbeats wait in the backlogs ([`Backlogs`]), and
 //! after the run, to count the results for clients ([`add`]).
+//!
+//! # How requests are counted
+//!
+//! Only failed attempts are booked. In the end, `failed` has the requests whose last attempt has
+//! failed, and `retried` has those whose first attempt has failed, minus `failed`.
+//!
+//! Suppose that 100 requests with one retry go to two nodes, and that the usual network fails a
+//! tenth of all attempts. One node has crashed, but is still in service. It gets 45 first attempts
+//! and 4.5 retries.
+//!
+//! | requests                                        | booked by       | `retried` | `failed` |
+//! |-------------------------------------------------|-----------------|-----------|----------|
+//! | 45 first attempts fail at the crashed node      | `Servers::fail` | +45       |          |
+//! | 4.5 of their retries fail in the usual network  | `Servers::fail` | -4.5      | +4.5     |
+//! | 4.5 retries fail at the crashed node            | `Servers::fail` | -4.5      | +4.5     |
+//! | 9 get through the usual network only as a retry | `add`           | +9        |          |
+//! | 1 never gets through the usual network          | `add`           |           | +1       |
+//! | in total                                        |                 | 45        | 10       |
+//!
+//! The third row takes away requests that only the fourth row adds, after the run. So `retried` can
+//! be negative until then.
 
 mod collapse;
+mod history_cursor;
+mod queue;
 mod server;
+mod steps;
+mod usual_network;
 
-use std::collections::VecDeque;
-use std::ops::Range;
-
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Time;
 
 use super::links::Links;
-use super::outcome::Tally;
+use super::outcome::{ClientOutcome, Tally};
 use super::{Clients, FailureCause};
-use crate::outcome::history::{History, Status, StatusChange};
+use crate::outcome::history::{History, StatusChange};
 use crate::outcome::load::{Backlogs, Work};
 use crate::protocol::NodeId;
 pub use collapse::Collapse;
 use collapse::CollapseTracker;
-use server::{Attempts, Batch, Server, ServerLimits};
+use history_cursor::HistoryCursor;
+use queue::Batch;
+use server::{Server, ServerLimits};
+use steps::Steps;
+use usual_network::UsualNetwork;
 
-/// The timeout of clients has this many whole steps. Times are then right to 2.5 % of it.
-const STEPS_PER_TIMEOUT: u64 = 20;
-/// Shorter steps would only cost time.
-const SHORTEST_STEP: Span = Span::from_millis(5);
+/// The results have one cause for pauses and for attempts that fail in the network.
+const BAD_NETWORK: FailureCause = FailureCause::Pause;
 
 /// The members as their clients see them.
 pub(super) struct Servers {
+    // What the scenario fixes.
+    limits: ServerLimits,
+    steps: Steps,
+    links: Links,
+    usual_network: UsualNetwork,
+    /// The requests of all clients per second, without surges.
+    usual_rate: f64,
+
+    // The state at the time `now`.
+    now: Time,
+    cursor: HistoryCursor,
+    /// The requests of all clients per second.
+    rate: f64,
     /// One server for each member, by its number.
     all: Vec<Server>,
     /// The indices of the nodes that a step must visit, in ascending order. All other nodes are in
     /// service and serve each request at once.
     affected: Vec<usize>,
-    /// What each node in service gets per second, by the number of retries before.
-    rates_per_node: Vec<f64>,
-    limits: ServerLimits,
-    links: Links,
-    /// The requests of all clients per second, without surges.
-    usual_rate: f64,
-    /// The requests of all clients per second at present.
-    rate: f64,
-    /// The shares of the requests that get through the usual network after 0, 1, 2 … retries. If a
-    /// tenth of the attempts fail, these are 0.9, 0.09, 0.009. Such retries come at a constant
-    /// rate, so they need no steps.
-    getting_through: Attempts,
-    /// How long clients need to follow a verdict; `None` if they never do.
-    removal_delay: Option<Span>,
-    step: Span,
-    /// The batch of step `n` times out at the end of step `n + steps_per_timeout`.
-    steps_per_timeout: u64,
-    now: Time,
-    /// How many of the history's status changes have been applied.
-    applied_changes: usize,
-    /// How many of the history's load factors have been applied.
-    applied_surges: usize,
-    /// When clients will learn that a node is marked down, or up again.
-    pending_verdicts: VecDeque<PendingVerdict>,
+
+    // What `distribute_requests` derives from that state.
     /// The number of nodes in service.
     in_service: usize,
+    /// What each node in service gets per second, by the number of retries before.
+    rates_per_node: Vec<f64>,
     /// Whether every request is served at once, so that no steps are needed.
     keeps_up: bool,
+
+    // The results.
     tally: Tally,
     collapse: CollapseTracker,
-}
-
-/// A verdict, or its withdrawal, of which clients learn at `time`.
-#[derive(Clone, Copy)]
-struct PendingVerdict {
-    time: Time,
-    node: NodeId,
-    is_marked_down: bool,
 }
 
 /// Adds what becomes of the requests in a run.
 pub(super) fn add(clients: &Clients, history: &History, links: Links, tally: &mut Tally) {
     let mut servers = Servers::new(clients, links, tally.clone());
     // The last requests fail a timeout after the end.
-    servers.advance(history, tally.measured().end + clients.timeout + servers.step);
+    servers.advance(history, tally.measured().end + clients.timeout + servers.steps.length);
     *tally = servers.tally;
 
-    // The steps have left out the requests that the usual network never lets through.
-    let failing = servers.links.usual.failing;
-    let all_fail = libm::pow(failing, servers.getting_through.len() as f64);
-    tally.add_failed(FailureCause::Pause, all_fail * tally.outcome.requests);
-    tally.outcome.retried += (failing - all_fail) * tally.outcome.requests;
+    // The steps have not booked the requests whose first attempt fails in the usual network.
+    let network = servers.usual_network;
+    let never_arriving = network.fails_all(network.attempts());
+    tally.add_failed(BAD_NETWORK, never_arriving * tally.outcome.requests);
+    tally.outcome.retried += (network.failing - never_arriving) * tally.outcome.requests;
 
     tally.outcome.collapse = Some(servers.collapse.finish());
     tally.outcome.keep_within_requests();
@@ -118,39 +129,25 @@ impl Backlogs for Servers {
 
 impl Servers {
     pub(super) fn new(clients: &Clients, links: Links, tally: Tally) -> Servers {
-        let steps_per_timeout =
-            (clients.timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
-        // The requests of a step arrive in its middle on average, so they wait half a step more.
-        let step =
-            clients.timeout.scaled(1.0 / (steps_per_timeout as f64 + 0.5)).max(SHORTEST_STEP);
-
         // Each retry goes to a node that the request has not tried yet.
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
-        let failing = links.usual.failing;
-        let getting_through = (0..attempts)
-            .map(|retries| libm::pow(failing, retries as f64) * (1.0 - failing))
-            .collect();
 
         let mut servers = Servers {
-            all: vec![Server::new(attempts); clients.members as usize],
-            affected: Vec::new(),
-            rates_per_node: vec![0.0; attempts],
             limits: ServerLimits {
                 capacity: clients.capacity_per_s(),
                 max_backlog: clients.backlog.map_or(0.0, f64::from),
             },
+            steps: Steps::new(clients.timeout),
+            usual_network: UsualNetwork::new(links.usual.failing, attempts),
             links,
             usual_rate: clients.rate.per_second(),
-            rate: clients.rate.per_second(),
-            getting_through,
-            removal_delay: clients.removal_delay(),
-            step,
-            steps_per_timeout,
             now: Time::ZERO,
-            applied_changes: 0,
-            applied_surges: 0,
-            pending_verdicts: VecDeque::new(),
+            cursor: HistoryCursor::new(clients.removal_delay()),
+            rate: clients.rate.per_second(),
+            all: vec![Server::new(attempts); clients.members as usize],
+            affected: Vec::new(),
             in_service: 0,
+            rates_per_node: vec![0.0; attempts],
             keeps_up: true,
             collapse: CollapseTracker::new(tally.measured()),
             tally,
@@ -166,19 +163,10 @@ impl Servers {
     fn advance(&mut self, history: &History, until: Time) {
         loop {
             // Rates are constant until the next change, verdict, surge or end of a step.
-            let step = self.now.nanos() / self.step.nanos();
-            let end_of_step = if self.keeps_up { Time::NEVER } else { self.times_of(step).end };
-            let mut next = end_of_step;
-            if let Some(change) = history.changes().get(self.applied_changes) {
-                next = next.min(change.time);
-            }
-            if let Some(verdict) = self.pending_verdicts.front() {
-                next = next.min(verdict.time);
-            }
-            let surge = history.load_factors.get(self.applied_surges);
-            if let Some(&(time, _)) = surge {
-                next = next.min(time);
-            }
+            let step = self.steps.at(self.now);
+            let end_of_step =
+                if self.keeps_up { Time::NEVER } else { self.steps.times_of(step).end };
+            let next = end_of_step.min(self.cursor.next_time(history));
             if next > until {
                 return;
             }
@@ -192,33 +180,19 @@ impl Servers {
             if next == end_of_step {
                 self.end_step(step);
             }
-            if let Some(&(time, factor)) = surge
-                && time == next
-            {
-                self.applied_surges += 1;
+            if let Some(factor) = self.cursor.take_load_factor(history, next) {
                 self.rate = self.usual_rate * factor;
             }
-            while let Some(change) = history.changes().get(self.applied_changes)
-                && change.time == next
-            {
-                self.applied_changes += 1;
+            while let Some(change) = self.cursor.take_change(history, next) {
                 self.apply_change(history, change);
             }
-            while let Some(&verdict) = self.pending_verdicts.front()
-                && verdict.time == next
-            {
-                self.pending_verdicts.pop_front();
+            while let Some(verdict) = self.cursor.take_verdict(next) {
                 self.all[verdict.node.index()].set_removed(verdict.is_marked_down);
                 self.mark_affected(verdict.node);
             }
 
             self.distribute_requests();
         }
-    }
-
-    fn times_of(&self, step: u64) -> Range<Time> {
-        let start = Time::ZERO + self.step.times(step);
-        start..start + self.step
     }
 
     fn apply_change(&mut self, history: &History, change: &StatusChange) {
@@ -231,15 +205,7 @@ impl Servers {
             self.fail(node.index(), &batch);
         }
         self.mark_affected(node);
-
-        // Most changes leave `is_marked_down` as it was. Repeating the old value does no harm.
-        if let Some(delay) = self.removal_delay {
-            self.pending_verdicts.push_back(PendingVerdict {
-                time: change.time + delay,
-                node,
-                is_marked_down: change.statuses.contains(&Status::MarkedDown),
-            });
-        }
+        self.cursor.pass_on_verdict(change);
     }
 
     fn mark_affected(&mut self, node: NodeId) {
@@ -249,29 +215,42 @@ impl Servers {
     }
 
     /// Recalculates the rate at which requests arrive at each node, and whether steps are needed.
+    /// Each stage needs the results of the one before.
     fn distribute_requests(&mut self) {
         self.affected.retain(|node| !self.all[*node].is_unaffected());
-        let affected = self.affected.iter().map(|node| &self.all[*node]);
-        self.in_service =
-            self.all.len() - affected.clone().filter(|server| !server.is_in_service()).count();
+        let out_of_service = self.affected.iter().filter(|node| !self.all[**node].is_in_service());
+        self.in_service = self.all.len() - out_of_service.count();
 
-        // New requests are divided evenly among the nodes in service.
-        for (rate, share) in self.rates_per_node.iter_mut().zip(&self.getting_through) {
-            *rate = share * self.rate / self.in_service.max(1) as f64;
-        }
-        // The retries after failures at one node are divided among the others. They are added for
-        // all nodes here, and `set_arrival_rates` subtracts a node's own retries again.
-        for server in affected {
-            let others = server.others_among(self.in_service).max(1) as f64;
-            for (rate, retried) in self.rates_per_node.iter_mut().zip(&server.retry_rates) {
-                *rate += retried / others;
-            }
-        }
+        self.update_rates_per_node();
         // Above the capacity, even healthy nodes build up a backlog.
         if self.rates_per_node.iter().sum::<f64>() > self.limits.capacity {
             self.affected = Vec::from_iter(0..self.all.len());
         }
 
+        self.update_affected_nodes();
+    }
+
+    /// Divides new requests evenly among the nodes in service, and the retries after failures at
+    /// one node among the others.
+    ///
+    /// The retries are added for all nodes, and `Server::set_arrival_rates` takes a node's own
+    /// retries away again. Suppose that three nodes share 120 requests per second, and all 40 fail
+    /// at one of them. Then `rates_per_node` is `[40, 20]`, but the failing node gets `[40, 0]`.
+    fn update_rates_per_node(&mut self) {
+        let arriving = self.usual_network.arrivals(self.rate);
+        for (rate, at_all_nodes) in self.rates_per_node.iter_mut().zip(arriving) {
+            *rate = at_all_nodes / self.in_service.max(1) as f64;
+        }
+        for node in &self.affected {
+            for (retries, rate) in self.rates_per_node.iter_mut().enumerate() {
+                *rate += self.all[*node].retry_rate_per_other_node(retries, self.in_service);
+            }
+        }
+    }
+
+    /// Gives the affected nodes their rates. That shows whether they keep up, and whether a
+    /// collapse is over.
+    fn update_affected_nodes(&mut self) {
         self.keeps_up = self.in_service > 0;
         let mut strained = 0;
         for node in &self.affected {
@@ -299,7 +278,8 @@ impl Servers {
             if self.in_service == 0 {
                 let requests = self.rate * seconds / self.all.len() as f64;
                 let cause = self.all[node].cause_of_removal;
-                self.fail(node, &Batch::of_rates(&self.getting_through, requests, step, cause));
+                let attempts = self.usual_network.arrivals(requests).collect();
+                self.fail(node, &Batch { step, attempts, cause });
             }
         }
     }
@@ -308,56 +288,62 @@ impl Servers {
     fn end_step(&mut self, step: u64) {
         for position in 0..self.affected.len() {
             let node = self.affected[position];
-            if let Some(expired_step) = step.checked_sub(self.steps_per_timeout)
+            if let Some(expired_step) = step.checked_sub(self.steps.per_timeout)
                 && let Some(batch) = self.all[node].time_out(expired_step)
             {
                 self.fail(node, &batch);
             }
-            self.all[node].begin_retries(self.step.seconds());
+            self.all[node].begin_retries(self.steps.length.seconds());
         }
-        self.collapse.end_step(self.times_of(step), self.rate * self.step.seconds());
+        self.collapse.end_step(self.steps.times_of(step), self.rate * self.steps.length.seconds());
     }
 
     /// Handles a batch of attempts that fail at a node. Clients try again in the next step, if they
     /// have a retry left and a node that they have not tried.
     ///
-    /// A request counts as `retried` from its first failure on. If its last attempt fails, too, it
-    /// moves from `retried` to `failed`.
+    /// The description of this module has an example of what is booked here.
     fn fail(&mut self, node: usize, Batch { step, attempts, cause }: &Batch) {
         // This is 0 for a step in the warm-up, and 1 for a step within the measured time.
-        let measured_share = self.tally.seconds(&self.times_of(*step)) / self.step.seconds();
+        let measured_share =
+            self.tally.seconds(&self.steps.times_of(*step)) / self.steps.length.seconds();
         let server = &mut self.all[node];
         let outcome = &mut self.tally.outcome;
         let others = server.others_among(self.in_service);
 
-        for (retries, requests) in attempts.iter().enumerate() {
+        for (retries, &requests) in attempts.iter().enumerate() {
             let is_first_attempt = retries == 0;
             let later_attempts = &mut server.to_retry[retries + 1..];
             let can_retry = !later_attempts.is_empty() && retries < others;
-            if can_retry {
-                // The usual network may use up further retries before one arrives.
-                for (next, share) in later_attempts.iter_mut().zip(&self.getting_through) {
-                    *next += requests * share;
-                }
 
-                // The usual network can fail all remaining attempts.
-                let lost =
-                    requests * libm::pow(self.links.usual.failing, later_attempts.len() as f64);
-                outcome.failed[*cause as usize] += lost * measured_share;
-                outcome.retried -= lost * measured_share;
+            if can_retry {
+                // The usual network may use up further retries before one arrives, or all of them.
+                let arrivals = self.usual_network.arrivals(requests);
+                for (later, arriving) in later_attempts.iter_mut().zip(arrivals) {
+                    *later += arriving;
+                }
+                let never_arriving = requests * self.usual_network.fails_all(later_attempts.len());
+                move_from_retried_to_failed(outcome, *cause, never_arriving * measured_share);
                 if is_first_attempt {
                     outcome.retried += requests * measured_share;
                 }
-            } else {
+                continue;
+            }
+
+            if is_first_attempt {
                 outcome.failed[*cause as usize] += requests * measured_share;
-                if !is_first_attempt {
-                    outcome.retried -= requests * measured_share;
-                }
-                // Only failures that the cluster brings upon itself count towards a collapse.
-                if matches!(cause, FailureCause::Overload | FailureCause::FalsePositive) {
-                    self.collapse.add_failed(*requests);
-                }
+            } else {
+                move_from_retried_to_failed(outcome, *cause, requests * measured_share);
+            }
+            // Only failures that the cluster brings upon itself count towards a collapse.
+            if matches!(cause, FailureCause::Overload | FailureCause::FalsePositive) {
+                self.collapse.add_failed(requests);
             }
         }
     }
+}
+
+/// Books requests whose last retry has failed. Their first failure counts them as `retried`.
+fn move_from_retried_to_failed(outcome: &mut ClientOutcome, cause: FailureCause, requests: f64) {
+    outcome.failed[cause as usize] += requests;
+    outcome.retried -= requests;
 }

@@ -8,17 +8,23 @@
 //!    a constant share of the requests fails. For example, if one of ten nodes has crashed and is
 //!    still in service, a tenth of the requests fail, or need a retry.
 
+mod pool;
+
 use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 
-use super::links::{FailureShares, ROUNDING_ERROR};
+use super::links::FailureShares;
 use super::outcome::Tally;
 use super::periods::Periods;
 use super::timeline::{
     Disruptions, Episode, FOREVER, NodeTimeline, Symptom, episodes, failing_attempts,
 };
 use super::{Breaker, Clients, FailureCause};
+use pool::Pool;
+
+/// The results have one cause for pauses and for attempts that fail in the network.
+const BAD_NETWORK: FailureCause = FailureCause::Pause;
 
 /// Adds the results for the nodes with these timelines. All other nodes always work.
 pub(super) fn add(
@@ -32,22 +38,21 @@ pub(super) fn add(
     for timeline in timelines {
         let mut backend = Backend::new(clients, timeline);
         if let Some(breaker) = clients.breaker {
-            backend.open_breaker_while_failing(breaker, tally, &mut changes);
-            backend.open_breaker_while_degraded(breaker, tally, &mut changes);
+            backend.apply_breaker(breaker, tally, &mut changes);
         }
         backend.add_changes(&mut changes);
         backend.add_failovers(&mut failovers);
     }
     changes.0.sort_unstable_by_key(|change| change.time);
 
-    let mut pool = Pool { usual_failing_share: usual.failing, ..Pool::default() };
+    let mut pool = Pool::new(usual.failing);
     // The periods in which every node is failing or removed.
     let mut blackouts = Periods::default();
     let mut last_change = Time::ZERO;
     for change in changes.0 {
         if change.time > last_change {
             pool.add_period(clients, last_change..change.time, tally);
-            if total(pool.failing) + total(pool.removed) == f64::from(clients.members) {
+            if pool.unusable_nodes() == f64::from(clients.members) {
                 blackouts.push(last_change..change.time, ());
             }
         }
@@ -124,24 +129,51 @@ impl<'a> Backend<'a> {
         Backend { clients, degraded: &timeline.degraded, disruptions, failing, removed }
     }
 
-    /// Removes the node while its circuit breaker is open because all attempts fail, and adds the
-    /// failed trial requests to `changes`.
-    fn open_breaker_while_failing(
-        &mut self,
+    /// Removes the node while its circuit breaker is open, and adds the failed trial requests to
+    /// `changes`. This must come before `add_changes` and `add_failovers`, which read `removed`.
+    ///
+    /// Where reasons for a removal overlap, the first of these gives the cause: not having joined,
+    /// a verdict, a failing node, degraded links.
+    fn apply_breaker(&mut self, breaker: Breaker, tally: &Tally, changes: &mut Changes) {
+        let open = self.open_while_failing(breaker, tally, changes);
+        self.removed = open.overlaid_with(std::mem::take(&mut self.removed));
+
+        let open = self.open_while_degraded(breaker, tally, changes);
+        self.removed = open.overlaid_with(std::mem::take(&mut self.removed));
+    }
+
+    /// The seconds between two requests to one node, if all nodes are in service.
+    fn request_gap_s(&self, tally: &Tally, time: Time) -> f64 {
+        f64::from(self.clients.members) / tally.rate_at(time)
+    }
+
+    /// When the breaker is open because all attempts fail. Adds the failed trials to `changes`.
+    ///
+    /// ```text
+    /// period.start                         opens                 period.end   closes
+    /// |-------------------|----------------|-----------|-----------|----:------|
+    ///   until_enough_sent    time_to_fail    trial_gap   trial_gap   trial_gap
+    /// ```
+    ///
+    /// The breaker opens when the last of `breaker.failures` requests has failed. It then lets one
+    /// trial through in each `trial_gap`, and the first trial after the episode closes it.
+    fn open_while_failing(
+        &self,
         breaker: Breaker,
         tally: &Tally,
         changes: &mut Changes,
-    ) {
+    ) -> Periods<FailureCause> {
         let mut open_periods = Periods::default();
         for Episode { period, first, .. } in episodes(&self.failing) {
-            let request_gap_s = f64::from(self.clients.members) / tally.rate_at(period.start);
+            let request_gap_s = self.request_gap_s(tally, period.start);
             let until_enough_sent = Span::from_seconds(f64::from(breaker.failures) * request_gap_s);
             let time_to_fail =
                 if first.symptom == Symptom::Refused { Span::ZERO } else { self.clients.timeout };
 
             let opens = match open_periods.at(period.start) {
-                // The breaker is still open from the last episode, and simply stays open.
-                Some((still_open, _)) => still_open.end,
+                // The breaker is still open from the last episode. The trial that would have closed
+                // it fails, so the new open period follows without a break.
+                Some((earlier_open_period, _)) => earlier_open_period.end,
                 None => period.start + until_enough_sent + time_to_fail,
             };
             if opens >= period.end || self.removed.contains(opens) {
@@ -156,28 +188,26 @@ impl<'a> Backend<'a> {
                 changes.add(in_service, half_open, first.cause);
             }
 
-            // The first trial after the episode closes the breaker.
             let trials = (period.end - opens).nanos().div_ceil(trial_gap.nanos());
             let closes = opens + Span::from_nanos(trials * trial_gap.nanos());
             open_periods.push(opens..closes, first.cause);
         }
-        self.removed = open_periods.overlaid_with(std::mem::take(&mut self.removed));
+        open_periods
     }
 
-    /// Removes the node while its circuit breaker is open because some attempts fail, and adds the
-    /// failed trial requests to `changes`.
+    /// When the breaker is open because some attempts fail. Adds the failed trials to `changes`.
     ///
     /// The breaker opens after each series of failures, and closes with the first trial that
     /// happens to succeed. Both are assumed to take their mean time.
-    fn open_breaker_while_degraded(
-        &mut self,
+    fn open_while_degraded(
+        &self,
         breaker: Breaker,
         tally: &Tally,
         changes: &mut Changes,
-    ) {
+    ) -> Periods<FailureCause> {
         let mut open_periods = Periods::default();
         for (period, failing_share) in self.degraded.within(Time::ZERO..tally.measured().end) {
-            let request_gap_s = f64::from(self.clients.members) / tally.rate_at(period.start);
+            let request_gap_s = self.request_gap_s(tally, period.start);
             let trial_gap_s =
                 (breaker.open_for + self.clients.timeout).seconds().max(request_gap_s);
             let half_open = State::HalfOpen { failed_trials_per_s: failing_share / trial_gap_s };
@@ -194,13 +224,13 @@ impl<'a> Backend<'a> {
             while opens < period.end {
                 let closes = period.end.min(opens + open_for);
                 for in_service in self.removed.gaps(opens..closes) {
-                    changes.add(in_service, half_open, FailureCause::Pause);
+                    changes.add(in_service, half_open, BAD_NETWORK);
                 }
-                open_periods.push(opens..closes, FailureCause::Pause);
+                open_periods.push(opens..closes, BAD_NETWORK);
                 opens = closes + closed_for;
             }
         }
-        self.removed = open_periods.overlaid_with(std::mem::take(&mut self.removed));
+        open_periods
     }
 
     /// Adds when the node is failing, removed or degraded. It is never two of these at once.
@@ -222,7 +252,7 @@ impl<'a> Backend<'a> {
         for (period, failing_share) in self.degraded.iter() {
             for in_service in self.removed.gaps(period) {
                 for working in self.failing.gaps(in_service) {
-                    changes.add(working, State::Degraded { failing_share }, FailureCause::Pause);
+                    changes.add(working, State::Degraded { failing_share }, BAD_NETWORK);
                 }
             }
         }
@@ -248,164 +278,5 @@ impl<'a> Backend<'a> {
             let is_retried_at_once = self.clients.retries > 0 && first.symptom == Symptom::Refused;
             failovers.push(period.start..if is_retried_at_once { period.start } else { end });
         }
-    }
-}
-
-/// A number for each cause, in the order of [`FailureCause::ALL`].
-type ByCause = [f64; FailureCause::ALL.len()];
-
-/// All nodes at one moment.
-#[derive(Default)]
-struct Pool {
-    /// How many nodes are in service although every attempt fails there.
-    failing: ByCause,
-    /// How many nodes clients avoid.
-    removed: ByCause,
-    /// The requests with which all open breakers together try their nodes in vain.
-    failed_trials_per_s: ByCause,
-    /// For each degraded node, the share of attempts that fail on its links.
-    degraded: Vec<f64>,
-    /// The share of attempts that fail on the way to any node, even without a fault.
-    usual_failing_share: f64,
-}
-
-impl Pool {
-    fn apply(&mut self, change: Change) {
-        let cause = change.cause as usize;
-        let sign = if change.enters { 1.0 } else { -1.0 };
-        match change.state {
-            State::Failing => self.failing[cause] += sign,
-            State::Removed => self.removed[cause] += sign,
-            State::HalfOpen { failed_trials_per_s } => {
-                self.failed_trials_per_s[cause] += failed_trials_per_s * sign;
-            }
-            State::Degraded { failing_share } if change.enters => self.degraded.push(failing_share),
-            State::Degraded { failing_share } => {
-                let position = self.degraded.iter().position(|share| *share == failing_share);
-                self.degraded.swap_remove(position.expect("each period begins before it ends"));
-            }
-        }
-    }
-
-    /// Adds what becomes of the requests in a period in which the pool does not change.
-    fn add_period(&self, clients: &Clients, period: Range<Time>, tally: &mut Tally) {
-        for (part, rate) in tally.rates(period) {
-            self.add_requests(clients, tally.requests(&part), rate, tally);
-        }
-    }
-
-    /// Adds what becomes of a number of requests that arrive at `rate` per second.
-    fn add_requests(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) {
-        if requests == 0.0 {
-            return;
-        }
-        let nodes_in_service = f64::from(clients.members) - total(self.removed);
-        if nodes_in_service == 0.0 {
-            add_failed_by_cause(self.removed, requests, tally);
-            return;
-        }
-        let requests = requests - self.add_trials(clients, requests, rate, tally);
-
-        // Failures in the network count as fractions of nodes: a node that half of the attempts do
-        // not reach is half unreachable.
-        let failing_nodes = total(self.failing);
-        let working_nodes = nodes_in_service - failing_nodes;
-        let degraded_nodes: f64 = self.degraded.iter().sum();
-        let unreachable_nodes =
-            degraded_nodes + self.usual_failing_share * (working_nodes - degraded_nodes);
-
-        // Some requests reach no working node with any of their attempts.
-        let failed_share =
-            self.chance_that_all_attempts_fail(clients, failing_nodes, nodes_in_service);
-        if failed_share > 0.0 {
-            let mut nodes_to_blame = self.failing;
-            nodes_to_blame[FailureCause::Pause as usize] += unreachable_nodes;
-            add_failed_by_cause(nodes_to_blame, requests * failed_share, tally);
-        }
-
-        // The others are served as far as the capacity allows.
-        let arriving_share = 1.0 - failed_share;
-        let share_within_capacity = (working_nodes * clients.capacity_per_s() / rate).min(1.0);
-        let served_share = arriving_share.min(share_within_capacity);
-        tally.add_failed(FailureCause::Overload, requests * (arriving_share - served_share));
-
-        if served_share > 0.0 {
-            let first_attempt_fails = (failing_nodes + unreachable_nodes) / nodes_in_service;
-            // Without retries both chances are equal, and rounding must not make a negative count.
-            let saved_by_retry = (first_attempt_fails - failed_share).max(0.0);
-            tally.outcome.retried += requests * saved_by_retry * served_share / arriving_share;
-        }
-    }
-
-    /// Adds what becomes of the requests that open breakers let through. Returns how many of them
-    /// fail.
-    fn add_trials(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) -> f64 {
-        let mut failed = 0.0;
-        for cause in FailureCause::ALL {
-            let share = self.failed_trials_per_s[cause as usize] / rate;
-            // Rounding can leave a tiny rate after all breakers have closed.
-            if share <= ROUNDING_ERROR {
-                continue;
-            }
-
-            let trials = share * requests;
-            if clients.retries == 0 {
-                tally.add_failed(cause, trials);
-                failed += trials;
-            } else {
-                tally.outcome.retried += trials;
-            }
-        }
-        failed
-    }
-
-    /// The chance that a request fails in spite of its retries, each of which goes to a node that
-    /// was not tried yet.
-    fn chance_that_all_attempts_fail(
-        &self,
-        clients: &Clients,
-        failing_nodes: f64,
-        nodes_in_service: f64,
-    ) -> f64 {
-        let attempts = (clients.retries + 1).min(nodes_in_service as u32) as usize;
-
-        // `all_fail[n]` is the chance that n attempts all go to failing nodes. That is drawing
-        // without replacement: if 2 of 10 nodes fail, the list is 1, 2/10, 2/10 × 1/9, 0.
-        let mut all_fail = vec![1.0];
-        for n in 0..attempts {
-            let next_fails = (failing_nodes - n as f64).max(0.0) / (nodes_in_service - n as f64);
-            all_fail.push(all_fail[n] * next_fails);
-        }
-
-        // Each degraded node adds the cases in which one of n + 1 attempts fails there, and the
-        // other n fail elsewhere. Going backwards keeps the node out of `all_fail[n]`.
-        for failing_share in &self.degraded {
-            for n in (0..attempts).rev() {
-                let goes_there = (n + 1) as f64 / (nodes_in_service - n as f64);
-                all_fail[n + 1] += all_fail[n] * goes_there * failing_share;
-            }
-        }
-
-        // An attempt either fails in the usual network, or is one more that must meet a bad node.
-        // After k passes, `all_fail[n]` is the chance that k attempts fail in either way, and n
-        // further ones at bad nodes.
-        let usual = self.usual_failing_share;
-        for _ in 0..attempts {
-            for n in 0..attempts {
-                all_fail[n] = usual * all_fail[n] + (1.0 - usual) * all_fail[n + 1];
-            }
-        }
-        all_fail[0].min(1.0)
-    }
-}
-
-fn total(nodes: ByCause) -> f64 {
-    nodes.iter().sum()
-}
-
-/// Divides failed requests among the causes, in proportion to their numbers of nodes.
-fn add_failed_by_cause(nodes: ByCause, failed: f64, tally: &mut Tally) {
-    for cause in FailureCause::ALL {
-        tally.add_failed(cause, failed * nodes[cause as usize] / total(nodes));
     }
 }

@@ -1,28 +1,36 @@
-//! One node and its backlog. It serves requests in the order of their arrival.
+//! One node and its backlog.
 //!
-//! It does not notice that a client has given up, and works on that request as on any other. That
-//! is why a backlog can keep itself alive: the node is busy, but every reply comes too late.
+//! What a node does with requests follows from its `disruption`, and from `is_reached`:
 //!
-//! For example, a node serves 50 requests per second, and has a backlog of 100. A new request would
-//! be served after 2 s. With a timeout of 1 s, it fails before that, and moves from `waiting` to
-//! `abandoned`, where it still takes its share of the capacity.
+//! | the node               | is reached | admits requests     | serves | a timeout leaves work |
+//! |------------------------|------------|---------------------|--------|-----------------------|
+//! | works                  | yes        | while there is room | yes    | yes                   |
+//! | is paused or hung      | yes        | while there is room | no     | yes                   |
+//! | is starting            | yes        | none                | no     |                       |
+//! | is cut off             | no         | all                 | no     | no                    |
+//! | is stopped and silent  | no         | all                 | no     | no                    |
+//! | is stopped and refuses | no         | none                | no     |                       |
+//!
+//! If the node is not reached, its queue only stands for the clients that wait. When a cut ends,
+//! their requests arrive after all, and are served, even if they are more than `max_backlog`. When
+//! the process stops or starts, all waiting requests fail.
+//!
+//! Whether clients send to the node at all is a separate question. They do if it has joined, and
+//! is not removed.
 //!
 //! Time advances in short *steps* (see the parent module). In each, `set_arrival_rates` says what
 //! arrives, `flow` admits and serves requests, `time_out` fails the oldest batch, and
 //! `begin_retries` turns the failures into load for the other nodes. Numbers of requests can have
 //! fractions.
 
-use std::collections::VecDeque;
+use smallvec::smallvec;
 
-use smallvec::{SmallVec, smallvec};
-
+use super::BAD_NETWORK;
+use super::queue::{AttemptRates, Attempts, Batch, Queue, total};
 use crate::clients::FailureCause;
 use crate::clients::timeline::{Disruption, Symptom};
 use crate::outcome::history::{Status, StopReason};
 use crate::outcome::load::Work;
-
-/// Requests, or their rates: first attempts at index 0, first retries at index 1, and so on.
-pub(super) type Attempts = SmallVec<[f64; 4]>;
 
 /// What one node can do.
 #[derive(Clone, Copy)]
@@ -33,30 +41,6 @@ pub(super) struct ServerLimits {
     pub max_backlog: f64,
 }
 
-/// The requests that have reached a node in one step.
-#[derive(Clone)]
-pub(super) struct Batch {
-    pub step: u64,
-    pub attempts: Attempts,
-    /// Why they fail, if they do.
-    pub cause: FailureCause,
-}
-
-impl Batch {
-    pub(super) fn of_rates(
-        rates: &Attempts,
-        seconds: f64,
-        step: u64,
-        cause: FailureCause,
-    ) -> Batch {
-        Batch { step, attempts: rates.iter().map(|rate| rate * seconds).collect(), cause }
-    }
-}
-
-fn total(attempts: &Attempts) -> f64 {
-    attempts.iter().sum()
-}
-
 #[derive(Clone)]
 pub(super) struct Server {
     /// Why the node serves no requests; `None` while it works.
@@ -65,28 +49,23 @@ pub(super) struct Server {
     is_reached: bool,
     /// The share of attempts that fail on its degraded links. They take no capacity.
     lost_share: f64,
+    /// False while the node is stopped, for whatever reason.
     has_process: bool,
+    /// Whether clients know the node yet.
     has_joined: bool,
     /// Whether clients avoid the node because of a verdict.
     is_removed: bool,
     /// The cause under which requests fail if no node at all is in service.
     pub cause_of_removal: FailureCause,
-    /// The requests for which clients still wait, the oldest first.
-    waiting: VecDeque<Batch>,
-    /// The requests at the head of the backlog whose clients have given up.
-    abandoned: f64,
-    /// The number of waiting and abandoned requests together.
-    backlog: f64,
-    /// The requests that have left the backlog.
-    done: f64,
-    /// The attempts that arrive per second.
-    pub arriving: Attempts,
-    /// The attempts per second that are sent to the node, but do not arrive.
-    lost: Attempts,
+    queue: Queue,
+    /// The attempts that arrive.
+    arriving_per_s: AttemptRates,
+    /// The attempts that are sent to the node, but fail on its degraded links.
+    lost_per_s: AttemptRates,
     /// The requests that have failed here in this step, and will be tried again.
     pub to_retry: Attempts,
-    /// The retries per second that other nodes get because of failures here in the last step.
-    pub retry_rates: Attempts,
+    /// The retries that other nodes get because of failures here in the last step.
+    retries_per_s: AttemptRates,
 }
 
 impl Server {
@@ -99,14 +78,11 @@ impl Server {
             has_joined: true,
             is_removed: false,
             cause_of_removal: FailureCause::FalsePositive,
-            waiting: VecDeque::new(),
-            abandoned: 0.0,
-            backlog: 0.0,
-            done: 0.0,
-            arriving: smallvec![0.0; attempts],
-            lost: smallvec![0.0; attempts],
+            queue: Queue::default(),
+            arriving_per_s: smallvec![0.0; attempts],
+            lost_per_s: smallvec![0.0; attempts],
             to_retry: smallvec![0.0; attempts],
-            retry_rates: smallvec![0.0; attempts],
+            retries_per_s: smallvec![0.0; attempts],
         }
     }
 
@@ -149,15 +125,8 @@ impl Server {
             return Vec::new();
         }
         // The waiting requests fail because of the stop that has just begun or ended.
-        self.fail_backlog(stop.or(previous))
-    }
-
-    /// Empties the backlog. Returns the requests for which clients still waited.
-    fn fail_backlog(&mut self, stop: Option<Disruption>) -> Vec<Batch> {
-        self.abandoned = 0.0;
-        self.backlog = 0.0;
-        let mut failed = Vec::from_iter(self.waiting.drain(..));
-        if let Some(stop) = stop {
+        let mut failed = self.queue.clear();
+        if let Some(stop) = stop.or(previous) {
             for batch in &mut failed {
                 batch.cause = stop.cause;
             }
@@ -191,17 +160,20 @@ impl Server {
         in_service - usize::from(self.is_in_service() && in_service > 0)
     }
 
+    /// How many attempts per second each other node gets after failures here, of those that have
+    /// this number of `retries`.
+    pub(super) fn retry_rate_per_other_node(&self, retries: usize, in_service: usize) -> f64 {
+        self.retries_per_s[retries] / self.others_among(in_service).max(1) as f64
+    }
+
     /// Sets the rates that arrive: what each node in service gets, without the retries of requests
     /// that have failed here.
     pub(super) fn set_arrival_rates(&mut self, rates_per_node: &[f64], in_service: usize) {
-        let is_in_service = self.is_in_service();
-        let others = self.others_among(in_service).max(1) as f64;
-        for (retries, (rate, own_retries)) in
-            rates_per_node.iter().zip(&self.retry_rates).enumerate()
-        {
-            let sent = if is_in_service { (rate - own_retries / others).max(0.0) } else { 0.0 };
-            self.lost[retries] = sent * self.lost_share;
-            self.arriving[retries] = sent - self.lost[retries];
+        for (retries, rate) in rates_per_node.iter().enumerate() {
+            let own_retries = self.retry_rate_per_other_node(retries, in_service);
+            let sent = if self.is_in_service() { (rate - own_retries).max(0.0) } else { 0.0 };
+            self.lost_per_s[retries] = sent * self.lost_share;
+            self.arriving_per_s[retries] = sent - self.lost_per_s[retries];
         }
     }
 
@@ -220,16 +192,16 @@ impl Server {
     pub(super) fn is_unaffected(&self) -> bool {
         let is_healthy =
             self.is_in_service() && self.disruption.is_none() && self.lost_share == 0.0;
-        let is_empty = self.backlog == 0.0 && self.waiting.is_empty();
-        is_healthy && is_empty && total(&self.to_retry) + total(&self.retry_rates) == 0.0
+        let has_no_retries = total(&self.to_retry) + total(&self.retries_per_s) == 0.0;
+        is_healthy && self.queue.is_empty() && has_no_retries
     }
 
     /// Whether its backlog stays empty, and no attempt fails.
     pub(super) fn keeps_up(&self, limits: ServerLimits) -> bool {
         let has_failures =
-            total(&self.lost) + total(&self.to_retry) + total(&self.retry_rates) > 0.0;
-        self.backlog == 0.0
-            && total(&self.arriving) <= self.present_capacity(limits)
+            total(&self.lost_per_s) + total(&self.to_retry) + total(&self.retries_per_s) > 0.0;
+        self.queue.length() == 0.0
+            && total(&self.arriving_per_s) <= self.present_capacity(limits)
             && !has_failures
     }
 
@@ -238,7 +210,9 @@ impl Server {
         match self.disruption {
             Some(disruption) => disruption.cause == FailureCause::FalsePositive,
             None => {
-                self.is_removed || self.backlog > 0.0 || total(&self.arriving) > limits.capacity
+                self.is_removed
+                    || self.queue.length() > 0.0
+                    || total(&self.arriving_per_s) > limits.capacity
             }
         }
     }
@@ -249,26 +223,32 @@ impl Server {
         let can_serve = self.present_capacity(limits) * seconds;
         let room = match self.disruption {
             Some(Disruption { symptom: Symptom::Refused, .. }) => 0.0,
-            _ if self.is_reached => (limits.max_backlog - self.backlog + can_serve).max(0.0),
+            _ if self.is_reached => (limits.max_backlog - self.queue.length() + can_serve).max(0.0),
             // Only the clients wait, and their number has no limit.
             _ => f64::INFINITY,
         };
-        let admitted = room.min(total(&self.arriving) * seconds);
-        (admitted, can_serve.min(self.backlog + admitted))
+        let admitted = room.min(total(&self.arriving_per_s) * seconds);
+        (admitted, can_serve.min(self.queue.length() + admitted))
     }
 
     /// Its work after some seconds in which nothing changes.
+    ///
+    /// `done` includes the requests of these seconds even if they are served at once, which `flow`
+    /// does not count. So it can go back, and should only be compared while there is a backlog.
     pub(super) fn work_after(&self, seconds: f64, limits: ServerLimits) -> Work {
         let (admitted, served) = self.admitted_and_served(seconds, limits);
         // A probe can get through to a node that clients do not reach.
-        let waiting = if self.is_reached { self.backlog + admitted - served } else { 0.0 };
-        Work { waiting: waiting / limits.capacity, done: (self.done + served) / limits.capacity }
+        let waiting = if self.is_reached { self.queue.length() + admitted - served } else { 0.0 };
+        Work {
+            waiting: waiting / limits.capacity,
+            done: (self.queue.done() + served) / limits.capacity,
+        }
     }
 
     /// Lets these seconds pass. Returns the requests that it refuses.
     pub(super) fn flow(&mut self, seconds: f64, step: u64, limits: ServerLimits) -> Option<Batch> {
-        let rate = total(&self.arriving);
-        if self.backlog == 0.0 && rate <= self.present_capacity(limits) {
+        let rate = total(&self.arriving_per_s);
+        if self.queue.length() == 0.0 && rate <= self.present_capacity(limits) {
             return None;
         }
         let (admitted, served) = self.admitted_and_served(seconds, limits);
@@ -276,76 +256,24 @@ impl Server {
         // The admitted requests are the arrivals of `admitted / rate` seconds. The arrivals of the
         // remaining seconds are refused.
         if admitted > 0.0 {
-            self.admit(Batch::of_rates(&self.arriving, admitted / rate, step, cause));
+            let batch = Batch::of_rates(&self.arriving_per_s, admitted / rate, step, cause);
+            self.queue.admit(batch, admitted);
         }
-
-        self.serve(served);
-        self.backlog = self.backlog + admitted - served;
-        if self.backlog == 0.0 {
-            self.abandoned = 0.0;
-            self.waiting.clear();
-        }
+        self.queue.serve(served);
 
         (admitted < rate * seconds)
-            .then(|| Batch::of_rates(&self.arriving, seconds - admitted / rate, step, cause))
+            .then(|| Batch::of_rates(&self.arriving_per_s, seconds - admitted / rate, step, cause))
     }
 
     /// The attempts in some seconds that fail on its degraded links.
     pub(super) fn lost_on_the_way(&self, seconds: f64, step: u64) -> Option<Batch> {
         (self.lost_share > 0.0)
-            .then(|| Batch::of_rates(&self.lost, seconds, step, FailureCause::Pause))
-    }
-
-    fn admit(&mut self, batch: Batch) {
-        if let Some(last) = self.waiting.back_mut()
-            && last.step == batch.step
-        {
-            for (waiting, new) in last.attempts.iter_mut().zip(batch.attempts) {
-                *waiting += new;
-            }
-        } else {
-            self.waiting.push_back(batch);
-        }
-    }
-
-    /// Serves this many requests, the oldest first.
-    fn serve(&mut self, requests: f64) {
-        self.done += requests;
-        // The abandoned requests are the oldest, so they use up the capacity first.
-        let in_vain = requests.min(self.abandoned);
-        self.abandoned -= in_vain;
-
-        let mut rest = requests - in_vain;
-        while rest > 0.0
-            && let Some(first) = self.waiting.front_mut()
-        {
-            let waiting = total(&first.attempts);
-            if rest < waiting {
-                for requests in &mut first.attempts {
-                    *requests *= 1.0 - rest / waiting;
-                }
-                return;
-            }
-            rest -= waiting;
-            self.waiting.pop_front();
-        }
+            .then(|| Batch::of_rates(&self.lost_per_s, seconds, step, BAD_NETWORK))
     }
 
     /// Returns the requests of a step that still wait. Their clients give up.
     pub(super) fn time_out(&mut self, step: u64) -> Option<Batch> {
-        if self.waiting.front()?.step > step {
-            return None;
-        }
-
-        let batch = self.waiting.pop_front()?;
-        if self.is_reached {
-            self.abandoned += total(&batch.attempts);
-        } else {
-            // These requests never arrived, so they leave no work behind.
-            self.done += total(&batch.attempts);
-            self.backlog = self.abandoned
-                + self.waiting.iter().map(|batch| total(&batch.attempts)).sum::<f64>();
-        }
+        let batch = self.queue.time_out(step, self.is_reached)?;
         Some(Batch { cause: self.cause_or(batch.cause), ..batch })
     }
 
@@ -359,12 +287,12 @@ impl Server {
     ) -> Option<Batch> {
         let cause = self.cause_or(FailureCause::Overload);
         (self.others_among(in_service) == 0)
-            .then(|| Batch::of_rates(&self.retry_rates, seconds, step, cause))
+            .then(|| Batch::of_rates(&self.retries_per_s, seconds, step, cause))
     }
 
     /// Spreads the retries of the last step over the next one, which lasts `seconds`.
     pub(super) fn begin_retries(&mut self, seconds: f64) {
-        for (rate, failed) in self.retry_rates.iter_mut().zip(&mut self.to_retry) {
+        for (rate, failed) in self.retries_per_s.iter_mut().zip(&mut self.to_retry) {
             *rate = std::mem::take(failed) / seconds;
         }
     }

@@ -1,0 +1,205 @@
+//! What becomes of requests while a given number of nodes is failing, removed or degraded.
+
+use std::ops::Range;
+
+use hbsim_base::units::Time;
+
+use super::{BAD_NETWORK, Change, State};
+use crate::clients::links::ROUNDING_ERROR;
+use crate::clients::outcome::Tally;
+use crate::clients::{Clients, FailureCause};
+
+/// A number for each cause, in the order of [`FailureCause::ALL`].
+type ByCause = [f64; FailureCause::ALL.len()];
+
+/// All nodes at one moment.
+#[derive(Default)]
+pub(super) struct Pool {
+    /// How many nodes are in service although every attempt fails there.
+    failing: ByCause,
+    /// How many nodes clients avoid.
+    removed: ByCause,
+    /// The requests with which all open breakers together try their nodes in vain.
+    failed_trials_per_s: ByCause,
+    /// For each degraded node, the share of attempts that fail on its links.
+    degraded: Vec<f64>,
+    /// The share of attempts that fail on the way to any node, even without a fault.
+    usual_failing_share: f64,
+}
+
+impl Pool {
+    /// A pool in which all nodes work.
+    pub(super) fn new(usual_failing_share: f64) -> Pool {
+        Pool { usual_failing_share, ..Pool::default() }
+    }
+
+    /// How many nodes are failing or removed.
+    pub(super) fn unusable_nodes(&self) -> f64 {
+        total(self.failing) + total(self.removed)
+    }
+
+    pub(super) fn apply(&mut self, change: Change) {
+        let cause = change.cause as usize;
+        let sign = if change.enters { 1.0 } else { -1.0 };
+        match change.state {
+            State::Failing => self.failing[cause] += sign,
+            State::Removed => self.removed[cause] += sign,
+            State::HalfOpen { failed_trials_per_s } => {
+                self.failed_trials_per_s[cause] += failed_trials_per_s * sign;
+            }
+            State::Degraded { failing_share } if change.enters => self.degraded.push(failing_share),
+            State::Degraded { failing_share } => {
+                let position = self.degraded.iter().position(|share| *share == failing_share);
+                self.degraded.swap_remove(position.expect("each period begins before it ends"));
+            }
+        }
+    }
+
+    /// Adds what becomes of the requests in a period in which the pool does not change.
+    pub(super) fn add_period(&self, clients: &Clients, period: Range<Time>, tally: &mut Tally) {
+        for (part, rate) in tally.rates(period) {
+            self.add_requests(clients, tally.requests(&part), rate, tally);
+        }
+    }
+
+    /// Adds what becomes of a number of requests that arrive at `rate` per second.
+    fn add_requests(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) {
+        if requests == 0.0 {
+            return;
+        }
+        let nodes_in_service = f64::from(clients.members) - total(self.removed);
+        if nodes_in_service == 0.0 {
+            add_failed_by_cause(self.removed, requests, tally);
+            return;
+        }
+        let requests = requests - self.add_trials(clients, requests, rate, tally);
+
+        // Failures in the network count as fractions of nodes: a node that half of the attempts do
+        // not reach is half unreachable.
+        let failing_nodes = total(self.failing);
+        let working_nodes = nodes_in_service - failing_nodes;
+        let degraded_nodes: f64 = self.degraded.iter().sum();
+        let unreachable_nodes =
+            degraded_nodes + self.usual_failing_share * (working_nodes - degraded_nodes);
+
+        // Some requests reach no working node with any of their attempts.
+        let failed_share =
+            self.chance_that_all_attempts_fail(clients, failing_nodes, nodes_in_service);
+        if failed_share > 0.0 {
+            let mut nodes_to_blame = self.failing;
+            nodes_to_blame[BAD_NETWORK as usize] += unreachable_nodes;
+            add_failed_by_cause(nodes_to_blame, requests * failed_share, tally);
+        }
+
+        // The others are served as far as the capacity allows.
+        let arriving_share = 1.0 - failed_share;
+        let share_within_capacity = (working_nodes * clients.capacity_per_s() / rate).min(1.0);
+        let served_share = arriving_share.min(share_within_capacity);
+        tally.add_failed(FailureCause::Overload, requests * (arriving_share - served_share));
+
+        if served_share > 0.0 {
+            let first_attempt_fails = (failing_nodes + unreachable_nodes) / nodes_in_service;
+            // Without retries both chances are equal, and rounding must not make a negative count.
+            let saved_by_retry = (first_attempt_fails - failed_share).max(0.0);
+            tally.outcome.retried += requests * saved_by_retry * served_share / arriving_share;
+        }
+    }
+
+    /// Adds what becomes of the requests that open breakers let through. Returns how many of them
+    /// fail.
+    fn add_trials(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) -> f64 {
+        let mut failed = 0.0;
+        for cause in FailureCause::ALL {
+            let share = self.failed_trials_per_s[cause as usize] / rate;
+            // Rounding can leave a tiny rate after all breakers have closed.
+            if share <= ROUNDING_ERROR {
+                continue;
+            }
+
+            let trials = share * requests;
+            if clients.retries == 0 {
+                tally.add_failed(cause, trials);
+                failed += trials;
+            } else {
+                tally.outcome.retried += trials;
+            }
+        }
+        failed
+    }
+
+    /// The chance that a request fails in spite of its retries, each of which goes to a node that
+    /// was not tried yet.
+    fn chance_that_all_attempts_fail(
+        &self,
+        clients: &Clients,
+        failing_nodes: f64,
+        nodes_in_service: f64,
+    ) -> f64 {
+        let attempts = (clients.retries + 1).min(nodes_in_service as u32) as usize;
+
+        let mut all_fail = chances_at_failing_nodes(attempts, failing_nodes, nodes_in_service);
+        for failing_share in &self.degraded {
+            add_degraded_node(&mut all_fail, *failing_share, nodes_in_service);
+        }
+        chance_with_usual_network(all_fail, self.usual_failing_share)
+    }
+}
+
+/// For each n from 0 to `attempts`, the chance that n attempts all go to failing nodes.
+///
+/// That is drawing without replacement: if 2 of 10 nodes fail, the list is 1, 2/10, 2/10 × 1/9, 0.
+fn chances_at_failing_nodes(attempts: usize, failing: f64, in_service: f64) -> Vec<f64> {
+    let mut all_fail = vec![1.0];
+    for n in 0..attempts {
+        let next_fails = (failing - n as f64).max(0.0) / (in_service - n as f64);
+        all_fail.push(all_fail[n] * next_fails);
+    }
+    all_fail
+}
+
+/// `all_fail[n]` is the chance that n attempts all fail at the bad nodes so far. This adds one more
+/// bad node, at which `failing_share` of the attempts fail.
+///
+/// The new cases are those in which one of n + 1 attempts fails there, and the other n elsewhere.
+/// Among N nodes, one of the attempts goes there with the chance (n + 1) / N. The other n then
+/// choose among N - 1 nodes, which raises their chance to fail by the factor N / (N - n). The
+/// product is the `weight`.
+///
+/// If 2 of 10 nodes fail, a node that fails half of its attempts turns 1, 0.2, 2/90 into
+/// 1, 0.25, 4/90.
+fn add_degraded_node(all_fail: &mut [f64], failing_share: f64, in_service: f64) {
+    // Backwards, so that `all_fail[n]` does not include the new node yet.
+    for n in (0..all_fail.len() - 1).rev() {
+        let weight = (n + 1) as f64 / (in_service - n as f64);
+        all_fail[n + 1] += all_fail[n] * weight * failing_share;
+    }
+}
+
+/// The chance that all attempts fail, either in the usual network or at a bad node. `all_fail[n]`
+/// is the chance that n attempts all fail at bad nodes, and `usual` the share that the network
+/// fails.
+///
+/// Each pass adds one attempt, which either fails in the network, or is one more that must fail at
+/// a bad node. So after k passes, `all_fail[n]` is the chance that k attempts fail in either way,
+/// and n further ones at bad nodes. With a `usual` share of 0.1, the list 1, 0.25 for one attempt
+/// gives 0.1 × 1 + 0.9 × 0.25 = 0.325.
+fn chance_with_usual_network(mut all_fail: Vec<f64>, usual: f64) -> f64 {
+    let attempts = all_fail.len() - 1;
+    for _ in 0..attempts {
+        for n in 0..attempts {
+            all_fail[n] = usual * all_fail[n] + (1.0 - usual) * all_fail[n + 1];
+        }
+    }
+    all_fail[0].min(1.0)
+}
+
+fn total(nodes: ByCause) -> f64 {
+    nodes.iter().sum()
+}
+
+/// Divides failed requests among the causes, in proportion to their numbers of nodes.
+fn add_failed_by_cause(nodes: ByCause, failed: f64, tally: &mut Tally) {
+    for cause in FailureCause::ALL {
+        tally.add_failed(cause, failed * nodes[cause as usize] / total(nodes));
+    }
+}
