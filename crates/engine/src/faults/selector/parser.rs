@@ -133,7 +133,15 @@ impl SelectorParser<'_, '_> {
         {
             count
         } else {
-            let reason = format!("`random:{share}` is neither a number nor a percentage");
+            let number = share.strip_suffix('%').unwrap_or(share).trim();
+            let reason = if number.parse().is_ok_and(f64::is_finite) {
+                format!(
+                    "`random:{share}` is out of range: expected a whole number from 1 to \
+                    {members}, or a percentage above 0 and at most 100"
+                )
+            } else {
+                format!("`random:{share}` is neither a number nor a percentage")
+            };
             return self.error(reason, "write \"random:5\" or \"random:2%\"");
         };
 
