@@ -26,8 +26,11 @@ pub fn simulate(
 }
 
 /// The memory that one node, pair, event and so on needs.
-pub fn footprint_of(topology: &TopologyConfig, detector: AnyDetector<'_>) -> Footprint {
-    topology.visit(FootprintVisitor(detector))
+pub fn footprint_of(
+    topology: &TopologyConfig,
+    policy: &MonitoringPolicy<AnyDetector<'_>>,
+) -> Footprint {
+    topology.visit(FootprintVisitor(policy))
 }
 
 /// Calls [`simulate_run`] with the type of the topology.
@@ -47,12 +50,12 @@ impl TopologyVisitor for EngineVisitor<'_> {
 }
 
 /// Calls [`footprint`] with the type of the topology.
-struct FootprintVisitor<'a>(AnyDetector<'a>);
+struct FootprintVisitor<'a>(&'a MonitoringPolicy<AnyDetector<'a>>);
 
 impl TopologyVisitor for FootprintVisitor<'_> {
     type Output = Footprint;
 
     fn visit<T: FullTopology>(self, _topology: &T) -> Footprint {
-        footprint::<T, _>(&self.0)
+        footprint::<T, _>(self.0)
     }
 }

@@ -274,7 +274,8 @@ pub fn protocol_error(failure: &ProtocolFailure, scenario: &Scenario, run: Optio
 
 /// The memory that one node, pair, event and so on needs.
 pub(crate) fn footprint_of(scenario: &Scenario) -> Footprint {
-    hbsim_engine::footprint_of(&scenario.topology, scenario.detector.kind.detector())
+    let policy = monitoring_policy(scenario, scenario.detector.kind.detector());
+    hbsim_engine::footprint_of(&scenario.topology, &policy)
 }
 
 /// Lets monitors lose their role in long faults, if the topology says so.

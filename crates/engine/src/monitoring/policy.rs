@@ -4,6 +4,7 @@ use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::verdict_policy::VerdictPolicy;
+use crate::protocol::Detector;
 
 /// When an observer checks its deadlines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,6 +91,13 @@ pub struct MonitoringPolicy<D> {
     pub max_latency: Span,
     /// What follows a suspicion.
     pub verdict: VerdictPolicy,
+}
+
+impl<D: Detector> MonitoringPolicy<D> {
+    /// Whether the deadline is always the same span after the arrival of the last heartbeat.
+    pub(super) fn has_fixed_timeout_from_arrival(&self) -> bool {
+        self.detector.has_fixed_timeout() && self.timestamp == HeartbeatTimestamp::Arrival
+    }
 }
 
 /// The first time `phase + k × width` that is not before `time`.

@@ -184,8 +184,8 @@ impl<D: Detector> Tables<D> {
     }
 
     /// Bytes for each entry of a table.
-    pub(crate) fn bytes_per_entry(detector: &D) -> usize {
-        Deadlines::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
+    pub(crate) fn bytes_per_entry(policy: &MonitoringPolicy<D>) -> usize {
+        Deadlines::<D::History>::bytes_per_entry(policy.has_fixed_timeout_from_arrival())
     }
 
     /// Lets the detectors of a sweep share one copy of [`LastMessages`]. That requires a fixed

@@ -5,13 +5,13 @@ use super::events::EventOf;
 use super::fast_path::FastPath;
 use super::node_state::NodeState;
 use super::periodic_timers::PeriodicTimers;
-use crate::monitoring::{FailureDetector, Tables};
+use crate::monitoring::{FailureDetector, MonitoringPolicy, Tables};
 use crate::node_order::NodeOrder;
 use crate::outcome::Scorer;
 use crate::protocol::{Detector, FullTopology};
 
 /// The memory that a run needs for each node, pair and so on.
-pub(crate) fn footprint<T: FullTopology, D: Detector>(detector: &D) -> Footprint {
+pub(crate) fn footprint<T: FullTopology, D: Detector>(policy: &MonitoringPolicy<D>) -> Footprint {
     Footprint {
         node: size_of::<NodeState>()
             + size_of::<T::Node>()
@@ -19,7 +19,7 @@ pub(crate) fn footprint<T: FullTopology, D: Detector>(detector: &D) -> Footprint
             + NodeOrder::BYTES_PER_NODE
             + Scorer::BYTES_PER_NODE,
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
-        table_entry: Tables::bytes_per_entry(detector),
+        table_entry: Tables::bytes_per_entry(policy),
         opinion: Scorer::BYTES_PER_OPINION,
         event: Queue::<EventOf<T>>::BYTES_PER_EVENT,
         periodic_timer: PeriodicTimers::<T::Timer>::BYTES_PER_TIMER,

@@ -122,6 +122,15 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
 }
 
 #[test]
+fn a_table_needs_histories_unless_its_timeout_counts_from_the_arrival() {
+    let text = "cluster = { nodes = 20 }\ntopology = { kind = \"gossip\" }\n\
+                detector = { kind = \"timeout\", timeout = \"10s\" }";
+    let pair_bytes = |set: &str| RunCost::of(&scenario("gossip", text, &[set])).pair_bytes;
+    assert_eq!(pair_bytes("detector.timestamp=arrival"), 6.0);
+    assert!(pair_bytes("detector.timestamp=sent") >= 16.0);
+}
+
+#[test]
 fn optional_state_is_counted_only_where_settings_need_it() {
     let plain = "cluster = { nodes = 100000 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";

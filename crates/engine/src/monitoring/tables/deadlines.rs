@@ -12,7 +12,7 @@ use hbsim_base::units::Time;
 use super::Overdue;
 use super::last_messages::{BYTES_PER_ENTRY, LastMessages};
 use crate::event_log::Silence;
-use crate::monitoring::{HeartbeatTimestamp, MonitoringPolicy};
+use crate::monitoring::MonitoringPolicy;
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, EntrySet, HeartbeatArrival};
 
@@ -33,12 +33,12 @@ pub(super) struct Row<H> {
 
 impl<H> Deadlines<H> {
     /// Bytes for each entry of a table.
-    pub(super) fn bytes_per_entry(has_fixed_timeout: bool) -> usize {
-        if has_fixed_timeout { BYTES_PER_ENTRY } else { size_of::<(H, Time)>() }
+    pub(super) fn bytes_per_entry(is_by_message: bool) -> usize {
+        if is_by_message { BYTES_PER_ENTRY } else { size_of::<(H, Time)>() }
     }
 
     pub(super) fn new<D: Detector>(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
-        if policy.detector.has_fixed_timeout() && policy.timestamp == HeartbeatTimestamp::Arrival {
+        if policy.has_fixed_timeout_from_arrival() {
             return Deadlines::ByMessage(LastMessages::shared_by(1, observers).remove(0));
         }
         let empty_row = |_| Row { histories: Vec::new(), deadlines: Vec::new() };
