@@ -8,8 +8,26 @@
 //!
 //! 1. Create a file beside this one. `faults/crash.rs` is a short example.
 //! 2. Add a line to the list `hbsim_base::family! { … }` below.
+//! 3. Optionally, name it in `failure_timing` or `disturbance_timing`, and in `target` and
+//!    `with_timing`. Without that it is simulated, but has no timing and no rate in the formulas,
+//!    warnings and advice that use these methods.
 //!
 //! `CONTRIBUTING.md` contains a complete example.
+//!
+//! # Rates and periods
+//!
+//! These methods of [`FaultConfig`] say how often a fault occurs. Each returns `None` unless its
+//! cell says otherwise, and all do so for a fault that has only `at`:
+//!
+//! | fault                | `starts_per_s` | `long_term_rate` | `period`   | `fixed_period` |
+//! |----------------------|----------------|------------------|------------|----------------|
+//! | failure, `every`     |                |                  |            | yes            |
+//! | failure, `mtbf`      | yes            | with `for`       | with `for` |                |
+//! | disturbance, `every` | yes            | with `for`       | yes        | yes            |
+//! | disturbance, `mtbf`  | yes            | with `for`       | yes        |                |
+//! | replay               |                |                  | yes        | with `offset`  |
+//!
+//! `recurring_timing` follows the column of `period`, except that a replay has no timing.
 
 mod channel;
 mod duration;
@@ -35,7 +53,7 @@ pub use monitor_lease::apply_monitor_lease;
 pub(crate) use schedule::FaultSchedule;
 pub use selector::{NodeSet, Target, selector_in};
 pub use timing::FaultTiming;
-pub(crate) use timing::StartTimes;
+pub(crate) use timing::StartPattern;
 
 hbsim_base::family! {
     /// The fault that `kind` in a `[[faults]]` table names.
@@ -66,7 +84,7 @@ pub struct AffectedLinks {
 }
 
 impl FaultConfig {
-    /// Whether it is a crash, so that all nodes that are up behave as without faults.
+    /// Whether it is a crash, and no other kind of failure.
     pub fn is_crash(&self) -> bool {
         matches!(self, FaultConfig::Crash(_))
     }
@@ -104,15 +122,18 @@ impl FaultConfig {
             return Some(1.0 / period.seconds());
         }
 
-        // Each target has its own occurrences. The length of the plan tells how many targets exist.
+        // Each target has its own occurrences. `Fault` has no method that counts targets, but each
+        // kind estimates its events as targets × occurrences of each × `EVENTS_PER_OCCURRENCE`.
         let events = self.implementation().expected_events(cluster, period);
-        let targets = events / EVENTS_PER_OCCURRENCE / timing.expected_occurrences(period);
-        Some(targets / period.seconds())
+        let occurrences_of_all = events / EVENTS_PER_OCCURRENCE;
+        let target_count = occurrences_of_all / timing.expected_occurrences(period);
+        Some(target_count / period.seconds())
     }
 
     /// How often the fault starts per second in the long term.
     pub fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
-        // A fault without an end occurs only once.
+        // A fault without an end occurs only once. `recurring_timing` has excluded such failures,
+        // but not such disturbances.
         let has_end = self.recurring_timing()?.duration().is_some();
         if has_end { self.starts_per_s(cluster) } else { None }
     }

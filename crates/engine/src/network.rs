@@ -7,6 +7,17 @@
 //!
 //! Links have no bandwidth, and there are no switches. Heartbeats are too small to fill a link, and
 //! users can measure latency and loss, but hardly the queues that cause them.
+//!
+//! Two shortcuts need a simple network. On a *plain* network, the event loop decides about a
+//! message without looking up its link. On a *stable* link, the fast path can calculate messages
+//! before they are sent. A network with one model, UDP and independent losses is both:
+//!
+//! | with                                         | plain | stable |
+//! |----------------------------------------------|-------|--------|
+//! | overrides, regions, or an active degradation | no    | yes    |
+//! | TCP                                          | no    | yes    |
+//! | bursts of loss                               | no    | no     |
+//! | redundant channels                           | no    | no     |
 
 mod burst_loss;
 mod degradation;
@@ -83,10 +94,17 @@ pub struct LinkOverride<'a> {
     pub link: LinkModel<'a>,
 }
 
+/// What a node does on the links of a [`LinkOverride`].
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct LinkEnds {
+    sends: bool,
+    receives: bool,
+}
+
 impl LinkOverride<'_> {
-    /// Whether a node sends on these links, and whether it receives on them.
-    pub(crate) fn ends_at(&self, node: NodeId) -> [bool; 2] {
-        [&self.from, &self.to].map(|ranges| ranges.iter().any(|range| range.contains(&node.0)))
+    pub(crate) fn ends_at(&self, node: NodeId) -> LinkEnds {
+        let is_in = |ranges: &[Range<u32>]| ranges.iter().any(|range| range.contains(&node.0));
+        LinkEnds { sends: is_in(&self.from), receives: is_in(&self.to) }
     }
 }
 
@@ -187,9 +205,9 @@ pub(crate) enum Delivery {
     Lost,
 }
 
-/// Why a message did not arrive.
+/// Why a message is missing: it will never arrive, or it still waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum DropReason {
+pub(crate) enum MissingReason {
     /// The network lost it.
     Lost,
     /// It waits in a receive queue, or was dropped because the queue was full.
@@ -229,16 +247,21 @@ pub(crate) struct MessageKey {
 }
 
 impl MessageKey {
-    /// The index of the message in the link's random streams. The time grows from the lowest bit
-    /// upwards. Kind and position are reversed, so they grow from the highest bit downwards:
+    /// The index of the message in the link's random streams:
+    /// `time ^ (kind % 8 | position << 3).reverse_bits()`. So the time grows from the lowest bit
+    /// upwards, and kind and position from the highest bit downwards:
     ///
     /// ```text
     /// bit 63                                          bit 0
     /// | kind (3 bits) | position →                   ← time |
     /// ```
+    ///
+    /// The times of an hour need 42 bits, which leaves 19 for the position. Where the two overlap,
+    /// different messages can get the same index. So can kinds that differ by a multiple of 8. TCP
+    /// uses the kinds 6 and 7 for its own packets (`CONTROL_KIND` and `CLOSE_KIND`).
     #[inline]
     fn stream_index(self) -> u64 {
-        /// `u64::reverse_bits` of 0 to 255. The lookup is faster, and covers most messages.
+        /// A cache of `u64::reverse_bits` for 0 to 255, which covers most messages.
         static REVERSED: [u64; 256] = {
             let mut reversed = [0; 256];
             let mut byte = 0;
@@ -251,6 +274,7 @@ impl MessageKey {
         const KIND_BITS: u32 = 3;
 
         let kind = REVERSED[self.kind % (1 << KIND_BITS)];
+        // Both arms are the same, because a shift to the left becomes one to the right if reversed.
         let position = match REVERSED.get(self.position as usize) {
             Some(reversed) => reversed >> KIND_BITS,
             None => u64::from(self.position << KIND_BITS).reverse_bits(),

@@ -41,7 +41,7 @@ use hbsim_base::units::{Span, Time};
 use crate::control::{ReportedProgress, RunControl};
 use crate::event_log::{ActiveFault, Event, MessageStep};
 use crate::monitoring::{
-    Check, DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables,
+    Check, DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables, evidence, leaves,
 };
 use crate::network::tcp::ConnectionId;
 use crate::node_order::{IndexPair, NodeIndex};
@@ -1299,7 +1299,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         // The silence begins after this message, and the stall is its cause.
         let silent_from = self.state.now.just_after();
         for detector in &mut self.state.detectors {
-            detector.action_delayed(node_index, silent_from);
+            evidence::action_delayed(detector, node_index, silent_from);
         }
         self.act(node_index, |topology, node, context| topology.leave(node, context));
     }
@@ -1499,7 +1499,9 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             }
             MembershipStep::FirstCheck(id) => {
                 let (detectors, mut scheduler) = state.detectors_and_scheduler();
-                for (check, time) in detectors[id.index()].restart_timeouts(node_index, now) {
+                for (check, time) in
+                    leaves::restart_timeouts(&mut detectors[id.index()], node_index, now)
+                {
                     match check {
                         Check::Pair(pair) => scheduler.check_deadline(id, pair, Some(time)),
                         Check::Table(observer) => scheduler.check_table(id, observer, Some(time)),

@@ -14,8 +14,7 @@
 //! so the deadline is 14 s. If the next heartbeat was announced to come after 2 s, that replaces
 //! the interval, and the deadline is 16.2 s. `margin` is added to each of them.
 //!
-//! In the code, `count_by` is set where nodes send heartbeats, and `probe_timeout` and `on_success`
-//! are set where nodes are probed.
+//! In the code, [`Mode`] says which of these ways of counting applies.
 
 #[cfg(test)]
 mod tests;
@@ -41,12 +40,8 @@ hbsim_base::table! {
         pub margin: Span = default(Span::ZERO),
         /// Counts intervals since the last heartbeat, or ticks of a watchdog without one. Not where
         /// nodes are probed.
-        count_by: Option<MissCounting> = default(MissCounting::Elapsed) => match count_by {
-            _ if heartbeats.probe_timeout.is_some() => None,
-            MissCounting::Elapsed if heartbeats.announced.is_some() =>
-                Some(MissCounting::Announced),
-            _ => Some(count_by),
-        },
+        count_by: Option<MissCounting> = default(MissCounting::Elapsed)
+            => heartbeats.probe_timeout.is_none().then_some(count_by),
         /// The time of the first tick after watching starts. Only with `"ticks"`.
         phase: Option<Span> = optional(),
         /// A reply resets the number of failed probes, or reduces it by one. Only where nodes are
@@ -73,12 +68,22 @@ enum MissCounting {
     Elapsed,
     /// By the ticks of a watchdog.
     Ticks,
-    /// By the time since the last arrival, in units of the announced interval.
-    #[serde(rename(serialize = "elapsed"), skip_deserializing)]
-    Announced,
 }
 
 impl Keyword for MissCounting {}
+
+/// What counts as a miss. This follows from `count_by` and from the topology.
+#[derive(Clone, Copy)]
+enum Mode {
+    /// An interval without a heartbeat.
+    Elapsed,
+    /// The same for the period that the last heartbeat has announced, which is in this range.
+    Announced(MinMax<Span>),
+    /// A tick of the watchdog before which no heartbeat arrived.
+    Ticks,
+    /// A probe without a reply within this time.
+    Probes { timeout: Span },
+}
 
 /// What a reply does to the count of misses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,19 +99,46 @@ impl Keyword for OnSuccess {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(Rust, packed(4))] // Saves 8 bytes for each pair.
 pub struct History {
-    /// One field serves two ways of counting, because there is a history for each pair of nodes:
-    ///
-    /// - `Ticks`: the start of monitoring, from which the ticks are counted.
-    /// - `Announced`: the current timeout, stored as `Time::ZERO + timeout`.
-    reference: Time,
+    /// Holds [`History::watching_since`] or [`History::announced_timeout`]. No mode needs both, and
+    /// there is a history for each pair of nodes.
+    start_or_timeout: Time,
     /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the
     /// limit.
     last: Time,
     /// Unanswered probes that still count, at most [`Misses::misses`].
-    misses: u32,
+    count: u32,
+}
+
+impl History {
+    /// With [`Mode::Ticks`]: the time from which the ticks are counted.
+    #[inline]
+    fn watching_since(&self) -> Time {
+        self.start_or_timeout
+    }
+
+    /// With [`Mode::Announced`]: the timeout after the last heartbeat.
+    #[inline]
+    fn announced_timeout(&self) -> Span {
+        self.start_or_timeout.since_start()
+    }
+
+    #[inline]
+    fn set_announced_timeout(&mut self, timeout: Span) {
+        self.start_or_timeout = Time::ZERO + timeout;
+    }
 }
 
 impl Misses {
+    #[inline(always)]
+    fn mode(&self) -> Mode {
+        match (self.probe_timeout, self.announced) {
+            (Some(timeout), _) => Mode::Probes { timeout },
+            _ if self.counts_ticks() => Mode::Ticks,
+            (None, Some(periods)) => Mode::Announced(periods),
+            (None, None) => Mode::Elapsed,
+        }
+    }
+
     fn check(&mut self, table: &TableReader<'_>, heartbeats: &HeartbeatTiming) {
         let reject_if_given = |key: &str, reason: &str, help: &str| {
             if table.has(key) {
@@ -144,6 +176,7 @@ impl Misses {
     }
 
     /// Whether it counts the ticks of a watchdog.
+    #[inline]
     pub fn counts_ticks(&self) -> bool {
         self.count_by == Some(MissCounting::Ticks)
     }
@@ -164,45 +197,50 @@ impl Detector for Misses {
     type History = History;
 
     fn start(&self, now: Time) -> History {
-        let reference = match self.count_by {
-            Some(MissCounting::Announced) => Time::ZERO + self.missed_time() + self.margin,
-            _ => now,
-        };
-        History { reference, last: now, misses: 0 }
+        let mut history = History { start_or_timeout: now, last: now, count: 0 };
+        // Until a heartbeat announces a period, the interval applies.
+        self.next_heartbeat_announced(&mut history, self.interval);
+        history
     }
 
     #[inline]
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
         history.last = arrival.counts_from;
-        history.misses = match self.on_success {
+        history.count = match self.on_success {
             None | Some(OnSuccess::Reset) => 0,
-            Some(OnSuccess::Decrement) => history.misses.saturating_sub(1),
+            Some(OnSuccess::Decrement) => history.count.saturating_sub(1),
         };
     }
 
+    #[inline]
     fn next_heartbeat_announced(&self, history: &mut History, period: Span) {
-        if self.count_by == Some(MissCounting::Announced) {
-            history.reference = Time::ZERO + self.missed_time_of(period) + self.margin;
+        if let Mode::Announced(_) = self.mode() {
+            history.set_announced_timeout(self.missed_time_of(period) + self.margin);
         }
     }
 
     #[inline]
     fn reply_missed(&self, history: &mut History, missed: MissedReply) {
-        if history.misses < self.misses {
-            history.misses += 1;
-            if history.misses == self.misses {
+        if history.count < self.misses {
+            history.count += 1;
+            if history.count == self.misses {
                 history.last = missed.since;
             }
         }
     }
 
     fn trusted_again(&self, history: &mut History) {
-        history.misses = 0;
+        history.count = 0;
     }
 
     fn has_fixed_timeout(&self) -> bool {
-        // If a reply resets the count, the deadline does not depend on earlier replies.
-        self.count_by == Some(MissCounting::Elapsed) || self.on_success == Some(OnSuccess::Reset)
+        match self.mode() {
+            Mode::Elapsed => true,
+            // If a reply resets the count, the deadline after it is always `NEVER`. So the fast
+            // path may skip all replies but the last.
+            Mode::Probes { .. } => self.resets_on_reply(),
+            Mode::Announced(_) | Mode::Ticks => false,
+        }
     }
 
     fn silent_since(&self, history: &History) -> Time {
@@ -211,24 +249,18 @@ impl Detector for Misses {
 
     #[inline]
     fn deadline(&self, history: &History) -> Time {
-        // Where nodes are probed, only failed probes lead to a suspicion, and silence does not.
-        if self.probe_timeout.is_some() {
-            return if history.misses < self.misses {
-                Time::NEVER
-            } else {
-                history.last + self.margin
-            };
-        }
-
-        let counted_from = match self.count_by {
-            None | Some(MissCounting::Elapsed) => history.last,
-            Some(MissCounting::Announced) => return history.last + history.reference.since_start(),
-            Some(MissCounting::Ticks) => {
-                let first_tick = history.reference + self.phase.unwrap_or(Span::ZERO);
-                grid_at_or_after(first_tick.since_start(), self.interval, history.last)
+        match self.mode() {
+            Mode::Elapsed => history.last + self.missed_time() + self.margin,
+            Mode::Announced(_) => history.last + history.announced_timeout(),
+            Mode::Ticks => {
+                let first_tick = history.watching_since() + self.phase.unwrap_or(Span::ZERO);
+                let tick = grid_at_or_after(first_tick.since_start(), self.interval, history.last);
+                tick + self.missed_time() + self.margin
             }
-        };
-        counted_from + self.missed_time() + self.margin
+            // Only failed probes lead to a suspicion, and silence does not.
+            Mode::Probes { .. } if history.count < self.misses => Time::NEVER,
+            Mode::Probes { .. } => history.last + self.margin,
+        }
     }
 }
 
@@ -243,26 +275,27 @@ impl DetectorFacts for Misses {
 
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let mut silence = SilenceBeforeSuspicion::of(self.missed_time() + self.margin);
-        if let Some(probe_timeout) = self.probe_timeout {
-            // The last probe only counts as a miss once it has timed out.
-            silence.since = SilenceStart::LastAnsweredRequest;
-            silence.min += probe_timeout;
-            silence.max += probe_timeout;
-        } else if self.counts_ticks() {
+        match self.mode() {
+            Mode::Elapsed => {}
+            Mode::Announced(periods) => {
+                silence.min = self.missed_time_of(periods.min) + self.margin;
+                silence.max = self.missed_time_of(periods.max) + self.margin;
+            }
             // Counting starts with the next tick, which is up to an interval away.
-            silence.max += self.interval;
-        } else if self.count_by == Some(MissCounting::Announced)
-            && let Some(announced) = self.announced
-        {
-            silence.min = self.missed_time_of(announced.min) + self.margin;
-            silence.max = self.missed_time_of(announced.max) + self.margin;
+            Mode::Ticks => silence.max += self.interval,
+            Mode::Probes { timeout } => {
+                // The last probe only counts as a miss once it has timed out.
+                silence.since = SilenceStart::LastAnsweredRequest;
+                silence.min += timeout;
+                silence.max += timeout;
+            }
         }
         Some(silence)
     }
 
     fn timeout_key(&self) -> TimeoutKey {
-        match (self.probe_timeout, self.count_by) {
-            (None, None | Some(MissCounting::Elapsed)) => TimeoutKey::MissesAndMargin,
+        match self.mode() {
+            Mode::Elapsed => TimeoutKey::MissesAndMargin,
             _ => TimeoutKey::Number { key: "detector.misses", step: 1.0 },
         }
     }

@@ -6,7 +6,7 @@ use hbsim_base::config::{Keyword, default};
 use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::{FaultReadContext, FaultSchedule, StartTimes};
+use super::{FaultReadContext, FaultSchedule, StartPattern};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
@@ -40,10 +40,10 @@ impl Crash {
     /// What predictions need to know.
     pub(crate) fn profile(&self) -> CrashProfile {
         let timing = self.schedule.timing();
-        let start_window = match timing.start_times() {
-            StartTimes::Random(_) => Span::LONGEST,
+        let start_window = match timing.start_pattern() {
+            StartPattern::Random(_) => Span::LONGEST,
             _ if timing.is_staggered() => Span::ZERO,
-            StartTimes::Scheduled { first, .. } => first.max - first.min,
+            StartPattern::Scheduled { first, .. } => first.max - first.min,
         };
         CrashProfile {
             min_duration: timing.min_duration(),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::units::{Span, Time};
 
-use super::timing::fault_events;
+use super::timing::{Around, fault_events};
 use super::{Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
@@ -66,10 +66,12 @@ impl Degrade {
 impl Fault for Degrade {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
         let (links, occurrences) = match (&self.nodes, &self.links) {
-            (Some(nodes), _) => {
-                let (set, occurrences) = self.timing.occurrences_around(nodes, context);
-                (DegradedLinks::ToAndFrom(set), occurrences)
-            }
+            (Some(nodes), _) => match self.timing.occurrences_around(nodes, context) {
+                Around::Set(set, occurrences) => (DegradedLinks::ToAndFrom(set), occurrences),
+                Around::EachNode(occurrences) => {
+                    (DegradedLinks::ToAndFrom(Vec::new()), occurrences)
+                }
+            },
             (None, Some(Links { from, to })) => {
                 let links = DegradedLinks::Between(from.ranges(), to.ranges());
                 (links, self.timing.network_occurrences(context))

@@ -7,7 +7,8 @@
 //! - `isolate = "n0..n4"` makes these nodes one side, and all others the second side.
 //! - `channel = "backup"` alone is short for isolating every node on that channel.
 //!
-//! So once a table is read, it has one of the two forms of [`Split`].
+//! So once a table is read, it has one of the two forms of [`Split`]. The table keeps its two
+//! keys, because it is also written back as TOML, and `split` tells which form it has.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use hbsim_base::units::{Span, Time};
 use serde::Serialize;
 
 use super::selector::example_of_groups;
-use super::timing::fault_events;
+use super::timing::{Around, fault_events};
 use super::{
     AffectedLinks, Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target,
 };
@@ -106,7 +107,10 @@ impl Partition {
 
     /// The sides that the scenario names: each group, or the isolated nodes.
     fn targets(&self) -> impl Iterator<Item = &Target> {
-        self.groups().iter().chain(&self.isolate)
+        match self.split() {
+            Split::Isolate(isolated) => std::slice::from_ref(isolated).iter(),
+            Split::Between(groups) => groups.iter(),
+        }
     }
 
     /// The links on which the partition can block messages.
@@ -131,7 +135,8 @@ impl Partition {
         links
     }
 
-    /// Whether no side has more than half of the members.
+    /// Whether no side has more than half of the members. Members in no group count for the largest
+    /// group. Always false for a partition that is one-way, staggered or on a single channel.
     pub fn leaves_no_majority(&self, members: u32) -> bool {
         let separates_completely = self.direction == BlockedDirection::Both
             && !self.timing.is_staggered()
@@ -156,28 +161,35 @@ impl Partition {
         2 * most_connected <= members
     }
 
-    /// The monitors and other non-members that are in no group, and therefore reach all groups.
+    /// The monitors and other non-members that the user has probably forgotten: they are in no
+    /// group, and therefore reach all groups. There are none with `isolate`, or if the groups are
+    /// whole regions, because then the other observers are left out on purpose.
     pub fn observers_in_no_group(
         &self,
         cluster: &Cluster,
         regions: &[Region],
     ) -> impl Iterator<Item = NodeId> {
-        let groups = self.groups();
-        let is_in_group = |node: u32| {
-            groups.iter().filter_map(Target::fixed_set).flatten().any(|range| range.contains(&node))
+        let can_be_forgotten = match self.split() {
+            Split::Isolate(_) => false,
+            Split::Between(_) => !self.groups_are_regions(regions),
         };
+        let observers = cluster.members..cluster.nodes();
+        observers.filter(move |node| can_be_forgotten && !self.is_in_group(*node)).map(NodeId)
+    }
 
-        // If each region is wholly inside or wholly outside the groups, the user has partitioned
-        // regions, and has left out the other observers on purpose.
+    /// Whether there are regions, and each is wholly inside or wholly outside the groups.
+    fn groups_are_regions(&self, regions: &[Region]) -> bool {
+        let is_in_group = |node| self.is_in_group(node);
         let is_undivided = |region: &Region| {
             let mut machines = region.machines.iter().cloned().flatten();
             machines.clone().all(is_in_group) || !machines.any(is_in_group)
         };
-        let are_regions = !regions.is_empty() && regions.iter().all(is_undivided);
+        !regions.is_empty() && regions.iter().all(is_undivided)
+    }
 
-        let observers =
-            if groups.is_empty() || are_regions { 0..0 } else { cluster.members..cluster.nodes() };
-        observers.filter(move |node| !is_in_group(*node)).map(NodeId)
+    fn is_in_group(&self, node: u32) -> bool {
+        let mut ranges = self.groups().iter().filter_map(Target::fixed_set).flatten();
+        ranges.any(|range| range.contains(&node))
     }
 
     /// The value for `groups` with `others` added to the first group of named nodes.
@@ -252,15 +264,15 @@ fn help_for_groups(context: &FaultReadContext<'_>) -> String {
 impl Fault for Partition {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
         let (sides, occurrences) = match self.split() {
-            Split::Isolate(isolated) => {
-                // A fixed set such as "n0..n4" is one side, and the second side is implied. With a
-                // selector such as "each", every occurrence names its node, and needs no sides.
-                let (fixed_set, occurrences) = self.timing.occurrences_around(isolated, context);
-                let sides = if fixed_set.is_empty() { Vec::new() } else { vec![fixed_set] };
-                (sides, occurrences)
-            }
+            Split::Isolate(isolated) => match self.timing.occurrences_around(isolated, context) {
+                // The set is one side, and the second side is implied.
+                Around::Set(set, occurrences) => (vec![set], occurrences),
+                // Without any side, the engine isolates the node that each occurrence names.
+                Around::EachNode(occurrences) => (Vec::new(), occurrences),
+            },
             Split::Between(groups) => {
-                // The leader is only known when the fault starts. The engine then puts it here.
+                // The leader is only known when the fault starts. The engine then puts it on the
+                // side that has no nodes.
                 const PLACE_FOR_LEADER: &[Range<u32>] = &[];
                 let sides = groups
                     .iter()

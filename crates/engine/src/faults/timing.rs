@@ -3,7 +3,23 @@
 //! An *occurrence* is one period in which a fault affects one target. For example, `at = "1m"`,
 //! `every = "10m"` and `for = "5s"` give occurrences of 5 s at minutes 1, 11, 21 and so on. With
 //! `stagger = "30s"`, the second node has each of them 30 s later than the first. With `mtbf`, the
-//! time from the end of one occurrence to the start of the next is random.
+//! time from the end of one occurrence to the start of the next is random. The occurrences of all
+//! targets that belong to the same repetition are a *round*.
+//!
+//! A start within a range, a random length and `mtbf` need random numbers. Whether the nodes of a
+//! fault share them depends on the selector:
+//!
+//! | nodes                                     | start within `at` | length | times of `mtbf` |
+//! |-------------------------------------------|-------------------|--------|-----------------|
+//! | groups or links                           | shared            | shared | shared          |
+//! | a fixed set in a partition or degradation | shared            | shared | shared          |
+//! | a fixed set in any other fault            | shared            | own    | own             |
+//! | `"switch"`                                | shared            | shared | shared          |
+//! | `"each"`, `"everybody"`, `"random:5"`     | own               | own    | own             |
+//! | any nodes with `stagger`                  | shared, + offset  | own    | not allowed     |
+//!
+//! In the first two rows, one occurrence affects all the nodes together. In the others, each node
+//! has its own occurrence.
 
 use std::ops::Range;
 
@@ -40,7 +56,7 @@ hbsim_base::table! {
     check FaultTiming::check;
 }
 
-/// When a fault first starts.
+/// The value of `at`: when a fault first starts.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub(super) enum StartTime {
@@ -51,9 +67,9 @@ pub(super) enum StartTime {
     },
 }
 
-/// When a fault affects a node, for calculations.
+/// What `at`, `every`, `mtbf` and `stagger` say together, for calculations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum StartTimes {
+pub(crate) enum StartPattern {
     /// After exponentially distributed times without the fault, with this mean.
     Random(Span),
     /// At a time in the range `first`, and again every `every`.
@@ -76,6 +92,14 @@ pub(crate) struct FaultOccurrence {
     pub start: Time,
     /// When it ends; `None` if it lasts until the end of the run.
     pub end: Option<Time>,
+}
+
+/// The occurrences of a network fault around some nodes.
+pub(super) enum Around {
+    /// A fixed set such as `"n0..n4"`, without `stagger`. Each occurrence affects all of it.
+    Set(Vec<Range<u32>>, Vec<FaultOccurrence>),
+    /// Any other selector, such as `"each"`. Each occurrence names its node.
+    EachNode(Vec<FaultOccurrence>),
 }
 
 impl FaultTiming {
@@ -118,7 +142,7 @@ impl FaultTiming {
     }
 
     /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups
-    /// or links. This also sets `spread`, which depends on the number of nodes.
+    /// or links. This also sets `spread`, which depends on the number of nodes and is zero before.
     pub(super) fn check_nodes(
         &mut self,
         nodes: Option<&Target>,
@@ -187,23 +211,17 @@ impl FaultTiming {
 
         // With `stagger`, the start is drawn once, and each node adds its own offset.
         let shares_start = target.fixed_set().is_some() || self.is_staggered();
-        let affected = |occurrence| target.affected_by(occurrence, context);
+        let affected = |round| target.affected_by(round, context);
         self.draw_occurrences(shares_start, affected, context)
     }
 
-    /// The nodes and the occurrences of a network fault around `target`. There are two cases:
-    ///
-    /// - A fixed set such as `"n0..n4"`, without `stagger`: the set is returned, and each
-    ///   occurrence affects all of it.
-    /// - Anything else, such as `"each"`: the set is empty, and each occurrence names its node.
-    pub(crate) fn occurrences_around(
-        &self,
-        target: &Target,
-        context: &FaultContext,
-    ) -> (Vec<Range<u32>>, Vec<FaultOccurrence>) {
+    /// All occurrences of a partition or a degradation around `target`.
+    pub(super) fn occurrences_around(&self, target: &Target, context: &FaultContext) -> Around {
         match target.fixed_set() {
-            Some(set) if !self.is_staggered() => (set.to_vec(), self.network_occurrences(context)),
-            _ => (Vec::new(), self.occurrences(target, context)),
+            Some(set) if !self.is_staggered() => {
+                Around::Set(set.to_vec(), self.network_occurrences(context))
+            }
+            _ => Around::EachNode(self.occurrences(target, context)),
         }
     }
 
@@ -213,8 +231,8 @@ impl FaultTiming {
         self.draw_occurrences(shares_start, |_| vec![FaultTarget::Network], context)
     }
 
-    /// Draws all occurrences. `affected` gives the targets for the number of an occurrence. If `at`
-    /// is a range, `shares_start` draws one time in it for all targets, instead of one for each.
+    /// Draws all occurrences. `affected` gives the targets for the number of a round. If `at` is a
+    /// range, `shares_start` draws one time in it for all targets, instead of one for each.
     fn draw_occurrences(
         &self,
         shares_start: bool,
@@ -230,20 +248,20 @@ impl FaultTiming {
         }
 
         let first = self.first_start();
-        for occurrence in 0.. {
+        for round in 0.. {
             // The offset saturates at the longest span, which must end the loop, too.
-            let offset = self.every.map_or(Span::ZERO, |every| every.times(occurrence));
+            let offset = self.every.map_or(Span::ZERO, |every| every.times(round));
             if Time::ZERO + first.earliest() + offset > context.end || offset == Span::LONGEST {
                 break;
             }
 
-            for (position, target) in (0..).zip(affected(occurrence)) {
+            for (position, target) in (0..).zip(affected(round)) {
                 let offset_of_target = offset + self.stagger.unwrap_or_default().times(position);
                 let entity =
                     if shares_start { context.shared_entity() } else { context.entity(target) };
-                let start = Time::ZERO + first.draw(context, entity, occurrence) + offset_of_target;
+                let start = Time::ZERO + first.draw(context, entity, round) + offset_of_target;
                 if start <= context.end {
-                    let end = self.end_time(start, target, occurrence, context);
+                    let end = self.end_time(start, target, round, context);
                     occurrences.push(FaultOccurrence {
                         fault_id: context.fault_id(occurrences.len()),
                         target,
@@ -268,8 +286,8 @@ impl FaultTiming {
         occurrences: &mut Vec<FaultOccurrence>,
     ) {
         let mut last_end = Time::ZERO;
-        for occurrence in 0.. {
-            let fraction = context.start_fraction(context.entity(target), occurrence);
+        for round in 0.. {
+            let fraction = context.start_fraction(context.entity(target), round);
             // This turns a uniform random fraction into an exponentially distributed time.
             let uptime = -libm::log1p(-fraction) * mtbf.seconds();
             let start = last_end + Span::from_seconds(uptime);
@@ -277,7 +295,7 @@ impl FaultTiming {
                 return;
             }
 
-            let end = self.end_time(start, target, occurrence, context);
+            let end = self.end_time(start, target, round, context);
             occurrences.push(FaultOccurrence {
                 fault_id: context.fault_id(occurrences.len()),
                 target,
@@ -296,11 +314,10 @@ impl FaultTiming {
         &self,
         start: Time,
         target: FaultTarget,
-        occurrence: u64,
+        round: u64,
         context: &FaultContext,
     ) -> Option<Time> {
-        let random =
-            || context.random(RandomPurpose::FaultDuration, context.entity(target), occurrence);
+        let random = || context.random(RandomPurpose::FaultDuration, context.entity(target), round);
         Some(start + self.r#for.as_ref()?.sample(random))
     }
 
@@ -315,13 +332,13 @@ impl FaultTiming {
     }
 
     /// When it starts.
-    pub(crate) fn start_times(&self) -> StartTimes {
+    pub(crate) fn start_pattern(&self) -> StartPattern {
         if let Some(mtbf) = self.mtbf {
-            return StartTimes::Random(mtbf);
+            return StartPattern::Random(mtbf);
         }
 
         let first = self.first_start();
-        StartTimes::Scheduled {
+        StartPattern::Scheduled {
             first: MinMax { min: first.earliest(), max: first.latest() + self.spread },
             every: self.every,
         }
@@ -353,22 +370,36 @@ impl FaultTiming {
         self.r#for.as_ref().map(FaultDuration::distribution)
     }
 
-    /// Whether it occurs once, and does not last for the whole measured time.
+    /// Whether it occurs once, and may miss a part of the measured time: it can start after
+    /// `measured.start`, or end before `measured.end`.
     pub fn is_one_off(&self, measured: Range<Span>) -> bool {
-        let StartTimes::Scheduled { first, every: None } = self.start_times() else {
+        let StartPattern::Scheduled { first, every: None } = self.start_pattern() else {
             return false;
         };
         let can_start_late = first.max > measured.start;
-        can_start_late
-            || self.min_duration().is_some_and(|shortest| first.min + shortest < measured.end)
+        let can_end_early =
+            self.min_duration().is_some_and(|shortest| first.min + shortest < measured.end);
+        can_start_late || can_end_early
     }
 
-    /// The periods in which every run has the fault; endlessly many if it repeats. There are none
-    /// if its start varies by more than its length. A random length counts with its median.
+    /// The periods in which a run can have the fault, each from the earliest start to the latest
+    /// end; endlessly many if it repeats. A random length counts with its median. For example, with
+    /// `at = { between = ["60s", "70s"] }` and `for = "20s"`:
+    ///
+    /// ```text
+    ///                  60 s    70 s    80 s    90 s
+    /// earliest run     |---------------|
+    /// latest run               |---------------|
+    /// planned period   |-----------------------|
+    /// ```
+    ///
+    /// There are none with `mtbf`, or if the range of `at` is longer than the fault. Without `for`,
+    /// there are none unless `at` is a single time.
     pub fn planned_periods(&self) -> impl Iterator<Item = Range<Span>> {
         let length = self.duration().map(|duration| Span::from_seconds(duration.quantile(0.5)));
-        let first = match self.start_times() {
-            StartTimes::Scheduled { first: MinMax { min, max }, .. }
+        let first = match self.start_pattern() {
+            // `max` includes the `spread` of `stagger`, which is not random.
+            StartPattern::Scheduled { first: MinMax { min, max }, .. }
                 if max - min <= self.spread + length.unwrap_or_default() =>
             {
                 Some(min..max + length.unwrap_or(Span::LONGEST))
@@ -428,11 +459,11 @@ pub(super) fn fault_events(
 }
 
 impl StartTime {
-    fn draw(self, context: &FaultContext, entity: u64, occurrence: u64) -> Span {
+    fn draw(self, context: &FaultContext, entity: u64, round: u64) -> Span {
         match self {
             StartTime::At(at) => at,
             StartTime::Between { between: MinMax { min, max } } => {
-                min + (max - min).fraction(context.start_fraction(entity, occurrence))
+                min + (max - min).fraction(context.start_fraction(entity, round))
             }
         }
     }

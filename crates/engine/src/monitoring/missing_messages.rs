@@ -9,12 +9,13 @@
 
 use hbsim_base::units::Time;
 
-use crate::network::DropReason;
+use crate::network::MissingReason;
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::outcome::run_outcome::MissingCounts;
 
 /// How many messages are remembered per reason and pair (or node), and how many delayed actions per
-/// node. More would not change the cause that is found.
+/// node. The oldest are forgotten first. That limits the counts, but the cause only depends on
+/// which counts are above zero.
 const MAX_REMEMBERED: usize = 32;
 
 /// The last messages that went missing, and the last actions that paused nodes could not take.
@@ -23,19 +24,28 @@ const MAX_REMEMBERED: usize = 32;
 /// nodes relay heartbeats, any lost message can be the cause, so they are stored per node. Nothing
 /// is stored where nothing goes missing.
 pub(super) struct MissingMessageLog {
-    /// Whether there is a log for each node, and not for each pair.
-    by_node: bool,
+    logs: Logs,
     /// Whether heartbeats are replies to the requests of observers.
     polls_subjects: bool,
     nodes: usize,
-    pairs: usize,
-    /// For each [`DropReason`], one log per pair or node. Empty until the first message is dropped
-    /// for that reason.
-    logs: [Vec<Log>; 4],
     /// For each node, when it should have acted while it was paused. Empty until a node is paused.
     delayed_actions: Vec<Vec<Time>>,
     /// For each node, when requests last kept it from sending. Empty until that happens.
     last_queued_actions: Vec<Option<Time>>,
+}
+
+enum Logs {
+    /// By the slot of a pair.
+    ByPair(LogsByReason),
+    /// By [`NodeIndex`]. A message is in the logs of both of its ends.
+    ByNode(LogsByReason),
+}
+
+/// For each [`MissingReason`], one log per pair or node.
+struct LogsByReason {
+    logs_per_reason: usize,
+    /// Each is empty until the first message goes missing for that reason.
+    logs: [Vec<Log>; 4],
 }
 
 #[derive(Default)]
@@ -52,15 +62,6 @@ pub(super) struct MissingMessage {
     pub to: NodeIndex,
 }
 
-/// The log of a pair or a node to which a missing message matters.
-#[derive(Clone, Copy)]
-pub(super) struct AffectedLog {
-    /// The slot of the pair, or the index of the node.
-    pub index: usize,
-    /// The log may forget messages that were sent earlier.
-    pub relevant_from: Time,
-}
-
 impl MissingMessageLog {
     /// `by_node` says whether other nodes relay heartbeats, `polls_subjects` whether observers send
     /// requests.
@@ -70,12 +71,11 @@ impl MissingMessageLog {
         nodes: usize,
         pairs: usize,
     ) -> MissingMessageLog {
+        let empty = |logs_per_reason| LogsByReason { logs_per_reason, logs: Default::default() };
         MissingMessageLog {
-            by_node,
+            logs: if by_node { Logs::ByNode(empty(nodes)) } else { Logs::ByPair(empty(pairs)) },
             polls_subjects,
             nodes,
-            pairs,
-            logs: Default::default(),
             delayed_actions: Vec::new(),
             last_queued_actions: Vec::new(),
         }
@@ -83,7 +83,7 @@ impl MissingMessageLog {
 
     /// Whether other nodes relay heartbeats.
     pub(super) fn is_by_node(&self) -> bool {
-        self.by_node
+        matches!(self.logs, Logs::ByNode(_))
     }
 
     /// Whether observers send requests that subjects answer.
@@ -91,29 +91,26 @@ impl MissingMessageLog {
         self.polls_subjects
     }
 
-    /// Records a missing message. It can matter to two `pairs`: the one in which the receiver is
-    /// the observer, and the one in which the sender is. If logs are kept by node, `pairs` is
-    /// ignored, and the message goes into the logs of its two ends.
-    pub(super) fn record(
+    /// Records a missing message for the pair in this slot, if logs are kept by pair. Its log may
+    /// forget messages that were sent before `relevant_from`.
+    pub(super) fn record_for_pair(
         &mut self,
         message: MissingMessage,
-        reason: DropReason,
-        pairs: [Option<AffectedLog>; 2],
+        reason: MissingReason,
+        slot: usize,
+        relevant_from: Time,
     ) {
-        let logs = &mut self.logs[reason as usize];
-        if logs.is_empty() {
-            logs.resize_with(if self.by_node { self.nodes } else { self.pairs }, Log::default);
+        if let Logs::ByPair(logs) = &mut self.logs {
+            logs.record(reason, slot, message, relevant_from);
         }
+    }
 
-        let of_node = |node: NodeIndex| {
-            Some(AffectedLog { index: node.as_usize(), relevant_from: Time::ZERO })
-        };
-        let affected =
-            if self.by_node { [of_node(message.to), of_node(message.from)] } else { pairs };
-        for AffectedLog { index, relevant_from } in affected.into_iter().flatten() {
-            let log = &mut logs[index];
-            log.latest = log.latest.max(message.sent);
-            push_limited(&mut log.messages, message, |old| old.sent >= relevant_from);
+    /// Records a missing message for its two ends, if logs are kept by node.
+    pub(super) fn record_for_nodes(&mut self, message: MissingMessage, reason: MissingReason) {
+        if let Logs::ByNode(logs) = &mut self.logs {
+            for node in [message.to, message.from] {
+                logs.record(reason, node.as_usize(), message, Time::ZERO);
+            }
         }
     }
 
@@ -132,10 +129,23 @@ impl MissingMessageLog {
     }
 
     /// Counts the missing messages that could have ended the silence, sent at `start` or later.
+    /// `slot` is only needed if logs are kept by pair.
+    ///
+    /// Pauses and backlogs show in different ways, depending on who sends first:
+    ///
+    /// | node            | subject sends heartbeats | observer polls           | field           |
+    /// |-----------------|--------------------------|--------------------------|-----------------|
+    /// | paused subject  | its actions are delayed  | also, requests wait      | not_sent        |
+    /// | paused observer | heartbeats wait          | replies wait             | receiver_paused |
+    /// | paused observer | heartbeats wait          | also, it misses its poll | observer_paused |
+    /// | busy subject    | its action is queued     | the request is queued    | queued          |
+    /// | busy observer   | the heartbeat is queued  | its action, or the reply | queued          |
     pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> MissingCounts {
         let count = |reason| self.count(reason, pair, slot, start, |_| true);
         let waiting_for = |node| {
-            self.count(DropReason::ReceiverPaused, pair, slot, start, |message| message.to == node)
+            self.count(MissingReason::ReceiverPaused, pair, slot, start, |message| {
+                message.to == node
+            })
         };
 
         // A paused subject neither sends its heartbeats nor answers requests.
@@ -144,15 +154,16 @@ impl MissingMessageLog {
         let unanswered = if self.polls_subjects { waiting_for(pair.subject) } else { 0 };
         let receiver_paused = waiting_for(pair.observer);
 
-        // A message that waits behind the requests of clients counts as queued, too.
-        let sender = if self.polls_subjects { pair.observer } else { pair.subject };
-        let last_queued = self.last_queued_actions.get(sender.as_usize());
+        // Only the node that sends first has an action that can wait behind the requests of
+        // clients. If the other node is busy, the message to it is in the log as `Queued`.
+        let first_sender = if self.polls_subjects { pair.observer } else { pair.subject };
+        let last_queued = self.last_queued_actions.get(first_sender.as_usize());
         let was_busy = matches!(last_queued, Some(&Some(due)) if due >= start);
 
         MissingCounts {
-            lost: count(DropReason::Lost),
-            blocked: count(DropReason::Blocked),
-            queued: count(DropReason::Queued) + u32::from(was_busy),
+            lost: count(MissingReason::Lost),
+            blocked: count(MissingReason::Blocked),
+            queued: count(MissingReason::Queued) + u32::from(was_busy),
             receiver_paused,
             not_sent: delayed + unanswered,
             observer_paused: receiver_paused > 0 || self.observer_missed_polls(pair, slot, start),
@@ -173,35 +184,67 @@ impl MissingMessageLog {
 
         let none_later =
             |reason| self.count(reason, pair, slot, last_due.just_after(), |_| true) == 0;
-        [DropReason::Lost, DropReason::Queued, DropReason::Blocked].into_iter().all(none_later)
+        [MissingReason::Lost, MissingReason::Queued, MissingReason::Blocked]
+            .into_iter()
+            .all(none_later)
     }
 
     fn delayed_actions_of(&self, node: NodeIndex) -> impl Iterator<Item = Time> {
         self.delayed_actions.get(node.as_usize()).into_iter().flatten().copied()
     }
 
-    /// Counts the messages dropped for `reason` since `start` that matter to the pair and match
+    /// Counts the messages missing for `reason` since `start` that matter to the pair and match
     /// `includes`.
     fn count(
         &self,
-        reason: DropReason,
+        reason: MissingReason,
         pair: IndexPair,
         slot: Option<usize>,
         start: Time,
         includes: impl Fn(&MissingMessage) -> bool,
     ) -> u32 {
-        let logs = &self.logs[reason as usize];
-        if !self.by_node {
-            let Some(slot) = slot else { return 0 };
-            return count_in(logs.get(slot), start, includes);
+        match &self.logs {
+            Logs::ByPair(logs) => {
+                let Some(slot) = slot else { return 0 };
+                count_in(logs.get(reason, slot), start, includes)
+            }
+            Logs::ByNode(logs) => {
+                let log_of = |node: NodeIndex| logs.get(reason, node.as_usize());
+                let of_observer = count_in(log_of(pair.observer), start, &includes);
+                // A message between the two nodes is in the logs of both, and must only count once.
+                let of_subject = count_in(log_of(pair.subject), start, |message| {
+                    includes(message)
+                        && message.from != pair.observer
+                        && message.to != pair.observer
+                });
+                of_observer + of_subject
+            }
+        }
+    }
+}
+
+impl LogsByReason {
+    #[inline]
+    fn get(&self, reason: MissingReason, index: usize) -> Option<&Log> {
+        self.logs[reason as usize].get(index)
+    }
+
+    #[inline]
+    fn record(
+        &mut self,
+        reason: MissingReason,
+        index: usize,
+        message: MissingMessage,
+        relevant_from: Time,
+    ) {
+        let logs = &mut self.logs[reason as usize];
+        if logs.is_empty() {
+            logs.resize_with(self.logs_per_reason, Log::default);
         }
 
-        // A message between the two nodes is in the logs of both, and must only count once.
-        let of_observer = count_in(logs.get(pair.observer.as_usize()), start, &includes);
-        let of_subject = count_in(logs.get(pair.subject.as_usize()), start, |message| {
-            includes(message) && message.from != pair.observer && message.to != pair.observer
-        });
-        of_observer + of_subject
+        let log = &mut logs[index];
+        log.latest = log.latest.max(message.sent);
+        push_limited(&mut log.messages, message, |old| old.sent >= relevant_from);
     }
 }
 
@@ -233,16 +276,23 @@ fn push_limited<T>(list: &mut Vec<T>, item: T, is_relevant: impl Fn(&T) -> bool)
 
 #[cfg(test)]
 mod tests {
+    use hbsim_base::units::Span;
+
     use super::*;
 
     const PAIR: IndexPair = IndexPair { observer: NodeIndex(1), subject: NodeIndex(0) };
 
     fn at(second: u64) -> Time {
-        Time::from_nanos(second)
+        Time::ZERO + Span::from_secs(second)
     }
 
     fn message(from: u32, to: u32, sent: u64) -> MissingMessage {
         MissingMessage { sent: at(sent), from: NodeIndex(from), to: NodeIndex(to) }
+    }
+
+    fn lists(log: &MissingMessageLog) -> &[Vec<Log>; 4] {
+        let (Logs::ByPair(by_reason) | Logs::ByNode(by_reason)) = &log.logs;
+        &by_reason.logs
     }
 
     #[test]
@@ -250,7 +300,7 @@ mod tests {
         let log = MissingMessageLog::new(false, true, 1000, 1000);
         assert_eq!(log.since(PAIR, Some(7), Time::ZERO), MissingCounts::default());
         assert_eq!(
-            log.logs.iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(),
+            lists(&log).iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(),
             0
         );
     }
@@ -260,19 +310,18 @@ mod tests {
         let mut log = MissingMessageLog::new(false, false, 2, 1);
         for second in 1..1000 {
             // All earlier messages are irrelevant.
-            let affected = [Some(AffectedLog { index: 0, relevant_from: at(second) }), None];
-            log.record(message(0, 1, second), DropReason::Lost, affected);
+            log.record_for_pair(message(0, 1, second), MissingReason::Lost, 0, at(second));
         }
-        assert!(log.logs[DropReason::Lost as usize][0].messages.capacity() <= 4);
+        assert!(lists(&log)[MissingReason::Lost as usize][0].messages.capacity() <= 4);
         assert_eq!(log.since(PAIR, Some(0), at(999)).lost, 1);
     }
 
     #[test]
     fn only_the_last_messages_of_each_reason_are_remembered() {
         let mut log = MissingMessageLog::new(true, false, 2, 0);
-        log.record(message(0, 1, 10), DropReason::Blocked, [None; 2]);
+        log.record_for_nodes(message(0, 1, 10), MissingReason::Blocked);
         for second in 11..1000 {
-            log.record(message(0, 1, second), DropReason::Lost, [None; 2]);
+            log.record_for_nodes(message(0, 1, second), MissingReason::Lost);
             log.action_delayed(NodeIndex(0), at(second));
         }
         let missing = log.since(PAIR, None, at(10));
@@ -287,8 +336,8 @@ mod tests {
     fn relayed_messages_of_either_node_count_once() {
         let mut log = MissingMessageLog::new(true, false, 4, 0);
         for (from, to) in [(0, 1), (1, 0), (0, 2), (3, 1), (2, 3)] {
-            log.record(message(from, to, 5), DropReason::Lost, [None; 2]);
-            log.record(message(from, to, 5), DropReason::ReceiverPaused, [None; 2]);
+            log.record_for_nodes(message(from, to, 5), MissingReason::Lost);
+            log.record_for_nodes(message(from, to, 5), MissingReason::ReceiverPaused);
         }
         let missing = log.since(PAIR, None, at(1));
         assert_eq!(

@@ -1,11 +1,27 @@
 //! The part of a failure detector that single pairs and tables share.
 //!
-//! Both decide by themselves when an opinion changes. They then call `report_suspicion`,
-//! `report_death` or `report_trust`, which pass the opinion on to the scorer, the event log, the
-//! rate limit and the topology.
+//! Both decide by themselves when an opinion changes, and then report that here:
 //!
-//! Some methods get the same two nodes twice, because their callers have both forms at hand: an
-//! [`IndexPair`] for the engine's own vectors, and a [`Pair`] of ids for the scorer and the log.
+//! | method             | scorer | event log | rate limit | topology, if it reacts to opinions |
+//! |--------------------|--------|-----------|------------|------------------------------------|
+//! | `report_suspicion` | yes    | yes       | yes        | no                                 |
+//! | `report_death`     | yes    | yes       | no         | yes                                |
+//! | `report_trust`     | yes    | yes       | yes        | if the subject was dead            |
+//!
+//! If only the scorer needs to know (`can_report_in_bulk`), tables bypass these methods, and pass
+//! whole sets of subjects to the scorer.
+//!
+//! # The rate limit
+//!
+//! With a rate limit, a confirmed suspicion takes these steps before `report_death`:
+//!
+//! 1. `enqueue_death` queues it, and `schedule_verdicts` pushes a [`Notification::DeclareDeaths`]
+//!    for the time at which the limit permits the next death. If that is later than now,
+//!    `enqueue_death` logs `VerdictDelayed`.
+//! 2. At that time, the event loop calls `FailureDetector::declare_deaths`, which declares each
+//!    subject that `take_permitted_death` returns.
+//! 3. `postpone_remaining_deaths` logs `VerdictDelayed` for the deaths that were queued at this
+//!    very moment and still wait, and schedules step 2 again.
 
 use hbsim_base::units::{Span, Time};
 
@@ -25,7 +41,8 @@ use crate::protocol::{
 };
 use crate::run_facts::RunFacts;
 
-/// The rules, the clocks and the outputs of all observers.
+/// The rules, the clocks and the outputs of all observers. What an observer knows of its subjects
+/// is not here, but in its slots or in its table.
 pub(crate) struct Observers<D: Detector> {
     pub(super) policy: MonitoringPolicy<D>,
     pub(super) cluster: Cluster,
@@ -45,8 +62,17 @@ pub(crate) struct Observers<D: Detector> {
     pub pause_guards: PauseGuards,
     pub rejoins: Rejoins,
     /// Deaths that wait because of the rate limit, if there is one.
-    pub(super) verdict_queues: Option<Box<VerdictQueues>>,
+    verdict_queues: Option<Box<VerdictQueues>>,
     pub(super) missing_messages: MissingMessageLog,
+}
+
+/// An observer and a subject, in both forms.
+#[derive(Clone, Copy)]
+pub(super) struct ResolvedPair {
+    /// For the engine's own vectors.
+    pub indices: IndexPair,
+    /// For the scorer and the event log.
+    pub ids: Pair,
 }
 
 /// What the simulation must do after the detector has come to a conclusion.
@@ -124,7 +150,7 @@ impl<D: Detector> Observers<D> {
 
     /// Whether the simulation may have to handle notifications.
     pub(crate) fn can_notify(&self) -> bool {
-        self.notifies_observers || self.verdict_queues.is_some()
+        self.notifies_observers || self.has_rate_limit()
     }
 
     /// Whether all subjects of a message can be handled at once. That requires that a missed
@@ -146,80 +172,58 @@ impl<D: Detector> Observers<D> {
         self.scorer.wants_evidence() || self.facts.records_events()
     }
 
-    /// An observer suspects a subject that it has trusted.
+    /// An observer suspects a subject that it has trusted. Only the event log needs the `silence`
+    /// that has caused this.
     #[inline(always)]
     pub(super) fn report_suspicion(
         &mut self,
-        observer: NodeIndex,
-        pair: Pair,
+        pair: ResolvedPair,
         evidence: &SilenceEvidence,
+        silence: Option<Silence>,
         now: Time,
     ) {
-        self.scorer.suspect(pair, now, evidence);
-        if let Some(queues) = &mut self.verdict_queues {
-            queues.suspected(observer);
+        self.update_rate_limit(pair, Some(Opinion::Trusted), Some(Opinion::Suspected));
+        self.scorer.suspect(pair.ids, now, evidence);
+        if self.facts.records_events() {
+            let change = self.opinion_change(pair.ids, Opinion::Suspected);
+            self.facts.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
         }
     }
 
     /// An observer declares a subject dead.
     #[inline(always)]
-    pub(super) fn report_death(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
-        self.scorer.declare(pair, now, evidence);
-        self.log_opinion(pair, Opinion::Dead, None, now);
-        self.notify(pair, Opinion::Dead);
+    pub(super) fn report_death(
+        &mut self,
+        pair: ResolvedPair,
+        evidence: &SilenceEvidence,
+        now: Time,
+    ) {
+        self.scorer.declare(pair.ids, now, evidence);
+        self.log_opinion(pair.ids, Opinion::Dead, None, now);
+        self.notify(pair.ids, Opinion::Dead);
     }
 
     /// An observer trusts a subject again, of which it had the opinion `before`.
     #[inline(always)]
-    pub(super) fn report_trust(
-        &mut self,
-        indices: IndexPair,
-        pair: Pair,
-        before: Opinion,
-        now: Time,
-    ) {
-        self.rejoins.end_startup_timeout(indices);
-        if let Some(queues) = &mut self.verdict_queues {
-            queues.trusted(indices.observer, pair.subject);
-            self.schedule_verdicts(indices.observer, now);
+    pub(super) fn report_trust(&mut self, pair: ResolvedPair, before: Opinion, now: Time) {
+        self.rejoins.end_startup_timeout(pair.indices);
+        if self.has_rate_limit() {
+            self.update_rate_limit(pair, Some(before), Some(Opinion::Trusted));
+            self.schedule_verdicts(pair.indices.observer, now);
         }
 
-        self.scorer.trust(pair, now);
-        self.log_opinion(pair, Opinion::Trusted, None, now);
+        self.scorer.trust(pair.ids, now);
+        self.log_opinion(pair.ids, Opinion::Trusted, None, now);
         if before == Opinion::Dead {
-            self.notify(pair, Opinion::Trusted);
-        }
-    }
-
-    /// A suspicion is confirmed, and the death waits for the rate limit.
-    pub(super) fn enqueue_death(&mut self, observer: NodeIndex, pair: Pair, now: Time) {
-        let Some(queues) = &mut self.verdict_queues else { return };
-        queues.enqueue(observer, pair.subject, now);
-        self.schedule_verdicts(observer, now);
-
-        // If verdicts are due now, `declare_deaths` finds out whether this one is delayed.
-        if let Some(queues) = &self.verdict_queues
-            && queues.next_verdict(observer) > now
-        {
-            self.facts.log(now, Event::VerdictDelayed(pair));
-        }
-    }
-
-    /// Schedules the next verdict of an observer, if deaths wait for the rate limit.
-    pub(super) fn schedule_verdicts(&mut self, observer: NodeIndex, now: Time) {
-        let earliest = self.pause_guards.active_until(observer, now).unwrap_or(now);
-        if let Some(queues) = &mut self.verdict_queues
-            && let Some(time) = queues.plan_verdict(observer, earliest)
-        {
-            self.notifications.push(Notification::DeclareDeaths { observer, time });
+            self.notify(pair.ids, Opinion::Trusted);
         }
     }
 
     /// The deadline of a dead subject has passed. That matters if the observer waited for its
     /// start.
-    pub(super) fn dead_subject_expired(&mut self, indices: IndexPair, pair: Pair) {
-        if self.rejoins.end_startup_timeout(indices) {
-            self.scorer.start_timed_out(pair.subject);
+    pub(super) fn dead_subject_expired(&mut self, pair: ResolvedPair) {
+        if self.rejoins.end_startup_timeout(pair.indices) {
+            self.scorer.start_timed_out(pair.ids.subject);
         }
     }
 
@@ -271,13 +275,90 @@ impl<D: Detector> Observers<D> {
         }
     }
 
-    /// Records a suspicion, and the silence that has caused it.
-    pub(super) fn log_suspicion(&self, pair: Pair, silence: Option<Silence>, now: Time) {
-        let change = self.opinion_change(pair, Opinion::Suspected);
-        self.facts.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
-    }
-
     fn opinion_change(&self, pair: Pair, opinion: Opinion) -> OpinionChange {
         OpinionChange::new(pair, opinion, self.scorer.has_failed(pair.subject))
+    }
+}
+
+/// The rate limit. Without one, these methods do nothing.
+impl<D: Detector> Observers<D> {
+    #[inline(always)]
+    pub(super) fn has_rate_limit(&self) -> bool {
+        self.verdict_queues.is_some()
+    }
+
+    /// An observer starts anew with this many subjects, which it all trusts.
+    pub(super) fn reset_rate_limit(&mut self, observer: NodeIndex, watched: u32) {
+        if let Some(queues) = &mut self.verdict_queues {
+            queues.reset(observer, watched);
+        }
+    }
+
+    /// Updates the counts of watched and of untrusted subjects, on which the limit depends, and
+    /// takes the subject out of the queue. An opinion is `None` while the subject is not watched.
+    #[inline(always)]
+    pub(super) fn update_rate_limit(
+        &mut self,
+        ResolvedPair { indices, ids }: ResolvedPair,
+        before: Option<Opinion>,
+        after: Option<Opinion>,
+    ) {
+        let Some(queues) = &mut self.verdict_queues else { return };
+        queues.watch_changed(indices.observer, before.is_some(), after.is_some());
+        if let Some(Opinion::Suspected | Opinion::Dead) = before {
+            queues.trusted(indices.observer, ids.subject);
+        }
+        if let Some(Opinion::Suspected | Opinion::Dead) = after {
+            queues.suspected(indices.observer);
+        }
+    }
+
+    /// A suspicion is confirmed, and the death waits for the rate limit.
+    pub(super) fn enqueue_death(&mut self, ResolvedPair { indices, ids }: ResolvedPair, now: Time) {
+        let Some(queues) = &mut self.verdict_queues else { return };
+        queues.enqueue(indices.observer, ids.subject, now);
+        self.schedule_verdicts(indices.observer, now);
+
+        if !self.are_verdicts_due(indices.observer, now) {
+            self.facts.log(now, Event::VerdictDelayed(ids));
+        }
+    }
+
+    /// Schedules the next verdict of an observer, if deaths wait for the rate limit.
+    #[inline]
+    pub(super) fn schedule_verdicts(&mut self, observer: NodeIndex, now: Time) {
+        let Some(queues) = &mut self.verdict_queues else { return };
+        let earliest = self.pause_guards.active_until(observer, now).unwrap_or(now);
+        if let Some(time) = queues.plan_verdict(observer, earliest) {
+            self.notifications.push(Notification::DeclareDeaths { observer, time });
+        }
+    }
+
+    /// Whether the time that `schedule_verdicts` has planned has come.
+    pub(super) fn are_verdicts_due(&self, observer: NodeIndex, now: Time) -> bool {
+        self.verdict_queues.as_ref().is_some_and(|queues| queues.next_verdict(observer) <= now)
+    }
+
+    /// Takes the next subject out of the queue, if the limit and the pause guard permit that now.
+    pub(super) fn take_permitted_death(
+        &mut self,
+        observer: NodeIndex,
+        now: Time,
+    ) -> Option<NodeId> {
+        let is_guarded = self.pause_guards.active_until(observer, now).is_some();
+        self.verdict_queues.as_mut()?.take_next(observer, is_guarded, now)
+    }
+
+    /// An observer has declared all deaths that are permitted now.
+    pub(super) fn postpone_remaining_deaths(&mut self, observer: NodeIndex, now: Time) {
+        if let Some(queues) = &self.verdict_queues
+            && self.facts.records_events()
+        {
+            for subject in queues.queued_since(observer, now) {
+                let pair = Pair { observer: self.facts.node_order.node_at(observer), subject };
+                self.facts.log(now, Event::VerdictDelayed(pair));
+            }
+        }
+        self.schedule_verdicts(observer, now);
     }
 }

@@ -11,12 +11,16 @@
 //!
 //! # Terms
 //!
-//! - An *entry* is the position of a subject in a table, and an [`EntrySet`] has a bit for each. In
-//!   a large cluster, only a sample of the members have entries: the *followed* members.
+//! - An *entry* is the place of a subject in a table. Its *number* is its position, and an
+//!   [`EntrySet`] has a bit for each number. In a large cluster, only a sample of the members have
+//!   entries: the *followed* members.
 //! - A *deadline* is the last moment at which a subject is trusted without a further heartbeat.
+//!   [`Deadlines`] stores them in one of two ways. With a fixed timeout from the arrival, all
+//!   subjects of a message have the same deadline. Otherwise, each observer has a *row* with a
+//!   history and a deadline for each subject.
 //! - A *check* is the event in which an observer looks for passed deadlines. Methods that return an
-//!   `Option<Time>` ask the event loop to call [`Tables::check`] at that time. `None` means that no
-//!   new event is needed.
+//!   `Option<Time>` ask the event loop to call [`Tables::check`] at that time. No event is needed
+//!   for `None`, or for a time after the end of the run, such as [`Time::NEVER`].
 //!
 //! # Example
 //!
@@ -31,13 +35,14 @@
 
 mod deadlines;
 mod last_messages;
+mod never_heard;
 
 use std::collections::BTreeMap;
 
 use hbsim_base::units::{Span, Time};
 
 use super::FailureDetector;
-use super::observers::Observers;
+use super::observers::{Observers, ResolvedPair};
 use super::policy::MonitoringPolicy;
 use super::recovery::{NOT_RECOVERING, Recovery};
 use crate::event_log::{Event, Silence};
@@ -48,6 +53,7 @@ use crate::protocol::prefetch::prefetch;
 use crate::protocol::{Detector, EntrySet, HeartbeatArrival, NodeMap, Opinion, Pair};
 use deadlines::Deadlines;
 use last_messages::LastMessages;
+use never_heard::{NeverHeard, Share};
 
 /// The tables of all observers. There are none unless all members watch each other.
 pub(crate) struct Tables<D: Detector> {
@@ -61,12 +67,9 @@ pub(crate) struct Tables<D: Detector> {
 struct Table {
     /// A subject that is not in this set is dead, unless `waiting` says that it is only suspected.
     trusted: EntrySet,
-    /// By entry.
+    /// By the number of the entry.
     waiting: BTreeMap<usize, Waiting>,
-    /// The subjects that have missed a deadline without any heartbeat since the run began. The
-    /// scorer counts wrong opinions about them as effects of the start. `None` stands for the empty
-    /// set, which is the usual case.
-    never_heard: Option<Box<EntrySet>>,
+    never_heard: NeverHeard,
     /// The last silence of each subject that has missed a deadline. It is only stored while the
     /// scorer or the event log needs it.
     silences: NodeMap<Silence>,
@@ -101,8 +104,7 @@ enum Overdue {
 /// A subject in the table of an observer.
 #[derive(Clone, Copy)]
 pub(super) struct TableEntry {
-    indices: IndexPair,
-    ids: Pair,
+    pair: ResolvedPair,
     /// The subject's position in the table.
     number: usize,
 }
@@ -113,7 +115,7 @@ impl Table {
         Table {
             trusted: EntrySet::default(),
             waiting: BTreeMap::new(),
-            never_heard: None,
+            never_heard: NeverHeard::default(),
             silences: NodeMap::default(),
             started: Time::ZERO,
             next_check: Time::NEVER,
@@ -122,34 +124,13 @@ impl Table {
     }
 
     #[inline]
-    fn opinion(&self, entry: usize) -> Opinion {
-        if self.trusted.contains(entry) {
+    fn opinion(&self, number: usize) -> Opinion {
+        if self.trusted.contains(number) {
             return Opinion::Trusted;
         }
-        match self.waiting.get(&entry) {
+        match self.waiting.get(&number) {
             Some(Waiting::Confirmation(_) | Waiting::RateLimit) => Opinion::Suspected,
             Some(Waiting::Recovery(_)) | None => Opinion::Dead,
-        }
-    }
-
-    /// Updates `never_heard` for subjects whose deadline has passed. `words` are the bits of their
-    /// [`EntrySet`].
-    #[cold]
-    fn update_never_heard(&mut self, words: &[u64], silence: Silence) {
-        let mut subjects = EntrySet::with_words(words.len());
-        subjects.insert_words(words);
-
-        // A silence that began with the run means that no heartbeat has come yet.
-        if silence.since == Time::ZERO {
-            match &mut self.never_heard {
-                Some(never_heard) => never_heard.insert_all(&subjects),
-                None => self.never_heard = Some(Box::new(subjects)),
-            }
-        } else if let Some(never_heard) = &mut self.never_heard {
-            never_heard.remove_all(&subjects);
-            if never_heard.is_empty() {
-                self.never_heard = None;
-            }
         }
     }
 }
@@ -239,7 +220,7 @@ impl<D: Detector> Tables<D> {
         let followed = &observers.facts.followed;
         let entries = followed.count(members);
         let me = followed.entry_of(observers.facts.node_order.node_at(observer));
-        let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
+        let others = EntrySet::of(entries, (0..entries).filter(|number| Some(*number) != me));
 
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let table = self.by_observer.get_mut(observer.as_usize())?;
@@ -247,9 +228,7 @@ impl<D: Detector> Tables<D> {
             self.deadlines.start(observer, &detector, &others, entries, self.max_heartbeats, now);
         *table = Table { trusted: others, started: now, ..Table::empty() };
 
-        if let Some(queues) = &mut observers.verdict_queues {
-            queues.reset(observer, members - 1);
-        }
+        observers.reset_rate_limit(observer, members - 1);
         self.schedule_check(observers, observer, earliest, now)
     }
 
@@ -275,14 +254,14 @@ impl<D: Detector> Tables<D> {
         if detector.resets_after_restart()
             && let Some(row) = self.deadlines.row(observer)
         {
-            // The first heartbeat after a subject's restart begins a new history. Otherwise, a
+            // The first heartbeat of a subject's new process begins a new history. Otherwise, a
             // detector that learns would take the downtime for an interval between heartbeats.
             for (node, restarted) in observers.scorer.restarted_nodes() {
-                let Some(entry) = observers.facts.followed.entry_of(node) else { continue };
-                if !subjects.contains(entry) {
+                let Some(number) = observers.facts.followed.entry_of(node) else { continue };
+                if !subjects.contains(number) {
                     continue;
                 }
-                row.update(&detector, [entry], |history| {
+                row.update(&detector, [number], |history| {
                     if detector.silent_since(history) < restarted {
                         *history = detector.start(counts_from);
                     }
@@ -292,50 +271,52 @@ impl<D: Detector> Tables<D> {
 
         let mut earliest =
             self.deadlines.heartbeats_received(observer, &detector, subjects, arrival);
-        let trusted = &self.by_observer[observer].trusted;
-        if !trusted.contains_all(subjects) {
-            let untrusted = &mut subjects.without(trusted);
-            earliest =
-                self.heartbeats_from_untrusted(observers, observer, untrusted, arrival, earliest);
+        if !self.by_observer[observer].trusted.contains_all(subjects) {
+            let earliest_of_trusted =
+                self.heartbeats_from_untrusted(observers, observer, subjects, arrival, earliest);
+            earliest = earliest.min(earliest_of_trusted);
         }
         self.schedule_check(observers, observer, earliest, now)
     }
 
-    /// Trusts suspected or dead subjects again if their heartbeats are enough for that, and removes
-    /// the others from `subjects`.
+    /// Trusts the suspected or dead subjects of a message again, if their heartbeats are enough for
+    /// that. `earliest_of_message` is the earliest deadline that the message has set.
     ///
-    /// `earliest` is the earliest deadline that the message has set. Returns that time, or an
-    /// earlier one if the detector shortens a deadline when it trusts a subject again.
+    /// A detector may shorten the deadline of a subject that it trusts again. Returns the earliest
+    /// deadline that may have changed in this way, or [`Time::NEVER`].
     #[inline(never)]
     fn heartbeats_from_untrusted(
         &mut self,
         observers: &mut Observers<D>,
         observer: NodeIndex,
-        subjects: &mut EntrySet,
+        subjects: &EntrySet,
         HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
-        earliest: Time,
+        earliest_of_message: Time,
     ) -> Time {
+        let mut returning = subjects.without(&self.by_observer[observer].trusted);
+
         // If none of the new deadlines has passed already, all subjects can be trusted at once.
-        if observers.can_report_in_bulk() && earliest >= now {
-            observers.scorer.trust_all(observers.facts.node_order.node_at(observer), subjects, now);
+        if observers.can_report_in_bulk() && earliest_of_message >= now {
+            let observer = observers.facts.node_order.node_at(observer);
+            observers.scorer.trust_all(observer, &returning, now);
         } else {
-            for number in Vec::from_iter(subjects.iter()) {
+            for number in Vec::from_iter(returning.iter()) {
                 let entry = self.entry(observers, observer, number);
-                // Without a row of histories, all subjects of a message have the same deadline.
-                let deadline =
-                    self.deadlines.row(observer).map_or(earliest, |row| row.deadline(number));
+                let deadline = match self.deadlines.row(observer) {
+                    Some(row) => row.deadline(number),
+                    // Without a row, all subjects of a message have the same deadline.
+                    None => earliest_of_message,
+                };
                 if !self.trust_if_recovered(observers, entry, sent, now, deadline) {
-                    subjects.remove(number);
+                    returning.remove(number);
                 }
             }
         }
-        self.by_observer[observer].trusted.insert_all(subjects);
+        self.by_observer[observer].trusted.insert_all(&returning);
 
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
-        let Some(row) = self.deadlines.row(observer) else { return earliest };
-        let earliest_of_trusted =
-            row.update(&detector, subjects.iter(), |history| detector.trusted_again(history));
-        earliest.min(earliest_of_trusted)
+        let Some(row) = self.deadlines.row(observer) else { return Time::NEVER };
+        row.update(&detector, returning.iter(), |history| detector.trusted_again(history))
     }
 
     /// A heartbeat with this deadline has come from a subject that is not trusted. Returns whether
@@ -343,11 +324,12 @@ impl<D: Detector> Tables<D> {
     fn trust_if_recovered(
         &mut self,
         observers: &mut Observers<D>,
-        TableEntry { indices, ids, number }: TableEntry,
+        TableEntry { pair, number }: TableEntry,
         sent: Time,
         now: Time,
         deadline: Time,
     ) -> bool {
+        let ResolvedPair { indices, ids } = pair;
         let opinion = self.by_observer[indices.observer].opinion(number);
         if opinion == Opinion::Dead {
             observers.scorer.heartbeat_from_dead(ids, sent, now);
@@ -374,11 +356,12 @@ impl<D: Detector> Tables<D> {
         }
 
         table.waiting.remove(&number);
-        observers.report_trust(indices, ids, opinion, now);
+        observers.report_trust(pair, opinion, now);
         true
     }
 
-    /// Runs a check of a table that was scheduled for now. Returns the time of the next one.
+    /// Runs a check of a table that was scheduled for now. Returns the time of the next one, which
+    /// is [`Time::NEVER`] if nothing is pending.
     pub(crate) fn check(
         &mut self,
         observers: &mut Observers<D>,
@@ -404,46 +387,62 @@ impl<D: Detector> Tables<D> {
 
     /// Acts on the deadlines that have passed, and plans the next check.
     fn check_deadlines(&mut self, observers: &mut Observers<D>, observer: NodeIndex, now: Time) {
-        // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
+        // After its own pause, an observer cannot tell who was silent. So under a guard, it
+        // suspects nobody, and the deadlines stay pending for a check at the end of the guard.
         let guarded_until = observers.pause_guards.active_until(observer, now);
+        let afterwards = if guarded_until.is_some() { Overdue::Keep } else { Overdue::Clear };
+
+        let mut overdue = EntrySet::with_words(self.by_observer[observer].trusted.words().len());
+        let next_deadline =
+            self.collect_overdue(observers, observer, now, afterwards, &mut overdue);
+
+        // This check is done. `check` passes the time of the next one on to the event loop.
+        self.by_observer[observer].next_check = Time::NEVER;
+        self.schedule_check(observers, observer, next_deadline, now);
+        if overdue.is_empty() {
+            return;
+        }
+
+        // Only trusted subjects can become suspected, so the others are handled separately.
+        let trusted = &self.by_observer[observer].trusted;
+        if !trusted.contains_all(&overdue) {
+            let untrusted = overdue.without(trusted);
+            overdue.remove_all(&untrusted);
+            self.untrusted_subjects_expired(observers, observer, &untrusted);
+        }
+
+        if let Some(guard_ends) = guarded_until {
+            let table = &mut self.by_observer[observer];
+            table.next_check = table.next_check.min(guard_ends);
+        } else if !overdue.is_empty() {
+            self.suspect_all(observers, observer, &overdue, now);
+        }
+    }
+
+    /// Adds the subjects whose deadline has passed to `overdue`, and notes their silences as
+    /// evidence. Returns the earliest deadline that has not passed.
+    #[inline(always)]
+    fn collect_overdue(
+        &mut self,
+        observers: &Observers<D>,
+        observer: NodeIndex,
+        now: Time,
+        afterwards: Overdue,
+        overdue: &mut EntrySet,
+    ) -> Time {
         let wants_silences = observers.wants_silences();
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let table = &mut self.by_observer[observer];
 
-        let mut overdue = EntrySet::with_words(table.trusted.words().len());
-        let note_overdue = |words: &[u64], silence: Silence| {
+        self.deadlines.find_overdue(observer, &detector, now, afterwards, |words, silence| {
             overdue.insert_words(words);
-            if silence.since == Time::ZERO || table.never_heard.is_some() {
-                table.update_never_heard(words, silence);
-            }
+            table.never_heard.note_silence(words, silence);
             if wants_silences {
-                for entry in SetBits::of(words) {
-                    table.silences.insert(observers.facts.followed.member_at(entry), silence);
+                for number in SetBits::of(words) {
+                    table.silences.insert(observers.facts.followed.member_at(number), silence);
                 }
             }
-        };
-        // Under a guard, the deadlines stay pending, so that the check at its end finds them again.
-        let afterwards = if guarded_until.is_some() { Overdue::Keep } else { Overdue::Clear };
-        let earliest =
-            self.deadlines.find_overdue(observer, &detector, now, afterwards, note_overdue);
-
-        // This check is done. If the guard holds overdue subjects back, the next is at its end.
-        // Otherwise, `schedule_check` below plans the next one.
-        table.next_check = match guarded_until {
-            Some(until) if !overdue.is_empty() => until,
-            _ => Time::NEVER,
-        };
-
-        // Only trusted subjects can become suspected, so the others are handled separately.
-        if !table.trusted.contains_all(&overdue) {
-            let untrusted = overdue.without(&table.trusted);
-            overdue.remove_all(&untrusted);
-            self.untrusted_subjects_expired(observers, observer, &untrusted);
-        }
-        self.schedule_check(observers, observer, earliest, now);
-        if guarded_until.is_none() && !overdue.is_empty() {
-            self.suspect_all(observers, observer, &overdue, now);
-        }
+        })
     }
 
     /// Dead subjects have fallen silent during their recovery, or have not started in time.
@@ -454,11 +453,11 @@ impl<D: Detector> Tables<D> {
         subjects: &EntrySet,
     ) {
         for number in subjects.iter() {
-            let TableEntry { indices, ids, .. } = self.entry(observers, observer, number);
+            let entry = self.entry(observers, observer, number);
             let table = &mut self.by_observer[observer];
             if table.opinion(number) == Opinion::Dead {
                 table.waiting.remove(&number);
-                observers.dead_subject_expired(indices, ids);
+                observers.dead_subject_expired(entry.pair);
             }
         }
     }
@@ -475,20 +474,13 @@ impl<D: Detector> Tables<D> {
         let table = &mut self.by_observer[observer];
         table.trusted.remove_all(silent);
 
+        // `declare_all` takes one `is_since_start` for all subjects, so a mixed set must be taken
+        // one by one. That only happens if the detector learns, or the observer was paused.
         if can_report_in_bulk {
-            let observer = observers.facts.node_order.node_at(observer);
-            let Some(never_heard) = &table.never_heard else {
-                let is_since_start = false;
-                return observers.scorer.declare_all(observer, silent, is_since_start, now);
-            };
-
-            // `declare_all` takes one `is_since_start` for all subjects. So they must all have been
-            // heard before, or none of them. The two kinds only mix if the detector learns, or the
-            // observer was paused.
-            let heard = silent.without(never_heard);
-            let were_all_heard = heard == *silent;
-            if were_all_heard || heard.is_empty() {
-                let is_since_start = !were_all_heard;
+            let never_heard = table.never_heard.share_of(silent);
+            if never_heard != Share::Mixed {
+                let observer = observers.facts.node_order.node_at(observer);
+                let is_since_start = never_heard == Share::All;
                 return observers.scorer.declare_all(observer, silent, is_since_start, now);
             }
         }
@@ -496,13 +488,14 @@ impl<D: Detector> Tables<D> {
         for number in silent.iter() {
             let entry = self.entry(observers, observer, number);
             let evidence = self.evidence(observers, entry, now);
-            observers.report_suspicion(observer, entry.ids, &evidence, now);
-            if observers.facts.records_events() {
-                let silence = self.by_observer[observer].silences.get(entry.ids.subject).copied();
-                observers.log_suspicion(entry.ids, silence, now);
-            }
+            let silence = if observers.facts.records_events() {
+                self.by_observer[observer].silences.get(entry.pair.ids.subject).copied()
+            } else {
+                None
+            };
+            observers.report_suspicion(entry.pair, &evidence, silence, now);
 
-            if let Some(confirmed_at) = observers.confirmed_at(entry.ids, now) {
+            if let Some(confirmed_at) = observers.confirmed_at(entry.pair.ids, now) {
                 let table = &mut self.by_observer[observer];
                 table.waiting.insert(number, Waiting::Confirmation(confirmed_at));
                 table.next_confirmation = table.next_confirmation.min(confirmed_at);
@@ -552,22 +545,22 @@ impl<D: Detector> Tables<D> {
         evidence: &SilenceEvidence,
         now: Time,
     ) {
-        let observer = entry.indices.observer;
-        if observers.verdict_queues.is_some() {
+        let observer = entry.pair.indices.observer;
+        if observers.has_rate_limit() {
             self.by_observer[observer].waiting.insert(entry.number, Waiting::RateLimit);
-            observers.enqueue_death(observer, entry.ids, now);
+            observers.enqueue_death(entry.pair, now);
         } else {
-            observers.report_death(entry.ids, evidence, now);
+            observers.report_death(entry.pair, evidence, now);
         }
     }
 
     /// An observer declares a subject dead, whatever it has thought of it so far.
     pub(super) fn declare(&mut self, observers: &mut Observers<D>, entry: TableEntry, now: Time) {
-        let table = &mut self.by_observer[entry.indices.observer];
+        let table = &mut self.by_observer[entry.pair.indices.observer];
         table.trusted.remove(entry.number);
         table.waiting.remove(&entry.number);
         let evidence = self.evidence(observers, entry, now);
-        observers.report_death(entry.ids, &evidence, now);
+        observers.report_death(entry.pair, &evidence, now);
     }
 
     /// An observer gives a dead subject one timeout from now on. Returns the time of the next check
@@ -578,14 +571,15 @@ impl<D: Detector> Tables<D> {
         entry: TableEntry,
         now: Time,
     ) -> Option<Time> {
-        let observer = entry.indices.observer;
+        let observer = entry.pair.indices.observer;
         let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let deadline = match self.deadlines.row(observer) {
             Some(row) => {
                 row.update(&detector, [entry.number], |history| *history = detector.start(now))
             }
             // For a fixed timeout, a new start is the same as a heartbeat. Shared messages would
-            // pass that heartbeat on to other detectors, but a run with restarts has only one.
+            // pass that heartbeat on to other detectors. But this is only called if an action
+            // restarts nodes, and `Scenario::traffic_key` gives such a run a single detector.
             None => {
                 let entries = observers.facts.followed.count(observers.cluster.members);
                 let subject = EntrySet::of(entries, [entry.number]);
@@ -602,7 +596,7 @@ impl<D: Detector> Tables<D> {
     }
 
     pub(super) fn opinion(&self, entry: TableEntry) -> Opinion {
-        self.by_observer[entry.indices.observer].opinion(entry.number)
+        self.by_observer[entry.pair.indices.observer].opinion(entry.number)
     }
 
     /// The entry of a pair, if the observer has a table and the subject is in it.
@@ -618,11 +612,9 @@ impl<D: Detector> Tables<D> {
     #[inline(always)]
     fn entry(&self, observers: &Observers<D>, observer: NodeIndex, number: usize) -> TableEntry {
         let subject = observers.facts.followed.member_at(number);
-        TableEntry {
-            indices: IndexPair { observer, subject: observers.facts.node_order.index_of(subject) },
-            ids: Pair { observer: observers.facts.node_order.node_at(observer), subject },
-            number,
-        }
+        let indices = IndexPair { observer, subject: observers.facts.node_order.index_of(subject) };
+        let ids = Pair { observer: observers.facts.node_order.node_at(observer), subject };
+        TableEntry { pair: ResolvedPair { indices, ids }, number }
     }
 
     /// What an observer knows of a subject's silence. Unless the scorer wants evidence, that is
@@ -631,11 +623,11 @@ impl<D: Detector> Tables<D> {
     fn evidence(
         &self,
         observers: &Observers<D>,
-        TableEntry { indices, ids, number }: TableEntry,
+        TableEntry { pair: ResolvedPair { indices, ids }, number }: TableEntry,
         now: Time,
     ) -> SilenceEvidence {
         let table = &self.by_observer[indices.observer];
-        let is_since_start = table.never_heard.as_ref().is_some_and(|all| all.contains(number));
+        let is_since_start = table.never_heard.contains(number);
         let since = match table.silences.get(ids.subject) {
             Some(silence) if observers.scorer.wants_evidence() => silence.since,
             _ => return SilenceEvidence { is_since_start, ..SilenceEvidence::default() },

@@ -61,7 +61,7 @@ pub(crate) struct SendAttempt {
     pub channel: u8,
     /// How often the message was already sent.
     pub previous_attempts: u8,
-    /// The size of the message. [`SendAttempt::ONE_PACKET`] if that does not matter.
+    /// The size of the message, which only serves to count its packets.
     pub bytes: u64,
 }
 
@@ -108,13 +108,7 @@ impl<'a> NetworkState<'a> {
             self.default_loss.is_possible()
                 && self.default_loss.occurs(self.loss_random.at(entity, index))
         } else {
-            // The message needs several packets, and is lost if any of them is. Most draws are
-            // above a simple bound for that probability, which saves counting the packets.
-            let bound = self.most_loss_per_byte * f64::from(bytes as u32);
-            exceeds_datagram(bytes)
-                || bound > 0.0
-                    && self.loss_random.at(entity, index).fraction() < bound
-                    && self.loses_fragment(entity, index, bytes)
+            self.loses_large_message(entity, index, bytes)
         };
         if is_lost {
             return Delivery::Lost;
@@ -122,6 +116,21 @@ impl<'a> NetworkState<'a> {
         Delivery::Arrives(self.sampler.latency(self.latency_random.at(entity, index)))
     }
 
+    /// Whether a plain network loses any of the packets of a message that exceeds the MTU.
+    #[inline(always)]
+    fn loses_large_message(&self, entity: u64, index: u64, bytes: u64) -> bool {
+        if exceeds_datagram(bytes) {
+            return true;
+        }
+
+        // Most draws are above a simple bound for the probability, which saves counting the
+        // packets. The size of a datagram fits into 32 bits.
+        let bound = self.most_loss_per_byte * f64::from(bytes as u32);
+        let may_be_lost = bound > 0.0 && self.loss_random.at(entity, index).fraction() < bound;
+        may_be_lost && self.loses_fragment(entity, index, bytes)
+    }
+
+    /// Compares the same draw with the exact probability.
     #[inline(never)]
     fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
         let packets = packet_count(bytes, self.network.mtu);
@@ -136,43 +145,68 @@ impl<'a> NetworkState<'a> {
         let entity = attempt.stream_id();
         let index = message_key.stream_index();
 
-        // A message of several packets has several chances to be lost.
+        if self.is_lost(attempt, link_model, quality, entity, index) {
+            return Delivery::Lost;
+        }
+
+        let mut random = self.latency_random.at(entity, index);
+        let latency = quality.latency(link_model.latency.sample(&mut random));
+
+        // With TCP, the loss of a packet before the last only delays the message: the receiver
+        // reports the gap, and the sender fills it. `is_lost` has used the draw for losses, so this
+        // one continues the stream of the latency.
+        if attempt.bytes > self.mtu && link_model.transport != Transport::Udp {
+            let before_last = packet_count(attempt.bytes, self.network.mtu) - 1;
+            if loses_any(quality.loss(link_model.loss), before_last, random) {
+                let round_trip = latency.times(2);
+                return Delivery::Arrives(latency + round_trip);
+            }
+        }
+        Delivery::Arrives(latency)
+    }
+
+    /// Whether an attempt fails: because of its size, in a burst, or by an independent loss.
+    #[inline(always)]
+    fn is_lost(
+        &mut self,
+        attempt: SendAttempt,
+        link_model: &LinkModel<'_>,
+        quality: LinkQuality,
+        entity: u64,
+        index: u64,
+    ) -> bool {
         let mut loss = quality.loss(link_model.loss);
         let mut bursts = link_model.bursts;
-        let has_several_packets = attempt.bytes > self.mtu;
-        if has_several_packets {
+
+        // A message of several packets has several chances to be lost.
+        if attempt.bytes > self.mtu {
             let transport = link_model.transport;
             if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
-                return Delivery::Lost;
+                return true;
             }
             let packets = packet_count(attempt.bytes, self.network.mtu);
             loss = transport.message_loss(loss, packets);
             bursts = bursts.map(|bursts| bursts.of_messages(transport, packets));
         }
 
-        // The state of the link must advance with every message, even if another loss applies.
+        // Bursts come first, because the state of the link must advance with every message that is
+        // small enough to be sent, even if it is also lost independently.
         let channel_id = attempt.channel_stream_id();
         let lost_in_burst = bursts.is_some_and(|bursts| {
             self.extras.burst_states.loses(&bursts, channel_id, entity, index)
         });
-        if lost_in_burst || loss > 0.0 && self.loss_random.at(entity, index).chance(loss) {
-            return Delivery::Lost;
-        }
-
-        let mut random = self.latency_random.at(entity, index);
-        let latency = quality.latency(link_model.latency.sample(&mut random));
-        if has_several_packets && link_model.transport != Transport::Udp {
-            let before_last = packet_count(attempt.bytes, self.network.mtu) - 1;
-            if loses_any(quality.loss(link_model.loss), before_last, random) {
-                // The receiver reports the gap, and the sender fills it: one more round trip.
-                return Delivery::Arrives(latency + latency.times(2));
-            }
-        }
-        Delivery::Arrives(latency)
+        lost_in_burst || (loss > 0.0 && self.loss_random.at(entity, index).chance(loss))
     }
 
-    /// Whether the acknowledgement of a packet that has arrived is lost. This uses the same random
-    /// number as the loss of the packet itself, so that the fast path needs no second one.
+    /// Whether the acknowledgement of a packet is lost. This uses the same random number as the
+    /// loss of the packet itself, so that the fast path needs no second one:
+    ///
+    /// ```text
+    /// 0             outward loss            round_trip_loss              1
+    /// |  packet lost  |  acknowledgement lost  |       both arrive       |
+    /// ```
+    ///
+    /// So the answer is only right for a packet that has arrived.
     pub(crate) fn loses_acknowledgement(
         &self,
         attempt: SendAttempt,
@@ -314,7 +348,8 @@ fn regions_by_node(regions: &[Region]) -> Vec<u32> {
 }
 
 impl SendAttempt {
-    /// A size that always fits into one packet.
+    /// Stands in for the size of a message that is known to need one packet. Every size up to the
+    /// MTU gives the same result.
     pub(crate) const ONE_PACKET: u64 = 0;
 
     /// The id of the random streams of this channel.

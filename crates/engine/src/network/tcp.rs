@@ -17,7 +17,7 @@ use std::ops::Range;
 
 use hbsim_base::units::{MinMax, Span, Time};
 
-use super::DropReason;
+use super::MissingReason;
 use crate::node_order::NodeIndex;
 use crate::protocol::{DisconnectPolicy, RandomPurpose, RandomStreams};
 
@@ -130,12 +130,25 @@ impl Direction {
     }
 }
 
+/// A connection begins as `Open`, and `simulation/tcp.rs` moves it on:
+///
+/// | from               | when                                | to                               |
+/// |--------------------|-------------------------------------|----------------------------------|
+/// | `Open`, `Greeting` | stuck for `reconnect_after`         | `Closed`                         |
+/// | `Open`             | the same, while a reply is awaited  | `Abandoned`; successor: `Closed` |
+/// | `Closed`           | `reconnect_delay` is over           | `Handshake`                      |
+/// | `Handshake`        | the client gives up                 | `Closed`                         |
+/// | `Handshake`        | complete                            | `Open`                           |
+/// | `Handshake`        | complete, after a late reply        | `Greeting`                       |
+/// | `Greeting`         | answered                            | `Open`                           |
+/// | not `Abandoned`    | a request needs its own connection  | `Handshake`, or `Open` at once   |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ConnectionPhase {
     /// The client waits before it connects again.
     Closed,
     Handshake,
-    /// After a late reply, the applications exchange one message each before any heartbeat.
+    /// After a late reply, the applications exchange one message each before any heartbeat. The
+    /// presets for ZooKeeper and Kafka do that, with `reconnect_on = "late-reply"`.
     Greeting,
     Open,
     /// The client has closed it and opened another. Its kernel still delivers what it has sent.
@@ -154,9 +167,12 @@ impl ConnectionPhase {
 pub(crate) struct Connection<M> {
     pub key: ConnectionKey,
     pub phase: ConnectionPhase,
-    /// When the client checks whether to give up.
+    /// When the client checks whether to give up. It is set when a message gets stuck, a reply is
+    /// awaited, or the client connects again. The timer, `establish` and `renew` clear it.
     pub give_up_at: Option<Time>,
-    /// Since when the client waits for a reply, if it gives up on late ones.
+    /// Since when the client waits for a reply, if it gives up on late ones. The first request
+    /// without a reply sets it. It lasts through `Closed` and `Handshake`, and so tells that a
+    /// greeting must follow. A reply, a refusal, `establish` and `discard_all` clear it.
     pub unanswered_since: Option<Time>,
     streams: [Stream<M>; 2],
     /// Changes when the connection is closed. Packets and timers of earlier epochs do nothing.
@@ -209,7 +225,7 @@ pub(crate) struct Stream<M> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Stall {
     /// Why the last packet or its acknowledgement did not arrive.
-    pub reason: DropReason,
+    pub reason: MissingReason,
     /// How many packets were not acknowledged.
     pub failures: u8,
     pub retransmissions: u8,
@@ -226,7 +242,8 @@ pub(crate) struct Segment<M> {
     pub attempts: u8,
     /// A bit for each reason for which it was reported as missing.
     reported: u8,
-    /// Since when the segment waits for its delivery.
+    /// Since when the segment waits for its delivery: when it was added, or when its connection was
+    /// established, if that was later.
     since: Time,
 }
 
@@ -238,6 +255,13 @@ pub(crate) enum SegmentState {
     Lost,
     /// It waits at the receiver for earlier ones.
     Arrived,
+}
+
+/// A packet that is about to be sent.
+pub(crate) struct Packet<M> {
+    pub number: u16,
+    /// Its first segment, as that was before it was packed.
+    pub first: Option<Segment<M>>,
 }
 
 impl<M> Segment<M> {
@@ -252,7 +276,7 @@ impl<M> Segment<M> {
     }
 
     /// Marks the segment as reported missing. Returns true only the first time for each reason.
-    pub(crate) fn mark_reported(&mut self, reason: DropReason) -> bool {
+    pub(crate) fn mark_reported(&mut self, reason: MissingReason) -> bool {
         let before = self.reported;
         self.reported |= 1 << reason as u8;
         self.reported != before
@@ -265,11 +289,12 @@ impl<M: Copy> Stream<M> {
         self.stall.is_none_or(|stall| stall.failures < SMALLEST_WINDOW)
     }
 
-    /// Adds a message. Returns true if it joins a packet that is sent at this very moment, as in
-    /// one write to a socket.
+    /// Adds a message, and returns its state. That is `Unsent`, unless the message joins a packet
+    /// that is sent at this very moment, as in one write to a socket.
     #[inline]
-    pub(crate) fn push(&mut self, message: M, now: Time) -> bool {
+    pub(crate) fn push(&mut self, message: M, now: Time) -> SegmentState {
         let mut segment = Segment::new(Some(message), now);
+        // No message leaves before its `since`. So if it is in transit already, it has left now.
         if let Some(last) = self.segments.back()
             && last.message.is_some()
             && matches!(last.state, SegmentState::InTransit(_))
@@ -279,15 +304,11 @@ impl<M: Copy> Stream<M> {
             segment.attempts = 1;
         }
         self.segments.push_back(segment);
-        !segment.needs_sending()
+        segment.state
     }
 
-    /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number,
-    /// and the first segment as it was before.
-    pub(crate) fn pack(
-        &mut self,
-        is_chosen: impl Fn(&Segment<M>) -> bool,
-    ) -> (u16, Option<Segment<M>>) {
+    /// Puts the chosen segments into one packet, because heartbeats are small.
+    pub(crate) fn pack(&mut self, is_chosen: impl Fn(&Segment<M>) -> bool) -> Packet<M> {
         self.last_packet = self.last_packet.wrapping_add(1);
         let mut first = None;
         for segment in &mut self.segments {
@@ -298,7 +319,7 @@ impl<M: Copy> Stream<M> {
             segment.state = SegmentState::InTransit(self.last_packet);
             segment.attempts = segment.attempts.saturating_add(1);
         }
-        (self.last_packet, first)
+        Packet { number: self.last_packet, first }
     }
 
     pub(crate) fn in_packet(&mut self, packet: u16) -> impl Iterator<Item = &mut Segment<M>> {
@@ -321,7 +342,14 @@ impl<M: Copy> Stream<M> {
     }
 }
 
-/// What a sender has learned about the latency that faults add.
+/// What a sender has learned about the latency that faults add. `Tcp::departure` in
+/// `simulation/tcp.rs` uses it. Suppose a fault adds 1 s in each direction, and `rto` is 0.2 s:
+///
+/// ```text
+/// 10.0 s   a packet leaves, and `expected` rises from 0 to 2 s
+/// 10.2 s   it times out, although it is not lost: the `silence` begins
+/// 12.0 s   its acknowledgement is back: the `silence` ends, and waiting packets leave
+/// ```
 #[derive(Debug, Default)]
 pub(crate) struct AddedDelay {
     /// The part of the round trip that its retransmission timeout allows for.
@@ -341,12 +369,23 @@ pub(crate) struct ConnectionId {
 ///
 /// Each occupies a slot, which is reused when the connection is idle. An abandoned connection keeps
 /// its slot, but its key leads to its successor.
+///
+/// | method            | the id  | the key leads to | the slot | the streams       |
+/// |-------------------|---------|------------------|----------|-------------------|
+/// | `abandon`         | stays   | a new connection | stays    | stay              |
+/// | `renew`           | changes | the same slot    | stays    | stay              |
+/// | `release_if_idle` | ends    | nothing ¹        | is free  | are empty already |
+/// | [`Stream::reset`] | stays   | the same slot    | stays    | one is emptied    |
+///
+/// 1. Unless the connection was abandoned.
 #[derive(Debug)]
 pub(crate) struct TcpConnections<M> {
     slots_by_key: BTreeMap<ConnectionKey, u32>,
     slots: Vec<Connection<M>>,
     free_slots: Vec<u32>,
-    /// The clients that have turned to a server with a new address, each with that server.
+    /// Pairs of client and server. A monitor that takes over can have a new address, which a client
+    /// only looks up after a timeout or a refusal. These clients have done so: see
+    /// `has_old_address` in `simulation/tcp.rs`.
     pub redirected: BTreeSet<[Endpoint; 2]>,
     /// For each direction of the connections that a fault delays, also while they are idle.
     pub delays: BTreeMap<ConnectionKey, [AddedDelay; 2]>,
@@ -366,6 +405,7 @@ impl<M> TcpConnections<M> {
     /// The connection with this key. If it had no state, it is open and healthy.
     pub(crate) fn find_or_create(&mut self, key: ConnectionKey) -> ConnectionId {
         let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
+            // `recycle` has left a free slot open and healthy.
             if let Some(slot) = self.free_slots.pop() {
                 return slot;
             }
@@ -443,8 +483,14 @@ impl<M> TcpConnections<M> {
             if *phase != ConnectionPhase::Abandoned {
                 self.slots_by_key.remove(key);
             }
-            self.free_slots.push(id.slot);
-            self.renew(id, ConnectionPhase::Open);
+            self.recycle(id);
         }
+    }
+
+    /// Ends the id of an idle connection, and leaves its slot ready for the next one.
+    #[inline]
+    fn recycle(&mut self, id: ConnectionId) {
+        self.renew(id, ConnectionPhase::Open);
+        self.free_slots.push(id.slot);
     }
 }

@@ -18,7 +18,8 @@ use super::node_state::NodeFlag;
 use super::paused_nodes::TimerPosition;
 use super::state::{SimulationState, single_detector};
 use crate::event_log::{Event, MessageStep};
-use crate::network::DropReason;
+use crate::monitoring::evidence;
+use crate::network::MissingReason;
 use crate::node_order::NodeIndex;
 use crate::outcome::load::{Backlogs, Load, Work};
 use crate::protocol::{Detector, FullTopology};
@@ -79,10 +80,10 @@ impl<T: FullTopology> BusyNodes<T> {
         }
 
         if receiver.stops_io().is_some() || receiver.has(NodeFlag::ApplicationPaused) {
-            state.report_missing(&in_flight, DropReason::ReceiverPaused);
+            state.report_missing(&in_flight, MissingReason::ReceiverPaused);
             state.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
         } else {
-            state.report_missing(&in_flight, DropReason::Queued);
+            state.report_missing(&in_flight, MissingReason::Queued);
             state.log_message(channel, &in_flight, MessageStep::Queued);
         }
         true
@@ -104,7 +105,7 @@ impl<T: FullTopology> BusyNodes<T> {
 
         if is_waiting && state.topology.sends_on_timer(&timer) {
             // The backlog explains the silence that others will notice.
-            single_detector(&mut state.detectors).action_queued(node_index, state.now);
+            evidence::action_queued(single_detector(&mut state.detectors), node_index, state.now);
             state.log(Event::ActionQueued(state.node_order.node_at(node_index)));
         }
         is_waiting

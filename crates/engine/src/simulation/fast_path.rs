@@ -35,7 +35,7 @@ use super::events::{EventOf, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::state::{InFlightUntil, SimulationState};
 use super::tcp::{is_ready_for_request, requests_need_handshake};
-use crate::monitoring::FailureDetector;
+use crate::monitoring::{FailureDetector, QuietPair};
 use crate::network::tcp::{CONTROL_KIND, Direction};
 use crate::network::{StableLink, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
@@ -275,7 +275,7 @@ impl<'a> FastPath<'a> {
                 && let Some(arrived) = link.last_heartbeat
             {
                 for detector in &mut *detectors {
-                    let check = detector.check_after_counting(quiet, arrived);
+                    let check = quiet.check_after_counting(detector, arrived);
                     scheduler.check_deadline(detector.id, quiet.pair, check);
                 }
             }
@@ -317,7 +317,8 @@ impl<'a> FastPath<'a> {
             let link = Self::quiet_link(state, sender, receiver, &exchange, position)?;
             until = until.min(self.fault_times.next(receiver, now));
             if let Some(pair) = link.pair_if_up() {
-                let deadlines = state.detectors.iter().map(|detector| detector.deadline_of(pair));
+                let deadlines =
+                    state.detectors.iter().map(|detector| pair.plain_deadline(detector));
                 deadline.first = deadlines.fold(deadline.first, Time::min);
             }
             self.links.push(link);
@@ -390,7 +391,7 @@ impl<'a> FastPath<'a> {
         let mut pair = None;
         if is_up || sender_observes {
             for detector in &state.detectors {
-                pair = Some(detector.quiet_pair(indices, is_up, state.now)?);
+                pair = Some(QuietPair::of(detector, indices, is_up, state.now)?);
             }
         }
 

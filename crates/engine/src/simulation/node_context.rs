@@ -14,6 +14,7 @@ use super::sending;
 use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
 use crate::event_log::{Event, readable};
+use crate::monitoring::leaves;
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{
     Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
@@ -256,7 +257,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
         let indices = self.index_pair(subject);
         if self.state.faults.absences.contains(subject) {
             for detector in &mut self.state.detectors {
-                detector.subject_left(indices, self.state.now);
+                leaves::subject_left(detector, indices, self.state.now);
             }
         } else {
             // The subject is not away as planned. For example, it has left at its stall limit.

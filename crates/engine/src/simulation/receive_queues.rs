@@ -14,7 +14,7 @@ use super::events::{DeliveredOf, InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
-use crate::network::DropReason;
+use crate::network::MissingReason;
 use crate::network::receive_queue::{Admission, ReceiveQueue, UNLIMITED_CAPACITY, WaitTimes};
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, FaultId, FullTopology, Latency, RandomPurpose};
@@ -64,18 +64,18 @@ impl<T: FullTopology> ReceiveQueues<T> {
         {
             Admission::Queued => {
                 state.log_message(channel, &in_flight, MessageStep::Queued);
-                state.report_missing(&in_flight, DropReason::Queued);
+                state.report_missing(&in_flight, MissingReason::Queued);
             }
             Admission::Handling(done) => {
                 // Even without a queue, a slow node can handle a heartbeat too late.
                 if extra_delay > Span::ZERO {
-                    state.report_missing(&in_flight, DropReason::Queued);
+                    state.report_missing(&in_flight, MissingReason::Queued);
                 }
                 state.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
             }
             Admission::Dropped => {
                 state.log_message(channel, &in_flight, MessageStep::QueueFull);
-                state.report_missing(&in_flight, DropReason::Queued);
+                state.report_missing(&in_flight, MissingReason::Queued);
                 if state.is_measuring() {
                     state.counters.traffic.dropped[T::message_kind(&in_flight.message)] += 1;
                 }

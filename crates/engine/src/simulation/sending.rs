@@ -7,7 +7,7 @@ use super::state::SimulationState;
 use super::tcp::{Connections, Tcp};
 use crate::event_log::MessageStep;
 use crate::network::packets::exceeds_datagram;
-use crate::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
+use crate::network::{Delivery, MessageKey, MissingReason, SendAttempt, Transport};
 use crate::protocol::{Detector, FullTopology, PauseScope};
 
 /// Sends a message in the usual case: one UDP channel, no partition, no event log.
@@ -132,7 +132,7 @@ fn lose_in_network<T: FullTopology>(
     if exceeds_datagram(bytes) {
         state.counters.traffic.too_large.get_or_insert(bytes);
     }
-    state.report_missing(&in_flight, DropReason::Lost);
+    state.report_missing(&in_flight, MissingReason::Lost);
     state.lose_message(&in_flight);
 }
 

@@ -17,9 +17,9 @@ use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::{PausedNode, PausedNodes};
 use super::setup::RunSetup;
 use crate::event_log::{Event, MessageInfo, MessageStep};
-use crate::monitoring::{DetectorId, FailureDetector};
+use crate::monitoring::{DetectorId, FailureDetector, evidence};
 use crate::network::partitions::Partitions;
-use crate::network::{Delivery, DropReason, Link, MessageKey, NetworkState, SendAttempt};
+use crate::network::{Delivery, Link, MessageKey, MissingReason, NetworkState, SendAttempt};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::history::{Status, StopReason};
 use crate::outcome::message_counts::MessageCounts;
@@ -552,7 +552,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         if self.is_measuring() {
             self.counters.traffic.blocked[T::message_kind(&in_flight.message)] += 1;
         }
-        self.report_missing(in_flight, DropReason::Blocked);
+        self.report_missing(in_flight, MissingReason::Blocked);
         self.release_payload(in_flight);
     }
 
@@ -564,15 +564,19 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         scope: PauseScope,
     ) {
         self.delay(in_flight.to, scope, ScheduledEvent::Arrival { channel, in_flight });
-        self.report_missing(&in_flight, DropReason::ReceiverPaused);
+        self.report_missing(&in_flight, MissingReason::ReceiverPaused);
         self.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
     }
 
     /// Tells the detectors why a message is lost or late. That can explain a wrong opinion.
-    pub(super) fn report_missing(&mut self, in_flight: &InFlight<T::Message>, reason: DropReason) {
+    pub(super) fn report_missing(
+        &mut self,
+        in_flight: &InFlight<T::Message>,
+        reason: MissingReason,
+    ) {
         let InFlight { from, to, sent, .. } = *in_flight;
         for detector in &mut self.detectors {
-            detector.message_missing(from, to, reason, sent.0);
+            evidence::message_missing(detector, from, to, reason, sent.0);
         }
     }
 
@@ -703,7 +707,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// A paused node delays or skips something that it should do now.
     pub(super) fn action_delayed(&mut self, node_index: NodeIndex) {
         for detector in &mut self.detectors {
-            detector.action_delayed(node_index, self.now);
+            evidence::action_delayed(detector, node_index, self.now);
         }
         self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
     }

@@ -44,10 +44,11 @@ use super::node_state::NodeFlag;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
 use crate::network::tcp::{
-    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, Endpoint, Segment,
-    SegmentState, Stall, TcpConnections, expiry, handshake_timeout, retransmission_timeout,
+    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, Endpoint, Packet,
+    Segment, SegmentState, Stall, TcpConnections, expiry, handshake_timeout,
+    retransmission_timeout,
 };
-use crate::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
+use crate::network::{Delivery, MessageKey, MissingReason, SendAttempt, Transport};
 use crate::node_order::NodeIndex;
 use crate::protocol::{
     ConnectionEvent, Detector, FullTopology, MessageRole, NodeId, RandomPurpose, Topology,
@@ -129,8 +130,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let connection = self.connections.get(id);
         let is_open = connection.phase == ConnectionPhase::Open;
         let stream = connection.stream(direction);
-        let has_joined_packet = stream.push(TcpMessage { position, in_flight }, self.state.now);
-        if has_joined_packet {
+        let segment_state = stream.push(TcpMessage { position, in_flight }, self.state.now);
+        if let SegmentState::InTransit(_) = segment_state {
             return;
         }
         if is_open && stream.has_room() {
@@ -223,7 +224,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let connection = self.connections.get(id);
         let channel = connection.key.channel;
         let has_connected = connection.phase.has_connected();
-        let (packet, first) = connection.stream(direction).pack(|segment| match trigger {
+        let stream = connection.stream(direction);
+        let Packet { number: packet, first } = stream.pack(|segment| match trigger {
             // Messages wait until the handshake is complete.
             _ if !has_connected && segment.message.is_some() => false,
             SendTrigger::NewMessage => segment.state == SegmentState::Unsent,
@@ -237,7 +239,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let [from, to] = self.indices_of(id, direction);
         let ends = self.nodes_of(id, direction);
         if self.state.partitions().blocks_channel(channel, ends[0], ends[1]) {
-            return self.packet_lost(id, direction, packet, DropReason::Blocked);
+            return self.packet_lost(id, direction, packet, MissingReason::Blocked);
         }
 
         // The first segment selects the random numbers of the packet. A packet without any segment
@@ -260,7 +262,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let attempt = SendAttempt { ends, link, channel, previous_attempts, bytes };
         let message_key = MessageKey { time: self.state.now, kind, position };
         let Delivery::Arrives(latency) = self.state.network.attempt(attempt, message_key) else {
-            return self.packet_lost(id, direction, packet, DropReason::Lost);
+            return self.packet_lost(id, direction, packet, MissingReason::Lost);
         };
 
         if previous_attempts > 0 {
@@ -311,9 +313,9 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         id: ConnectionId,
         direction: Direction,
         packet: u16,
-        reason: DropReason,
+        reason: MissingReason,
     ) {
-        let step = if reason == DropReason::Blocked {
+        let step = if reason == MissingReason::Blocked {
             MessageStep::AttemptBlocked
         } else {
             MessageStep::AttemptLost
@@ -328,7 +330,12 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
     /// A packet will not be acknowledged. The sender notices that when its retransmission timeout
     /// expires.
-    fn miss_acknowledgement(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
+    fn miss_acknowledgement(
+        &mut self,
+        id: ConnectionId,
+        direction: Direction,
+        reason: MissingReason,
+    ) {
         let [sender, _] = self.indices_of(id, direction);
         let ends = self.nodes_of(id, direction);
         let only_connects = probes_only_connect(self.state);
@@ -364,7 +371,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     }
 
     /// Tells the detectors why messages are late, and lets the client notice if they stay stuck.
-    fn report_waiting(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
+    fn report_waiting(&mut self, id: ConnectionId, direction: Direction, reason: MissingReason) {
         let connection = self.connections.get(id);
         let channel = connection.key.channel;
 
@@ -411,7 +418,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let [from, to] = self.nodes_of(id, direction);
         let channel = self.connections.get(id).key.channel;
         if self.state.partitions().blocks_channel(channel, from, to) {
-            return self.packet_lost(id, direction, packet, DropReason::Blocked);
+            return self.packet_lost(id, direction, packet, MissingReason::Blocked);
         }
 
         let key = self.connections.get(id).key;
@@ -431,9 +438,9 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         if self.has_crashed(sender) {
             self.give_up_if_stalled(id, direction);
         } else if self.state.partitions().blocks_channel(channel, to, from) {
-            self.miss_acknowledgement(id, direction, DropReason::Blocked);
+            self.miss_acknowledgement(id, direction, MissingReason::Blocked);
         } else if loses_acknowledgement {
-            self.miss_acknowledgement(id, direction, DropReason::Lost);
+            self.miss_acknowledgement(id, direction, MissingReason::Lost);
         } else if self.connections.get(id).stream(direction).stall.take().is_some() {
             self.transmit(id, direction, SendTrigger::Acknowledgement);
         }
@@ -460,7 +467,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let phase = connection.phase;
         if phase != ConnectionPhase::Open && connection.unanswered_since.is_some() {
             // The client keeps trying to connect until its own deadline.
-            return self.packet_lost(id, direction, packet, DropReason::Lost);
+            return self.packet_lost(id, direction, packet, MissingReason::Lost);
         }
 
         for TcpMessage { in_flight, .. } in connection.stream(direction).reset() {

@@ -105,7 +105,7 @@ fn the_margin_starts_at_the_last_tolerated_miss() {
 #[test]
 fn the_announced_interval_replaces_the_configured_one() {
     let announced = Some(MinMax { min: Span::from_secs(4), max: Span::from_secs(6) });
-    let counted = Some(MissCounting::Announced);
+    let counted = Some(MissCounting::Elapsed);
     let on_success = None;
     let probe_timeout = None;
     let interval = Span::from_secs(5);

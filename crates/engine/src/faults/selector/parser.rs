@@ -1,6 +1,7 @@
 //! Parses selectors such as `"n0..n9"` or `"random:2%"`.
 //!
-//! The help for a wrong selector suggests only selectors that this scenario accepts.
+//! The help for a wrong selector takes its examples from the nodes of this scenario. Only an
+//! example of two groups can name a node that does not exist, if the cluster has a single one.
 
 use std::ops::Range;
 

@@ -11,7 +11,14 @@
 //! A message is *pending* for a detector until that detector has found it overdue and cleared it. A
 //! second detector with a timeout of 5 s would keep the first message pending until 6 s. A message
 //! is *outdated*, and can be removed, if it is pending for no detector, or if newer messages have
-//! all of its subjects.
+//! all of its subjects. At 5.5 s, the two detectors could share these messages:
+//!
+//! ```text
+//! arrived               1 s    2 s    4 s    5 s
+//! subjects              n0     n1     n2     n3
+//! pending, timeout 3 s                yes    yes
+//! pending, timeout 5 s  yes    yes    yes    yes
+//! ```
 //!
 //! Each detector has a view of the shared messages, a [`LastMessages`]. The event loop tells all
 //! detectors of a message, one after the other, but the message must be stored only once. So the
@@ -56,11 +63,14 @@ const WRITER: DetectorMask = 1;
 
 /// The last messages of one observer, the oldest first. A subject belongs to the newest one that
 /// has its bit.
+///
+/// A detector clears messages in this order, so those that are pending for it are always the last
+/// ones of the list. The same holds for the messages that are pending for any of several detectors.
 #[derive(Clone, Default)]
 struct Messages {
     headers: Vec<Header>,
     /// The subjects of all messages, as the 64-bit words of one [`EntrySet`] after the other.
-    /// Message `n` begins at `n * words_per_message`.
+    /// [`words_of`] says where those of a message are.
     words: Vec<u64>,
     words_per_message: usize,
     added_since_cleanup: usize,
@@ -131,8 +141,18 @@ impl LastMessages {
     #[inline]
     pub(super) fn add_if_writer(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
         if !self.is_writer() {
+            // A cleanup may have removed a message without subjects at once.
+            debug_assert!(
+                subjects.is_empty()
+                    || self.by_observer.borrow()[observer]
+                        .headers
+                        .last()
+                        .is_some_and(|header| header.arrived == now),
+                "the writer must learn of each message first"
+            );
             return;
         }
+
         let messages = &mut self.by_observer.borrow_mut()[observer];
         messages.headers.push(Header {
             arrived: now,
@@ -165,7 +185,7 @@ impl LastMessages {
         mut found: impl FnMut(&[u64], Silence),
     ) -> Time {
         let messages = &mut self.by_observer.borrow_mut()[observer];
-        let length = messages.words_per_message;
+        let words_per_message = messages.words_per_message;
 
         // An old message must not make a subject overdue of which there is newer news. That holds
         // for every timeout, so it does no harm that the other detectors see the compacted bits.
@@ -179,7 +199,10 @@ impl LastMessages {
                 if deadline >= now {
                     return deadline; // Newer messages have no earlier deadlines.
                 }
-                found(&messages.words[number * length..][..length], Silence { since, deadline });
+                found(
+                    &messages.words[words_of(number, words_per_message)],
+                    Silence { since, deadline },
+                );
             }
             if let Overdue::Clear = afterwards {
                 header.pending_for &= !self.own_bit;
@@ -196,19 +219,18 @@ impl Messages {
     /// `{n0, n1}`, `{n2}`, `{n1, n2}` become `{n0}`, `{}`, `{n1, n2}`.
     #[inline]
     fn compact_pending(&mut self, detectors: DetectorMask) -> Range<usize> {
-        let length = self.words_per_message;
-        let mut in_newer = EntrySet::with_words(length);
-        let in_newer = &mut in_newer.words_mut()[..length];
+        let words_per_message = self.words_per_message;
+        let mut in_newer = EntrySet::with_words(words_per_message);
+        let in_newer = &mut in_newer.words_mut()[..words_per_message];
 
         // Go from the newest message back, and collect the subjects seen so far in `in_newer`.
-        // Detectors clear old messages first, so the pending ones are the last of the list. This
-        // loop thus finds where they begin, and no second pass is needed for that.
+        // The loop ends at the first message that is not pending, so it also finds the range.
         let mut pending = self.headers.len()..self.headers.len();
         while pending.start > 0 && self.headers[pending.start - 1].pending_for & detectors != 0 {
             pending.start -= 1;
-            let words = &mut self.words[pending.start * length..][..length];
+            let words = &mut self.words[words_of(pending.start, words_per_message)];
             let mut remaining_bits = 0;
-            for_each_word(length, |index| {
+            for_each_word(words_per_message, |index| {
                 words[index] &= !in_newer[index];
                 in_newer[index] |= words[index];
                 remaining_bits |= words[index];
@@ -222,21 +244,33 @@ impl Messages {
     /// moves them to the front.
     #[inline(never)]
     fn remove_outdated(&mut self) {
-        let length = self.words_per_message;
+        let words_per_message = self.words_per_message;
+
+        // The messages before this range are pending for nobody, and are overwritten or cut off.
+        let pending_for_any = self.compact_pending(DetectorMask::MAX);
         let mut kept = 0;
-        for number in self.compact_pending(DetectorMask::MAX) {
+        for number in pending_for_any {
             if !self.headers[number].has_subjects {
                 continue;
             }
             self.headers[kept] = self.headers[number];
-            for_each_word(length, |index| {
-                self.words[kept * length + index] = self.words[number * length + index]
+            let from = words_of(number, words_per_message).start;
+            let to = words_of(kept, words_per_message).start;
+            for_each_word(words_per_message, |index| {
+                self.words[to + index] = self.words[from + index]
             });
             kept += 1;
         }
 
         self.headers.truncate(kept);
-        self.words.truncate(kept * length);
+        self.words.truncate(kept * words_per_message);
         self.added_since_cleanup = 0;
     }
+}
+
+/// Where the subjects of the message with this number are in [`Messages::words`].
+#[inline(always)]
+fn words_of(number: usize, words_per_message: usize) -> Range<usize> {
+    let start = number * words_per_message;
+    start..start + words_per_message
 }

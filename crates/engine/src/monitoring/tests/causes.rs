@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::*;
+use crate::network::MissingReason;
 use crate::outcome::{MissingCounts, WrongOpinion};
 use crate::protocol::properties::Heartbeats;
 use crate::protocol::{BlockedDirection, FaultId, NetworkPartition};
@@ -57,7 +58,7 @@ enum CauseTestEvent {
     /// A heartbeat sent at the first time arrives at the second.
     HeartbeatReceived(u64, u64),
     /// A message between two nodes is dropped for this reason. The last value is when it was sent.
-    Dropped(u32, u32, DropReason, u64),
+    Dropped(u32, u32, MissingReason, u64),
     /// A node is paused when it should act.
     NodePaused(u32, u64),
     /// A node is isolated until this time.
@@ -71,7 +72,7 @@ enum CauseTestEvent {
 use CauseTestEvent::{
     DeadlineChecked, Dropped, HeartbeatReceived, NodeIsolated, NodePaused, SubjectRestarted,
 };
-use DropReason::{Blocked, Lost, Queued, ReceiverPaused};
+use MissingReason::{Blocked, Lost, Queued, ReceiverPaused};
 
 /// How heartbeats reach the observer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,7 +118,13 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                 checks.extend(detector.heartbeat_received(PAIR, 0, at(sent), at(sent), at(now)))
             }
             Dropped(from, to, reason, sent) => {
-                detector.message_missing(NodeIndex(from), NodeIndex(to), reason, at(sent));
+                evidence::message_missing(
+                    &mut detector,
+                    NodeIndex(from),
+                    NodeIndex(to),
+                    reason,
+                    at(sent),
+                );
             }
             NodeIsolated(node, until) => {
                 let partition = Arc::new(NetworkPartition {
@@ -129,7 +136,9 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                 partitions.start(FaultId::Planned(1), &partition, cluster, Some(NodeId(node)));
                 partitions.end(FaultId::Planned(1), at(until));
             }
-            NodePaused(node, due) => detector.action_delayed(NodeIndex(node), at(due)),
+            NodePaused(node, due) => {
+                evidence::action_delayed(&mut detector, NodeIndex(node), at(due))
+            }
             SubjectRestarted(now) => {
                 detector.observers.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
                 detector.observers.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
@@ -330,7 +339,7 @@ fn decisions_of_the_protocol_have_causes_too() {
             ..Properties::default()
         };
         let mut detector = failure_detector(&policy, &properties, 1, 1);
-        detector.message_missing(PAIR.observer, PAIR.subject, Lost, at(6));
+        evidence::message_missing(&mut detector, PAIR.observer, PAIR.subject, Lost, at(6));
         detector.opinion_of_protocol(PAIR, Opinion::Suspected, reason, at(8));
         detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
         let outcome = detector.observers.scorer.finish(at(20), &[]);
@@ -401,7 +410,13 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
                     .heartbeat_received(PAIR, 1, at(second), at(second), at(second))
                     .or(check);
             } else if second < 9 {
-                detector.message_missing(PAIR.subject, PAIR.observer, Lost, at(second));
+                evidence::message_missing(
+                    &mut detector,
+                    PAIR.subject,
+                    PAIR.observer,
+                    Lost,
+                    at(second),
+                );
             }
             if second <= received_until {
                 check = detector

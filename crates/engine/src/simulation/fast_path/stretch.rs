@@ -381,7 +381,7 @@ impl Stretch {
         for (number, link) in links.iter().enumerate() {
             let Some(pair) = link.pair_if_up() else { continue };
             let arrived = self.heartbeat(round, number, rounds).arrived;
-            if !detectors.iter().all(|detector| arrived <= detector.deadline_of(pair)) {
+            if !detectors.iter().all(|detector| arrived <= pair.plain_deadline(detector)) {
                 return false;
             }
         }
@@ -403,7 +403,7 @@ impl Stretch {
             let announced = (self.exchange.interval_start == IntervalStart::Announcement)
                 .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
             for detector in &mut *detectors {
-                detector.heartbeat_counted(pair, heartbeat, announced);
+                pair.count_heartbeat(detector, heartbeat, announced);
             }
             link.last_heartbeat = Some(heartbeat.arrived);
         }
@@ -422,7 +422,7 @@ impl Stretch {
                 let misses = sent
                     .iter()
                     .map(|&sent| MissedReply { requested_at: sent, since: sent + timeout });
-                detector.misses_counted(pair, misses);
+                pair.count_misses(detector, misses);
             }
         }
     }

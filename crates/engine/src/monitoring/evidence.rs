@@ -1,0 +1,96 @@
+//! Collects the evidence from which the scorer derives the cause of a wrong opinion: the last
+//! heartbeat, and the messages that have gone missing since. Evidence changes no opinion.
+
+use hbsim_base::units::Time;
+
+use super::FailureDetector;
+use super::missing_messages::MissingMessage;
+use crate::network::MissingReason;
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::outcome::SilenceEvidence;
+use crate::protocol::Detector;
+
+/// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a
+/// subject.
+pub(crate) fn message_missing(
+    detector: &mut FailureDetector<impl Detector>,
+    from: NodeIndex,
+    to: NodeIndex,
+    reason: MissingReason,
+    sent: Time,
+) {
+    if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
+        let [from, to] = [from, to].map(|node| detector.node_order.node_at(node));
+        match reason {
+            MissingReason::Lost => recent_faults.message_lost([from, to], sent),
+            MissingReason::Queued => recent_faults.message_queued(to, sent),
+            // Pauses and partitions are known as such.
+            MissingReason::ReceiverPaused | MissingReason::Blocked => (),
+        }
+    }
+    if !detector.observers.scorer.wants_evidence() {
+        return;
+    }
+
+    let message = MissingMessage { sent, from, to };
+    let log = &mut detector.observers.missing_messages;
+    if log.is_by_node() {
+        return log.record_for_nodes(message, reason);
+    }
+
+    // The receiver may have waited for the message as a heartbeat. The sender only misses it if it
+    // was a request, whose reply would have been the heartbeat.
+    let polls_subjects = log.polls_subjects();
+    let mut record_for = |pair| {
+        let Some(slot) = detector.slot(pair) else { return };
+        let relevant_from = silent_from(detector, slot);
+        detector.observers.missing_messages.record_for_pair(message, reason, slot, relevant_from);
+    };
+    record_for(IndexPair { observer: to, subject: from });
+    if polls_subjects {
+        record_for(IndexPair { observer: from, subject: to });
+    }
+}
+
+/// A node is paused and could not act at `due`.
+pub(crate) fn action_delayed(
+    FailureDetector { observers, .. }: &mut FailureDetector<impl Detector>,
+    node: NodeIndex,
+    due: Time,
+) {
+    if observers.scorer.wants_evidence() {
+        observers.missing_messages.action_delayed(node, due);
+    }
+}
+
+/// A node is busy with requests, and could not send at `due`.
+pub(crate) fn action_queued(
+    FailureDetector { observers, node_order, .. }: &mut FailureDetector<impl Detector>,
+    node: NodeIndex,
+    due: Time,
+) {
+    if let Some(recent_faults) = &mut observers.scorer.recent_faults {
+        recent_faults.message_queued(node_order.node_at(node), due);
+    }
+    observers.missing_messages.action_queued(node, due);
+}
+
+/// The evidence for a decision of the detector about the pair in this slot.
+pub(super) fn of_silence(
+    detector: &FailureDetector<impl Detector>,
+    pair: IndexPair,
+    slot: usize,
+) -> SilenceEvidence {
+    let last_heard = detector.subjects[slot].last_heard();
+    detector.observers.evidence_from(pair, Some(slot), last_heard, silent_from(detector, slot))
+}
+
+/// Messages sent from this time on could have ended the silence of a subject.
+#[inline]
+fn silent_from(detector: &FailureDetector<impl Detector>, slot: usize) -> Time {
+    if let Some(channels) = &detector.channels {
+        return channels.silent_from(slot);
+    }
+    let subject = &detector.subjects[slot];
+    subject.last_heard().map_or(subject.newest_sent(), Time::just_after)
+}

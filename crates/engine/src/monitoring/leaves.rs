@@ -1,0 +1,83 @@
+//! What observers do when a subject leaves as planned, or starts again.
+//!
+//! A subject that has left counts as dead, and `rejoins` remembers that it is awaited. Both
+//! functions serve single pairs and tables alike.
+
+use std::collections::BTreeSet;
+
+use hbsim_base::units::Time;
+
+use super::{Check, FailureDetector};
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::protocol::{Detector, Opinion};
+
+/// An observer learns of a planned leave, and declares the subject dead. That needs no
+/// confirmation, and no limit delays it.
+pub(crate) fn subject_left(
+    detector: &mut FailureDetector<impl Detector>,
+    pair: IndexPair,
+    now: Time,
+) {
+    let before = opinion(detector, pair);
+    if let None | Some(Opinion::Dead) = before {
+        return;
+    }
+
+    if let Some(slot) = detector.slot(pair) {
+        detector.subjects[slot].cancel_check();
+    }
+    detector.observers.update_rate_limit(detector.resolve(pair), before, Some(Opinion::Dead));
+    detector.declare(pair, now);
+}
+
+/// The `initial_delay` after the start of a subject is over. Observers that consider it dead give
+/// it one timeout to answer. Returns their checks.
+pub(crate) fn restart_timeouts(
+    detector: &mut FailureDetector<impl Detector>,
+    subject: NodeIndex,
+    now: Time,
+) -> Vec<(Check, Time)> {
+    if detector.observers.rejoins.is_awaited(subject, now) {
+        return Vec::new(); // It has left or started again in the meantime.
+    }
+
+    let mut waiting_observers = BTreeSet::new();
+    let mut checks = Vec::new();
+    for observer in (0..detector.observers.cluster.nodes()).map(NodeIndex) {
+        let pair = IndexPair { observer, subject };
+        if opinion(detector, pair) != Some(Opinion::Dead)
+            || detector.observers.scorer.uptime.is_down(detector.node_order.node_at(observer))
+        {
+            continue;
+        }
+        waiting_observers.insert(observer);
+
+        if let Some(slot) = detector.slot(pair) {
+            // With an empty history, the deadline is one timeout from now.
+            let policy = &detector.observers.policy;
+            detector.subjects[slot].history = policy.detector.start(now);
+            if let Some(channels) = &mut detector.channels {
+                channels.start(&policy.detector, slot, now);
+            }
+            if let Some(time) = detector.schedule_check(pair, slot, now) {
+                checks.push((Check::Pair(pair), time));
+            }
+        } else if let Some(entry) = detector.tables.entry_of(&detector.observers, pair)
+            && let Some(time) = detector.tables.restart_timeout(&detector.observers, entry, now)
+        {
+            checks.push((Check::Table(observer), time));
+        }
+    }
+
+    detector.observers.rejoins.begin_startup_timeouts(subject, waiting_observers);
+    checks
+}
+
+/// What an observer thinks of a subject, if it watches it.
+fn opinion(detector: &FailureDetector<impl Detector>, pair: IndexPair) -> Option<Opinion> {
+    if let Some(slot) = detector.slot(pair) {
+        return detector.subjects[slot].opinion_if_watched();
+    }
+    let entry = detector.tables.entry_of(&detector.observers, pair)?;
+    Some(detector.tables.opinion(entry))
+}
