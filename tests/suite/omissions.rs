@@ -68,6 +68,8 @@ fn a_failover_of_sentinel_needs_a_majority_of_all_sentinels() {
         (5, "kind='partition',isolate=['n0','m0..m2']", 0.0),
         (5, "kind='partition',isolate=['n0','m0..m1']", 1.0),
         (5, "kind='partition',isolate='m0..m1',for='1m'", 0.0),
+        (5, "kind='degrade',loss=1,nodes=['n0','m0..m2'],stagger='1ms'", 0.0),
+        (5, "kind='degrade',loss=1,nodes=['n0','m0..m1'],stagger='1ms'", 1.0),
     ] {
         let scenario = format!(
             "redis-sentinel --nodes 1 --set topology.monitors={sentinels}

@@ -82,7 +82,7 @@ fn disruptions_seen_by(
         }
     }
     for past in history.degradations.values() {
-        if past.degradation.separates(leader, member) {
+        if past.degradation.separates(past.node, leader, member) {
             outages.push((past.period.clone(), Disruption::PAUSE));
         }
     }

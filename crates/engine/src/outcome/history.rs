@@ -92,6 +92,8 @@ pub(crate) struct PastPartition {
 pub(crate) struct PastDegradation {
     pub period: Range<Time>,
     pub degradation: Arc<Degradation>,
+    /// The node whose links it degrades, if it names no links.
+    pub node: Option<NodeId>,
 }
 
 /// All that is true of a node from a time on.
@@ -170,10 +172,11 @@ impl History {
         &mut self,
         id: FaultId,
         degradation: &Arc<Degradation>,
+        node: Option<NodeId>,
         now: Time,
     ) {
-        let begun =
-            PastDegradation { period: now..Time::AFTER_ANY_RUN, degradation: degradation.clone() };
+        let period = now..Time::AFTER_ANY_RUN;
+        let begun = PastDegradation { period, degradation: degradation.clone(), node };
         self.degradations.entry(id).and_modify(|past| past.period.end = now).or_insert(begun);
     }
 

@@ -365,7 +365,7 @@ impl Degradation {
     /// target of the fault, if that is a node.
     pub(crate) fn nodes(&self, affected: Option<NodeId>) -> Vec<NodeId> {
         match &self.links {
-            DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => Vec::from_iter(affected),
+            _ if self.is_around_target() => Vec::from_iter(affected),
             DegradedLinks::ToAndFrom(nodes) => {
                 nodes.iter().cloned().flatten().map(NodeId).collect()
             }
@@ -373,12 +373,24 @@ impl Degradation {
         }
     }
 
-    /// Whether it loses every packet between two nodes, in at least one direction.
-    pub(crate) fn separates(&self, one: NodeId, other: NodeId) -> bool {
-        self.loss == 1.0 && one != other && (self.affects(one, other) || self.affects(other, one))
+    /// Whether it loses every packet between two nodes, in at least one direction. `affected` is
+    /// the target of the fault, if that is a node.
+    pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
+        let is_degraded = if self.is_around_target() {
+            affected == Some(one) || affected == Some(other)
+        } else {
+            self.affects(one, other) || self.affects(other, one)
+        };
+        self.loss == 1.0 && one != other && is_degraded
     }
 
-    /// Whether `links` names the link from one node to the other.
+    /// Whether it names no links, and so degrades all links of the target of the fault.
+    fn is_around_target(&self) -> bool {
+        matches!(&self.links, DegradedLinks::ToAndFrom(nodes) if nodes.is_empty())
+    }
+
+    /// Whether `links` names the link from one node to the other. It names none if the degradation
+    /// is [around its target](Self::is_around_target).
     pub(crate) fn affects(&self, from: NodeId, to: NodeId) -> bool {
         match &self.links {
             DegradedLinks::ToAndFrom(nodes) => {

@@ -763,7 +763,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                 }
                 (FaultEffect::Degradation(degradation), _) => {
                     let Some(history) = &mut scorer.history else { continue };
-                    history.note_degradation(id, degradation, self.now);
+                    history.note_degradation(id, degradation, node, self.now);
                     for node in degradation.nodes(node) {
                         scorer.record(node, Status::Degraded(id), begins, self.now);
                     }
