@@ -13,7 +13,19 @@
 //!    is wrong. Unless the protocol decides by itself, the opinion is also a vote.
 //! 2. With enough votes, `mark_down` records the verdict of the cluster. If the subject works, that
 //!    is a false positive.
-//! 3. When a crashed node restarts or the run ends, `close_crash` records the detection times.
+//! 3. When a failed node works again or the run ends, `count_failure` records the detection times.
+//!
+//! The methods that change the scorer are all here, in six blocks: the run as a whole, opinions,
+//! verdicts, failures, planned leaves, and a shortcut for gossip. The rules that they apply have
+//! their own files:
+//!
+//! | question                                     | file         |
+//! |----------------------------------------------|--------------|
+//! | Why did a living node seem dead?             | `causes`     |
+//! | When does a false positive begin and end?    | `verdict`    |
+//! | Does a verdict only continue the last one?   | `flicker`    |
+//! | Which detection of a failure counts?         | `failures`   |
+//! | Which observers count for a detection time?  | `detections` |
 //!
 //! # Terms
 //!
@@ -23,8 +35,7 @@
 //! - The *authority* says whose votes mark a subject down: any observer's, a majority's, or only
 //!   those that the protocol casts itself.
 //! - A node that *hangs* is up, but does no work. It is *frozen* if its protocol stands still, too.
-//! - A crash is *open* until its node works again. Hangs and planned leaves are stored like
-//!   crashes.
+//! - A *failure* is a crash, a hang or a planned absence. It is *open* until its node works again.
 //! - A detection is *final* once a late heartbeat can no longer withdraw it.
 //! - In gossip, heartbeats arrive in *tables*. A large cluster only *follows* a sample of its
 //!   members there. Each result for such a member is multiplied by its *weight*, the number of
@@ -32,10 +43,13 @@
 //! - A majority *flickers* if it is lost and regained during one silence. That is one false
 //!   positive, not two.
 
-mod crashes;
+mod causes;
+mod detections;
 pub(crate) mod digest;
 mod dissemination;
 mod evidence;
+mod failures;
+mod flicker;
 pub(crate) mod history;
 mod leadership;
 pub(crate) mod load;
@@ -45,8 +59,10 @@ pub(crate) mod peak_load;
 mod recent_faults;
 mod restarts;
 pub(crate) mod run_outcome;
+mod sampling;
 mod split_brain;
 mod uptime;
+mod verdict;
 mod votes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,11 +75,10 @@ use super::protocol::{
     Authority, Cluster, ElectionRole, EntrySet, FaultEffect, FollowedMembers, NodeId, NodeMap,
     NodeRole, Pair, Properties,
 };
-use crashes::{Detection, FailureKind, OpenCrash};
 pub use digest::Digest;
-use dissemination::{Dissemination, ObserverTimes};
 pub(crate) use evidence::SilenceEvidence;
 use evidence::{Details, Reason};
+use failures::{Detection, FailureKind, OpenFailure};
 pub use history::{History, Status, StopReason};
 pub(crate) use leadership::Leaders;
 pub use load::{Backlogs, Load};
@@ -71,13 +86,13 @@ pub use message_counts::MessageCounts;
 use opinions::{Belief, LastOpinion, Opinions, RowOf, column_of};
 use recent_faults::RecentFaults;
 use restarts::RestartLog;
-use run_outcome::SampleOfMembers;
 pub use run_outcome::{
     Cause, CrashOutcome, CrashRecord, DurationClass, Durations, Leadership, LeavesAndJoins,
     MAX_WRONG_OPINIONS, MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd,
 };
 use split_brain::SplitBrain;
 use uptime::{Uptime, counted_span};
+use verdict::Verdict;
 use votes::Votes;
 
 /// A node that is declared dead again within this time counts as flapping.
@@ -91,15 +106,8 @@ const MAX_EXAMPLES_PER_FAULT: usize = 4;
 /// What the observers together think of a subject that one of them has found silent.
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
-    /// Since when the subject has been marked down without a break.
-    marked_down_since: Option<Time>,
-    /// When it was last marked down, unless a majority only flickered then.
-    last_verdict: Option<Time>,
-    /// When it was last marked up.
-    marked_up_at: Option<Time>,
-    /// Since when the subject has been marked down although it is up.
-    falsely_down_since: Option<Time>,
-    /// How often that has happened.
+    verdict: Verdict,
+    /// How many false positives about it have been counted. Only a sample needs that.
     false_positives: u64,
     /// How many wrong opinions about it have been counted. Only a sample needs that.
     wrong_opinion_count: u64,
@@ -107,65 +115,76 @@ struct SubjectOpinions {
     watched_since: BTreeMap<NodeId, Time>,
     /// Why an observer last found it silent while it was alive, since it was last marked up.
     last_silence: Option<Reason>,
-    /// Why it was last marked down while it was alive.
-    last_false_positive: Option<Reason>,
-    /// The cause of the false positive at `last_verdict`, until its duration has been counted. That
-    /// waits for the next verdict, because a majority that flickers can still prolong it.
-    open_false_positive: Option<Cause>,
     /// The causes of the wrong opinions that observers have now, as far as they are needed.
     details: NodeMap<Box<Details>>,
 }
 
 /// Compares the opinions of the observers in one run with the truth.
+///
+/// These rules hold between its fields:
+///
+/// - A node that counts is in `open_failures` while it is down, hangs, is absent or starts.
+/// - An opinion is only `WronglyDead` while its observer is up and its subject has not failed. It
+///   is counted once, when it stops being wrong.
+/// - A subject is marked down while it has enough votes. So `update_verdict` must follow whenever
+///   its votes change, or the number of voters.
+/// - `split_brain` has the number of pairs of nodes that are up and vote against each other.
 pub struct Scorer {
+    // The settings of the run.
     /// Only the crashes of nodes below this number count.
     counted_nodes: u32,
     monitors: Range<u32>,
     authority: Authority,
     /// The end of the warm-up. Results count from here on.
     count_from: Time,
+    /// Whether the heartbeats of a hung node ever stop.
+    hangs_are_visible: bool,
+    /// See [`Properties::time_to_spread`].
+    time_to_spread: Span,
+    /// Whether the outcome has a record of each wrong opinion.
+    pub(crate) lists_wrong_opinions: bool,
+    /// What happens to a followed subject counts for all members that it stands for.
+    followed: Rc<FollowedMembers>,
+
+    // What observers believe.
     opinions: Opinions,
     votes: Votes,
     /// All nodes that an observer has ever found silent, and all that are in tables.
     subjects: NodeMap<Box<SubjectOpinions>>,
     /// All observers that have ever considered a node dead.
     declaring_observers: NodeMap<()>,
-    /// Which nodes are up, and which are watched.
-    pub(crate) uptime: Uptime,
-    /// The nodes whose protocol hangs with their application. They are up, but notice nothing.
-    frozen: BTreeSet<NodeId>,
-    /// Whether the heartbeats of a hung node ever stop.
-    hangs_are_visible: bool,
-    /// When nodes that had crashed last restarted.
-    restarted: BTreeMap<NodeId, Time>,
     /// Pairs of nodes that have marked each other down.
     split_brain: SplitBrain,
-    /// Crashes and hangs that have not ended, by node.
-    open_crashes: NodeMap<Box<OpenCrash>>,
-    /// The nodes that actions restart.
-    pub(crate) restarts: RestartLog,
+    /// When an observer last gave up on a subject of which it had not heard in the whole run.
+    first_timeout_expired: Option<Time>,
+
+    // What is true. The block about failures has a table of the changes.
+    /// Which nodes are up, and which are watched.
+    pub(crate) uptime: Uptime,
+    open_failures: NodeMap<Box<OpenFailure>>,
+    /// The nodes whose protocol hangs with their application. They are up, but notice nothing.
+    frozen: BTreeSet<NodeId>,
     /// The nodes that have begun a planned leave, or have not joined yet.
     absent: BTreeSet<NodeId>,
     /// The nodes whose application has not finished its start.
     starting: BTreeSet<NodeId>,
     /// The nodes that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
-    /// See [`Properties::time_to_spread`].
-    time_to_spread: Span,
-    /// Set where heartbeats arrive in tables. These faults then explain the false positives, and a
-    /// single wrong opinion only gets a cause if it is listed.
+    /// When nodes that had crashed last restarted.
+    restarted: BTreeMap<NodeId, Time>,
+    /// The nodes that actions restart.
+    pub(crate) restarts: RestartLog,
+    /// Set where heartbeats arrive in tables. These faults then explain the false positives: see
+    /// `causes`.
     pub(crate) recent_faults: Option<RecentFaults>,
-    /// Whether the outcome has a record of each wrong opinion.
-    pub(crate) lists_wrong_opinions: bool,
+
+    // The results.
+    outcome: Outcome,
     /// What has happened to each node, if the run keeps a history.
     pub(crate) history: Option<History>,
-    /// What happens to a followed subject counts for all members that it stands for.
-    followed: Rc<FollowedMembers>,
-    /// When an observer last gave up on a subject of which it had not heard in the whole run.
-    first_timeout_expired: Option<Time>,
+
     /// A list that `load_opinions` reuses, to save an allocation for each message.
     scratch: Vec<usize>,
-    outcome: Outcome,
 }
 
 impl Scorer {
@@ -216,7 +235,7 @@ impl Scorer {
                 || properties.process.stall_limit.is_some(),
             restarted: BTreeMap::new(),
             split_brain: SplitBrain::new(cluster, count_from),
-            open_crashes: if has_tables { NodeMap::table() } else { NodeMap::default() },
+            open_failures: if has_tables { NodeMap::table() } else { NodeMap::default() },
             restarts: RestartLog::new(count_from),
             absent: BTreeSet::new(),
             starting: BTreeSet::new(),
@@ -248,7 +267,7 @@ impl Scorer {
     /// right.
     #[inline]
     pub(crate) fn has_failed(&self, node: NodeId) -> bool {
-        self.uptime.is_down(node) || self.open_crashes.contains(node)
+        self.uptime.is_down(node) || self.open_failures.contains(node)
     }
 
     /// Notes in the history, if there is one, that a status of a node begins (`true`) or ends.
@@ -287,6 +306,7 @@ impl Scorer {
     }
 
     /// When a node last started.
+    #[inline]
     pub(crate) fn last_started(&self, node: NodeId) -> Time {
         self.restarted.get(&node).copied().unwrap_or(Time::ZERO)
     }
@@ -300,8 +320,9 @@ impl Scorer {
     pub(crate) fn reset_opinion(&mut self, pair: Pair, now: Time) {
         self.finalize_detection_by(pair, now);
         self.trust(pair, now);
+        // `trust` leaves a vote that the protocol has cast itself.
         self.remove_vote(pair, now);
-        self.drop_opinion(pair, now);
+        self.opinions.remove(pair);
         if self.has_failed(pair.subject) {
             let opinions = self.subjects.get_or_default(pair.subject);
             opinions.watched_since.insert(pair.observer, now);
@@ -333,8 +354,8 @@ impl Scorer {
     pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
             assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
-            for crashed in self.open_crashes() {
-                self.finalize_detection(crashed, now);
+            for failed in self.open_failures() {
+                self.finalize_detection(failed, now);
             }
             self.recount_without_crashed_voters(now);
             // If it leads already, a further term begins, to which clients return.
@@ -343,23 +364,29 @@ impl Scorer {
         self.record(node, Status::Leading, role == ElectionRole::Leader, now);
     }
 
-    /// The run ends. `observers_by_node` lists, for each node that is down, the observers that
-    /// count.
-    pub(crate) fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
+    /// The run ends. `failed_nodes` has each node with an open failure, and the observers that
+    /// count for it.
+    pub(crate) fn finish(mut self, end: Time, failed_nodes: &[(NodeId, Vec<NodeId>)]) -> Outcome {
         self.uptime.finish(end, &mut self.outcome);
-        self.close_all_crashes(observers_by_node, end);
+        for (node, observers) in failed_nodes {
+            if let Some(failure) = self.open_failures.remove(*node) {
+                self.count_failure(&failure, observers, end);
+                // It stays open, because an observer's own crash matters to the other failures.
+                self.open_failures.insert(*node, failure);
+            }
+        }
         for pair in self.opinions.wrong_pairs() {
             self.end_wrong_opinion(pair, end, WrongOpinionEnd::RunEnded);
         }
         for subject in self.subjects.nodes() {
             self.count_if_stuck_down(subject, end);
-            self.cut_off_false_downtime(subject, end);
+            self.settle_verdict(subject, end);
         }
 
         self.outcome.restarts = self.restarts.finish(end);
         self.outcome.split_brain_nanos = self.split_brain.finish(end);
         if self.followed.is_sample() {
-            self.outcome.sample = Some(self.sample_of_members());
+            self.outcome.sample = Some(sampling::sample_of_members(&self));
             let entries = 0..self.followed.count(self.counted_nodes).min(MAX_EXAMPLES);
             self.outcome.first_followed = entries.map(|one| self.followed.member_at(one)).collect();
         }
@@ -369,42 +396,12 @@ impl Scorer {
         self.outcome.finish_digest();
         self.outcome
     }
-
-    fn sample_of_members(&self) -> SampleOfMembers {
-        let entries = self.followed.count(self.counted_nodes);
-        let weights = (0..entries).map(|entry| self.followed.weight_at(entry) as u32);
-        SampleOfMembers {
-            followed: entries as u32,
-            largest_weight: weights.fold(1, u32::max),
-            false_positive_variance: self.sampling_variance(|subject| subject.false_positives),
-            wrong_opinion_variance: self.sampling_variance(|subject| subject.wrong_opinion_count),
-        }
-    }
-
-    /// The variance that the choice of followed members adds to the total of a count.
-    ///
-    /// Neighbouring entries have similar faults. So their differences show how much the members of
-    /// a group differ (K. M. Wolter, "Introduction to Variance Estimation", on systematic samples).
-    fn sampling_variance(&self, count_of: fn(&SubjectOpinions) -> u64) -> f64 {
-        let count_at = |entry| match self.subjects.get(self.followed.member_at(entry)) {
-            Some(subject) => count_of(subject),
-            None => 0,
-        };
-
-        let mut variance = 0.0;
-        for entry in 1..self.followed.count(self.counted_nodes) {
-            let weight = self.followed.weight_at(entry) as f64;
-            let difference = count_at(entry).abs_diff(count_at(entry - 1)) as f64;
-            variance += weight * (weight - 1.0) * difference * difference / 2.0;
-        }
-        variance
-    }
 }
 
 /// Opinions: what a single observer believes, whether that is wrong, and why.
 ///
 /// Gossip with a short timeout has tens of millions of wrong opinions. So they are only counted,
-/// unless somebody has asked for a list.
+/// unless somebody has asked for a list. How causes are counted differs, too: see `causes`.
 impl Scorer {
     /// Whether observers must collect evidence for their opinions. Those with tables need it only
     /// for the list of wrong opinions.
@@ -418,7 +415,7 @@ impl Scorer {
         self.lists_wrong_opinions && self.outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
     }
 
-    /// An observer suspects a subject.
+    /// An observer suspects a subject. Keep `declare_all` in step with this.
     #[inline]
     pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
         self.assert_can_have_opinion(pair);
@@ -430,7 +427,7 @@ impl Scorer {
         if self.has_tables() {
             self.outcome.false_suspicions_without_cause += weight;
         } else {
-            let cause = self.cause(pair, evidence, now);
+            let cause = causes::of_silence(self, pair, evidence, now);
             self.outcome.false_suspicions_by_cause[cause as usize] += weight;
             self.note_cause_of_silence(pair.subject, cause, evidence);
         }
@@ -445,7 +442,7 @@ impl Scorer {
     }
 
     /// An observer considers a subject dead. This is where the opinion is judged: it is wrong
-    /// unless the subject has failed.
+    /// unless the subject has failed. Keep `declare_all` in step with this.
     pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
         self.assert_can_have_opinion(pair);
         if !self.counts(pair.subject) {
@@ -509,7 +506,7 @@ impl Scorer {
         if *evidence == SilenceEvidence::REPORTED_BY_OTHER || !self.wants_evidence() {
             return;
         }
-        let cause = self.cause(pair, evidence, now);
+        let cause = causes::of_silence(self, pair, evidence, now);
         let details = Box::new(Details { cause, evidence: *evidence, late: None });
         self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
         self.note_cause_of_silence(pair.subject, cause, evidence);
@@ -524,53 +521,14 @@ impl Scorer {
         }
     }
 
+    #[inline]
     fn last_silence(&self, subject: NodeId) -> Reason {
         let reason = self.subjects.get(subject).and_then(|opinions| opinions.last_silence);
         reason.unwrap_or(Reason { cause: Cause::ReportedByOther, is_at_start: false })
     }
 
-    /// Why a living subject is marked down now.
-    fn reason_for_false_positive(&self, subject: NodeId, now: Time) -> Reason {
-        if !self.has_tables() {
-            return self.last_silence(subject);
-        }
-
-        // The cause is only looked up for the middle voter. If a partition separates most voters
-        // from the subject, that voter is probably among them.
-        let voters = self.votes.voters(subject);
-        let observer = voters.get(voters.len() / 2).copied().unwrap_or(subject);
-        let is_since_start = self.first_timeout_expired == Some(now);
-        let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
-        Reason::new(self.cause(Pair { observer, subject }, &evidence, now), &evidence)
-    }
-
-    /// Why an observer finds a living subject silent.
-    fn cause(&self, pair: Pair, evidence: &SilenceEvidence, now: Time) -> Cause {
-        if evidence.reported_by_other {
-            return Cause::ReportedByOther;
-        }
-
-        let (fault, is_starting) = match &self.recent_faults {
-            None => {
-                // Heartbeats from before a restart do not count.
-                let has_received = evidence
-                    .last_heartbeat
-                    .is_some_and(|sent| sent >= self.last_started(pair.subject));
-                (evidence.missing.cause(), !has_received)
-            }
-            Some(recent_faults) => {
-                let from = self.spreading_since(now);
-                let has_restarted = |node| self.last_started(node) > from;
-                let is_starting = evidence.is_since_start
-                    || has_restarted(pair.subject)
-                    || has_restarted(pair.observer);
-                (recent_faults.cause(pair, from, now), is_starting)
-            }
-        };
-        fault.unwrap_or(if is_starting { Cause::StartUp } else { Cause::Latency })
-    }
-
     /// News from this time on may not have reached most members yet.
+    #[inline]
     pub(crate) fn spreading_since(&self, now: Time) -> Time {
         Time::from_nanos(now.nanos().saturating_sub(self.time_to_spread.nanos()))
     }
@@ -592,7 +550,7 @@ impl Scorer {
         }
     }
 
-    /// An observer trusts a subject again.
+    /// An observer trusts a subject again. Keep `trust_all` in step with this.
     pub(crate) fn trust(&mut self, pair: Pair, now: Time) {
         let Some(last) = self.opinions.get_mut(pair) else { return };
         let Some(since) = last.dead_since() else { return }; // It only suspected the subject.
@@ -622,6 +580,8 @@ impl Scorer {
     ///
     /// Suppose that the warm-up ends at 60 s. An opinion from 40 s to 50 s adds nothing. One from
     /// 50 s to 70 s adds 10 s of wrong time and its end, but not to the number of wrong opinions.
+    ///
+    /// Keep `trust_all` in step with this.
     #[inline(always)]
     fn count_wrong_opinion(&mut self, pair: Pair, start: Time, end: Time, ending: WrongOpinionEnd) {
         let is_from_warm_up = start < self.count_from;
@@ -670,6 +630,22 @@ impl Scorer {
 }
 
 /// Verdicts: which nodes the cluster has marked down, and whether that is a false positive.
+///
+/// Suppose that an observer considers a subject dead, and votes against it. What becomes of its
+/// vote depends on the authority:
+///
+/// | event                                   | opinion | FirstObserver | Majority | Protocol |
+/// |-----------------------------------------|---------|---------------|----------|----------|
+/// | it trusts the subject again             | ends    | ends          | ends     | stays    |
+/// | it calls `declare_alive`                | stays   | ends          | ends     | ends     |
+/// | it restarts, starts or stops watching   | ends    | ends          | ends     | ends     |
+/// | it crashes, and the subject has failed  | stays   | stays         | ends     | stays    |
+/// | it crashes as the only observer         | stays   | stays         | ends     | stays    |
+/// | it crashes otherwise                    | ends    | ends          | ends     | stays    |
+/// | *while it is down:*                     |         |               |          |          |
+/// | the subject works again, and is watched | ends    | ends          |          | stays    |
+/// | another observer calls `declare_alive`  | stays   | ends          |          | ends     |
+/// | a node becomes the leader               | stays   | ends          |          | ends     |
 impl Scorer {
     /// An observer declares a subject dead for the cluster. The subject is marked down until all
     /// votes have been withdrawn, so a new leader continues the verdict of the previous one.
@@ -679,13 +655,14 @@ impl Scorer {
         self.add_vote(pair, now);
     }
 
-    /// An observer votes against a subject, which may mark the subject down.
+    /// An observer votes against a subject, which may mark the subject down. Keep `declare_all` in
+    /// step with this.
     #[inline(always)]
     fn add_vote(&mut self, pair: Pair, now: Time) {
         if let Some(history) = &mut self.history
             && self.monitors.contains(&pair.observer.0)
         {
-            history.note_verdict(pair, now);
+            history.note_vote(pair, now);
         }
         if self.votes.insert(pair) && self.is_mutual(pair) {
             self.split_brain.set_pairs(self.split_brain.pairs() + 1, now);
@@ -697,7 +674,7 @@ impl Scorer {
     #[inline]
     fn update_verdict(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(subject) else { return };
-        match (self.has_enough_votes(subject), opinions.marked_down_since) {
+        match (self.has_enough_votes(subject), opinions.verdict.marked_down_since()) {
             (true, None) => self.mark_down(subject, now),
             (false, Some(_)) => self.mark_up(subject, now),
             _ => (),
@@ -768,7 +745,8 @@ impl Scorer {
         self.remove_vote(pair, now);
     }
 
-    /// An observer no longer votes against a subject, which may mark the subject up.
+    /// An observer no longer votes against a subject, which may mark the subject up. Keep
+    /// `trust_all` in step with this.
     #[inline]
     fn remove_vote(&mut self, pair: Pair, now: Time) {
         let had_voted = self.votes.remove(pair);
@@ -814,100 +792,52 @@ impl Scorer {
         self.record(subject, Status::MarkedDown, true, now);
         self.request_restart(subject);
 
-        // A flicker continues the last false positive. Any other verdict makes its duration final.
-        let is_new_event = !self.is_flicker(subject, now);
-        if is_new_event {
-            self.close_false_positive(subject);
+        let is_alive = !self.has_failed(subject);
+        let is_flicker = flicker::is_flicker(self, subject, now);
+        if !is_flicker {
+            self.count_duration_of_false_positive(subject);
+            let reason = is_alive.then(|| causes::of_false_positive(self, subject, now));
+            self.subjects.get_or_default(subject).verdict.begin_episode(reason, now);
         } else if let Some(history) = &mut self.history {
             history.flickers.insert((subject, now));
         }
 
-        let is_alive = !self.has_failed(subject);
-        let is_new_false_positive = is_alive && is_new_event;
-        let reason = is_new_false_positive.then(|| self.reason_for_false_positive(subject, now));
-        let opinions = self.subjects.get_or_default(subject);
-        opinions.marked_down_since = Some(now);
-        if is_new_event {
-            opinions.last_verdict = Some(now);
-            opinions.last_false_positive = reason;
-        }
-        if is_alive {
-            opinions.falsely_down_since = Some(now);
-        } else if let Some(crash) = self.open_crashes.get_mut(subject) {
-            crash.marked_up.set_running(false, now);
+        self.subjects.get_or_default(subject).verdict.mark_down(is_alive, now);
+        if !is_alive && let Some(failure) = self.open_failures.get_mut(subject) {
+            failure.marked_up.set_running(false, now);
         }
 
-        if is_new_false_positive && self.counts(subject) && now >= self.count_from {
+        if is_alive && !is_flicker && self.counts(subject) && now >= self.count_from {
             self.count_false_positive(subject, now);
         }
     }
 
-    /// Whether a majority that forms now only continues the last one.
-    ///
-    /// The start and the end of a silence reach the observers one after the other. So some already
-    /// trust the subject again while others only begin to miss it, and the votes can cross one half
-    /// several times. It is the same event as long as votes for the last verdict still stand.
-    ///
-    /// An observer that is cut off never withdraws its vote, and would hide all later events. So a
-    /// single vote only counts until both the start and the end of a silence had time to spread.
-    /// Older ones count if they make up most of the majority, as at the end of a long partition.
-    fn is_flicker(&self, subject: NodeId, now: Time) -> bool {
-        let Some(opinions) = self.subjects.get(subject) else { return false };
-        let Some(last_verdict) = opinions.last_verdict else { return false };
-        let Some(marked_up_at) = opinions.marked_up_at else { return false };
-        if self.authority != Authority::Majority || marked_up_at < self.spreading_since(now) {
-            return false;
-        }
-
-        // Twice the time to spread: once for the start of a silence, and once for its end.
-        let recent = self.spreading_since(self.spreading_since(now));
-
-        // Look at the votes that have stood since the last verdict. The search stops at the first
-        // recent one. If there is none, it has visited them all, and `old_votes` is their number.
-        let mut old_votes = 0;
-        let has_recent_vote = self.votes.has_voter(subject, |observer| {
-            match self.considered_dead_since(Pair { observer, subject }) {
-                Some(voted) if voted <= last_verdict => {
-                    old_votes += 1;
-                    voted >= recent
-                }
-                _ => false,
-            }
-        });
-        has_recent_vote || 2 * old_votes > self.votes.count(subject)
-    }
-
+    /// Counts a false positive. Its duration stays open.
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
         let opinions = self.subjects.get_or_default(subject);
         opinions.false_positives += 1;
-        let start_and_node = (opinions.falsely_down_since.unwrap_or(now), subject);
+        let start_and_node = (opinions.verdict.falsely_down_since().unwrap_or(now), subject);
         let first = self.outcome.first_false_positive.get_or_insert(start_and_node);
         *first = start_and_node.min(*first);
 
         // A node that has stayed marked down after its restart has no reason yet.
         let Reason { cause, is_at_start } = opinions
-            .last_false_positive
-            .unwrap_or_else(|| self.reason_for_false_positive(subject, now));
+            .verdict
+            .reason
+            .unwrap_or_else(|| causes::of_false_positive(self, subject, now));
 
         let weight = self.followed.weight_of(subject);
         self.outcome.false_positives += weight;
         self.outcome.false_positives_by_cause[cause as usize] += weight;
         self.outcome.false_positives_at_start += weight * u64::from(is_at_start);
-        self.subjects.get_or_default(subject).open_false_positive = Some(cause);
+        self.subjects.get_or_default(subject).verdict.open_false_positive = Some(cause);
     }
 
-    /// Counts how long the last false positive of a subject has lasted.
-    fn close_false_positive(&mut self, subject: NodeId) {
+    /// Counts how long the open false positive of a subject has lasted, if there is one.
+    fn count_duration_of_false_positive(&mut self, subject: NodeId) {
         let Some(opinions) = self.subjects.get_mut(subject) else { return };
-        let Some(cause) = opinions.open_false_positive.take() else { return };
-
-        let duration = match (opinions.last_verdict, opinions.marked_up_at) {
-            (Some(start), Some(end)) if opinions.marked_down_since.is_none() => {
-                DurationClass::of(end - start)
-            }
-            _ => DurationClass::NotCorrected,
-        };
-        let count = self.outcome.false_positives_by_duration.entry((duration, cause)).or_default();
+        let Some(duration_and_cause) = opinions.verdict.take_false_positive() else { return };
+        let count = self.outcome.false_positives_by_duration.entry(duration_and_cause).or_default();
         *count += self.followed.weight_of(subject);
     }
 
@@ -917,20 +847,20 @@ impl Scorer {
     }
 
     fn marked_down_since(&self, node: NodeId) -> Option<Time> {
-        self.subjects.get(node)?.marked_down_since
+        self.subjects.get(node)?.verdict.marked_down_since()
     }
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
+        self.count_false_downtime(subject, now);
         let opinions = self.subjects.get_or_default(subject);
-        opinions.marked_down_since = None;
-        opinions.marked_up_at = Some(now);
+        opinions.verdict.mark_up(now);
         opinions.last_silence = None;
+
         self.record(subject, Status::MarkedDown, false, now);
         self.count_if_joined(subject, now);
-        if let Some(crash) = self.open_crashes.get_mut(subject) {
-            crash.marked_up.set_running(true, now);
+        if let Some(failure) = self.open_failures.get_mut(subject) {
+            failure.marked_up.set_running(true, now);
         }
-        self.end_false_downtime(subject, now);
     }
 
     /// Since when a node whose crashes count has been marked down although it is up.
@@ -938,7 +868,7 @@ impl Scorer {
         if !self.counts(subject) {
             return None;
         }
-        self.subjects.get(subject)?.falsely_down_since
+        self.subjects.get(subject)?.verdict.falsely_down_since()
     }
 
     /// Counts a living node that has been marked down for the second half of the measured time, or
@@ -952,21 +882,23 @@ impl Scorer {
         }
     }
 
-    /// The node crashes or the run ends. A false positive from the warm-up counts if it has lasted
-    /// until now. Otherwise a node that is always marked down would have none.
-    fn cut_off_false_downtime(&mut self, subject: NodeId, now: Time) {
+    /// The subject fails or the run ends, so all that is open about its verdict is counted.
+    fn settle_verdict(&mut self, subject: NodeId, now: Time) {
+        // A false positive from the warm-up counts if it has lasted until now. Otherwise a node
+        // that is always marked down would have none.
         let is_from_warm_up =
             self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
         if is_from_warm_up && now > self.count_from {
             self.count_false_positive(subject, now);
         }
-        self.close_false_positive(subject);
-        self.end_false_downtime(subject, now);
+        self.count_duration_of_false_positive(subject);
+        self.count_false_downtime(subject, now);
     }
 
-    fn end_false_downtime(&mut self, subject: NodeId, now: Time) {
+    /// Ends the false downtime of a subject, if there is any, and adds it to the results.
+    fn count_false_downtime(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get_mut(subject) else { return };
-        let Some(since) = opinions.falsely_down_since.take() else { return };
+        let Some(since) = opinions.verdict.take_false_downtime() else { return };
 
         let weight = u128::from(self.followed.weight_of(subject));
         self.outcome.false_downtime_nanos +=
@@ -974,10 +906,27 @@ impl Scorer {
     }
 }
 
-/// Crashes, hangs and restarts, and when observers have detected them.
+/// Failures: crashes, hangs and restarts, and when observers have detected them.
+///
+/// A node can be in several phases at once. For example, one that crashes and restarts during its
+/// leave is both absent and starting. But it has at most one open failure: none opens while another
+/// is open, and none closes while the node is absent or starting.
+///
+/// | call                   | the node is now                    | its failure               |
+/// |------------------------|------------------------------------|---------------------------|
+/// | `node_crashed`         | down, and not frozen               | opens                     |
+/// | `node_failed`          | hung                               | opens                     |
+/// | `absence_started`      | absent, and not joining            | opens                     |
+/// | `absence_ended`        | not absent; joining if marked down |                           |
+/// | `startup_began`        | starting                           |                           |
+/// | `node_restarted`       | up                                 | closes                    |
+/// | `startup_ended`        | not starting                       |                           |
+/// | `close_failure`        | no longer hung                     | closes                    |
+/// | `replace_open_failure` | not starting                       | closes, and another opens |
+/// | `mark_up`              | not joining                        |                           |
 impl Scorer {
-    /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer
-    /// watches the node.
+    /// A node crashes. Where news is passed on, `pairs` is the number of pairs that it forms with
+    /// nodes that are up. Elsewhere it is zero, and `uptime` counts who watches the node.
     pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.leave_split_brain(node, now);
         self.uptime.node_crashed(node, pairs, now);
@@ -1022,7 +971,7 @@ impl Scorer {
 
     /// Begins the record of a failure. From now on, it is right to consider the node dead.
     fn open_failure(&mut self, node: NodeId, kind: FailureKind, now: Time) {
-        if !self.counts(node) || self.open_crashes.contains(node) {
+        if !self.counts(node) || self.open_failures.contains(node) {
             return;
         }
 
@@ -1034,10 +983,10 @@ impl Scorer {
             let pair = Pair { observer, subject: node };
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::SubjectCrashed);
         }
-        self.cut_off_false_downtime(node, now);
+        self.settle_verdict(node, now);
 
-        let crash = OpenCrash::new(node, kind, already_declared, now);
-        self.open_crashes.insert(node, Box::new(crash));
+        let failure = OpenFailure::new(node, kind, already_declared, now);
+        self.open_failures.insert(node, Box::new(failure));
         self.note_observers_of(node, now);
     }
 
@@ -1055,10 +1004,12 @@ impl Scorer {
 
     /// If a node has failed, records whether it has a living observer from now on.
     fn note_observers_of(&mut self, node: NodeId, now: Time) {
-        if let Some(crash) = self.open_crashes.get_mut(node) {
+        if let Some(failure) = self.open_failures.get_mut(node) {
             // No observer could see a hang through which the heartbeats continue, dead or alive.
             let is_visible = self.hangs_are_visible || self.uptime.is_down(node);
-            crash.unobserved.set_running(is_visible && !self.uptime.has_living_observer(node), now);
+            failure
+                .unobserved
+                .set_running(is_visible && !self.uptime.has_living_observer(node), now);
         }
     }
 
@@ -1067,7 +1018,7 @@ impl Scorer {
     fn note_observers_after_change_of(&mut self, node: NodeId, now: Time) {
         self.note_observers_of(node, now);
         if self.uptime.may_be_last_observer(node) {
-            for failed in self.open_crashes() {
+            for failed in self.open_failures() {
                 self.note_observers_of(failed, now);
             }
         }
@@ -1088,21 +1039,21 @@ impl Scorer {
         self.restarts.node_runs(node, now);
 
         if self.counts(node) {
-            self.node_recovered(node, observers, now);
+            self.close_failure(node, observers, now);
             self.recount_majorities(now);
         }
         self.note_observers_after_change_of(node, now);
     }
 
-    /// A node works again, after a crash or a hang, unless it is leaving or starting.
-    pub(crate) fn node_recovered(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+    /// Ends the open failure of a node and counts it, unless the node is absent or starting.
+    pub(crate) fn close_failure(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
         if self.absent.contains(&node) || self.starting.contains(&node) {
             return;
         }
 
-        let Some(mut crash) = self.open_crashes.remove(node) else { return };
-        crash.record.restarted = Some(now);
-        self.close_crash(&crash, observers, now);
+        let Some(mut failure) = self.open_failures.remove(node) else { return };
+        failure.record.restarted = Some(now);
+        self.count_failure(&failure, observers, now);
         if let Some(opinions) = self.subjects.get_mut(node) {
             opinions.watched_since.clear();
         }
@@ -1117,16 +1068,14 @@ impl Scorer {
         }
 
         // If the node is still marked down, that is false downtime from now on.
-        if let Some(opinions) = self.subjects.get_mut(node)
-            && opinions.marked_down_since.is_some()
-        {
-            opinions.falsely_down_since = Some(now);
+        if let Some(opinions) = self.subjects.get_mut(node) {
+            opinions.verdict.subject_works_again(now);
         }
     }
 
-    /// The nodes that are down or hang.
-    pub(crate) fn open_crashes(&self) -> Vec<NodeId> {
-        self.open_crashes.nodes()
+    /// The nodes that have an open failure.
+    pub(crate) fn open_failures(&self) -> Vec<NodeId> {
+        self.open_failures.nodes()
     }
 
     /// An observer is about to lose what it knows. If it has detected a crash of the subject, that
@@ -1137,26 +1086,26 @@ impl Scorer {
         }
     }
 
-    /// If the node is down, all detections so far are final.
+    /// If the node has failed, all detections so far are final. `failures` lists the occasions.
     fn finalize_detection(&mut self, node: NodeId, now: Time) {
-        let declared = self.marked_down_since(node);
-        if let Some(crash) = self.open_crashes.get_mut(node) {
-            crash.final_until = Some(now);
-            crash.record.declared = crash.record.declared.or(declared);
+        let marked_down_since = self.marked_down_since(node);
+        if let Some(failure) = self.open_failures.get_mut(node) {
+            failure.finalize_detections(marked_down_since, now);
         }
     }
 
     /// An observer trusts a subject that it has considered dead since `detected`. That withdraws
-    /// its detection, unless the detection is final: then the open crash keeps a copy.
+    /// its detection, unless the detection is final: then the open failure keeps a copy.
     fn keep_detection_if_final(&mut self, pair: Pair, detected: Time) {
         let detection = Detection { watched_since: self.watched_since(pair), at: Some(detected) };
-        if let Some(crash) = self.open_crashes.get_mut(pair.subject)
-            && crash.final_until.is_some_and(|until| detected <= until)
+        if let Some(failure) = self.open_failures.get_mut(pair.subject)
+            && failure.is_final(detected)
         {
-            crash.forgotten.entry(pair.observer).or_insert(detection);
+            failure.forgotten.entry(pair.observer).or_insert(detection);
         }
     }
 
+    #[inline]
     fn considered_dead_since(&self, pair: Pair) -> Option<Time> {
         self.opinions.get(pair)?.dead_since()
     }
@@ -1168,91 +1117,20 @@ impl Scorer {
         since.copied().unwrap_or_else(|| self.last_started(observer))
     }
 
-    /// The observers that count for a crash: those that have detected it, even if they have crashed
-    /// since, and those of `observers` that are up.
-    fn detections(&self, crash: &OpenCrash, observers: &[NodeId]) -> BTreeMap<NodeId, Detection> {
-        let subject = crash.record.node;
-        let detection_by = |observer| {
-            let pair = Pair { observer, subject };
-            Detection {
-                watched_since: self.watched_since(pair),
-                at: self.considered_dead_since(pair),
-            }
-        };
-
-        let mut detections = Vec::new();
-        for observer in self.opinions.observers_of(subject) {
-            let detection = detection_by(observer);
-            if detection.at.is_some() {
-                detections.push((observer, detection));
-            }
-        }
-        for &observer in observers {
-            if !self.uptime.is_down(observer) && !self.frozen.contains(&observer) {
-                detections.push((observer, detection_by(observer)));
-            }
-        }
-
-        // `forgotten` has the final detections of observers that have trusted the node since. If
-        // such an observer has detected the crash again, the earlier detection replaces the later.
-        let mut by_observer = BTreeMap::from_iter(detections);
-        by_observer.extend(&crash.forgotten);
-        by_observer
-    }
-
-    /// How the news of a crash spread among its observers.
-    fn dissemination(&self, crash: &OpenCrash, observers: &[NodeId]) -> Dissemination {
-        let mut times = ObserverTimes::default();
-        for (observer, detection) in self.detections(crash, observers) {
-            times.started.push(detection.watched_since);
-            let Some(detected) = detection.at else { continue };
-
-            let detected = detected.max(crash.record.at);
-            times.detected.push(detected);
-            if let Some(own_crash) = self.open_crashes.get(observer)
-                && self.uptime.is_down(observer)
-            {
-                times.crashed.push(own_crash.record.at.max(detected));
-            }
-        }
-        Dissemination::of(times)
-    }
-
     /// Records the results of a failure that ends now.
-    fn close_crash(&mut self, open: &OpenCrash, observers: &[NodeId], now: Time) {
-        let mut crash = open.record;
-        if crash.at < self.count_from || open.kind == FailureKind::NotCounted {
+    fn count_failure(&mut self, failure: &OpenFailure, observers: &[NodeId], now: Time) {
+        if failure.record.at < self.count_from || failure.kind == FailureKind::NotCounted {
             return;
         }
 
-        let Dissemination { first, majority, all } = self.dissemination(open, observers);
-        crash.first_detected = first;
-        crash.majority_detected = majority;
-        crash.all_detected = all;
-
-        let declared = crash.declared.or(self.marked_down_since(crash.node));
-        crash.declared = declared.map(|time| time.max(crash.at));
-        // A node that was marked down before its crash needed no detection. But if a late heartbeat
-        // has withdrawn that verdict, the crash had to be detected after all.
-        crash.already_declared &= crash.declared == Some(crash.at);
-        if open.kind == FailureKind::Leave {
-            return self.count_leave(&crash);
+        let dissemination = detections::dissemination(self, failure, observers);
+        let results =
+            failure.results(dissemination, self.marked_down_since(failure.record.node), now);
+        if failure.kind == FailureKind::Leave {
+            return self.count_leave(&results);
         }
-
-        // A crash counts as unobserved if it had no living observer for more than half of its time.
-        crash.was_unobserved = open.unobserved.total(now).times(2) > now - crash.at;
-        self.outcome.undetected_downtime_nanos += u128::from(open.marked_up.total(now).nanos());
-        self.outcome.crashes.push(crash);
-    }
-
-    /// The run ends. The failures stay open, because an observer's own crash matters to the others.
-    fn close_all_crashes(&mut self, observers_by_node: &[Vec<NodeId>], end: Time) {
-        for (node, observers) in self.open_crashes().into_iter().zip(observers_by_node) {
-            if let Some(crash) = self.open_crashes.remove(node) {
-                self.close_crash(&crash, observers, end);
-                self.open_crashes.insert(node, crash);
-            }
-        }
+        self.outcome.undetected_downtime_nanos += u128::from(failure.marked_up.total(now).nanos());
+        self.outcome.crashes.push(results);
     }
 }
 
@@ -1285,8 +1163,8 @@ impl Scorer {
     /// verdict.
     pub(crate) fn join_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
         self.joining.remove(&node);
-        if self.open_crashes.get(node).is_some_and(|open| open.kind != FailureKind::Crash) {
-            self.start_failed(node, observers, now);
+        if self.open_failures.get(node).is_some_and(|open| open.kind != FailureKind::Crash) {
+            self.replace_open_failure(node, observers, now);
         } else if self.is_marked_down(node) {
             self.request_restart(node);
         }
@@ -1312,10 +1190,11 @@ impl Scorer {
             && !self.restarts.is_killed(node)
     }
 
-    /// A node has crashed or begun to hang during its start. That is a failure of its own.
-    pub(crate) fn start_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+    /// A node that was about to return has crashed or begun to hang. That is a failure of its own,
+    /// so the open one ends here.
+    pub(crate) fn replace_open_failure(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
         self.startup_ended(node, now);
-        self.node_recovered(node, observers, now);
+        self.close_failure(node, observers, now);
         self.node_failed(node, now);
     }
 
@@ -1373,6 +1252,11 @@ enum FollowUp {
 /// The result is the same as with `declare` and `trust` for each subject. But gossip with a short
 /// timeout changes hundreds of opinions with each message, and nearly all of them only add to a few
 /// sums. The rest still goes through those two methods.
+///
+/// The loops here repeat the bookkeeping of `suspect`, `declare`, `trust`, `count_wrong_opinion`,
+/// `add_vote` and `remove_vote`. A run that lists its wrong opinions takes them one by one, and
+/// `compare_shared_traffic` in `crates/sim/tests/simulator/generated/shortcuts.rs` compares it with
+/// a run that does not.
 impl Scorer {
     /// An observer suspects trusted subjects, and considers them dead at once. Nobody wants
     /// evidence for that, except whether they have been silent since the run began.
@@ -1394,7 +1278,7 @@ impl Scorer {
         let opinions = self.opinions.of_observer(observer);
         for &entry in &entries {
             let subject = self.followed.member_at(entry);
-            if votes_needed.is_none() || self.open_crashes.contains(subject) {
+            if votes_needed.is_none() || self.open_failures.contains(subject) {
                 follow_ups.push((subject, FollowUp::SlowPath));
                 continue;
             }

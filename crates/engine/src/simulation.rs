@@ -21,14 +21,20 @@ mod clocks;
 mod event_queue;
 mod events;
 mod fast_path;
+mod fault_records;
+mod faults;
 mod footprint;
+mod membership;
 mod node_context;
 mod node_state;
 mod output;
 mod paused_nodes;
+mod pauses;
 mod periodic_timers;
 mod receive_queues;
+mod reception;
 mod restarts;
+mod resuming;
 mod sending;
 mod setup;
 mod state;
@@ -36,42 +42,35 @@ mod tcp;
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Time;
 
 use crate::control::{ReportedProgress, RunControl};
-use crate::event_log::{ActiveFault, Event, MessageStep};
-use crate::monitoring::{
-    Check, DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables, evidence, leaves,
-};
+use crate::event_log::MessageStep;
+use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
 use crate::network::tcp::ConnectionId;
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::outcome::Leaders;
-use crate::outcome::history::Status;
 use crate::protocol::prefetch::prefetch;
 use crate::protocol::{
-    ConnectionEvent, Detector, DisconnectPolicy, FaultEffect, FaultEvent, FaultId, FaultTarget,
-    FullTopology, MissedTimers, NodeId, Pair, PauseEffect, PauseScope, Properties, ResumeOrder,
+    ConnectionEvent, Detector, DisconnectPolicy, FullTopology, MissedTimers, Pair, PauseScope,
+    Properties,
 };
-use absences::Absence;
 use agenda::{NextEvent, Rank};
 use busy_nodes::{BusyNodes, Task};
-use events::{
-    ConnectionClose, EventOf, InFlight, MembershipStep, PackedTime, RestartStep, ScheduledEvent,
-    TcpEvent,
-};
+use events::{ConnectionClose, EventOf, InFlight, PackedTime, ScheduledEvent, TcpEvent};
 use fast_path::FastPath;
 pub use footprint::Footprint;
 pub(crate) use footprint::footprint;
 use node_context::NodeContext;
 use node_state::NodeFlag;
 pub use output::EngineOutput;
-use paused_nodes::{PausedNode, TimerPosition};
+use paused_nodes::TimerPosition;
 use periodic_timers::PeriodicTimer;
 use receive_queues::ReceiveQueues;
-use restarts::{RestartAction, Restarts};
+use reception::{Reception, send_refusal, wait_for_paused_receiver};
+use restarts::Restarts;
 pub use setup::{RestartPolicy, RunDetails, RunSetup};
 use setup::{failure_detector, run_facts};
-use state::{SimulationState, scorers, single_detector};
+use state::SimulationState;
 use tcp::{Connections, Delivered, Tcp};
 
 /// Simulates a run with one or more detectors, and returns the result of each. Returns `None` if it
@@ -118,15 +117,14 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
 
 /// The nodes and the world in which they live.
 ///
-/// Its methods are in seven blocks. The first block has the loop itself, and shows how a healthy
+/// Its methods are in four blocks. The first block has the loop itself, and shows how a healthy
 /// node handles a timer or a message. Read one of the others when you need its subject:
 ///
 /// - finding the next event
 /// - periodic timers, and timers at a node that is crashed, paused or busy
 /// - messages to a node in one of these states
-/// - the start and the end of a fault
-/// - resuming after a pause, and stalls
-/// - planned leaves and joins
+///
+/// What faults do is in modules of their own: `faults`, `pauses`, `resuming` and `membership`.
 struct EventLoop<'a, T: FullTopology, D: Detector> {
     topology: &'a T,
     /// The memory of each node, by [`NodeIndex`].
@@ -171,7 +169,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             self.state.advance(time);
 
             match event {
-                NextEvent::Fault(fault_event) => self.apply_fault_event(fault_event),
+                NextEvent::Fault(fault_event) => faults::apply_event(self, fault_event),
                 NextEvent::RingTimer(node_index, timer) => {
                     self.ring_timer_expired(node_index, timer)
                 }
@@ -212,13 +210,13 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::PeriodicTimer(number) => self.periodic_timer_expired(number),
             // A paused observer runs its missed checks when it resumes.
             ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                if !self.state.is_paused(indices.observer) {
+                if !self.state.is_process_paused(indices.observer) {
                     self.state.check_deadline(detector_id, indices);
                     self.notify_observers();
                 }
             }
             ScheduledEvent::CheckTable(detector_id, observer) => {
-                if !self.state.is_paused(observer) {
+                if !self.state.is_process_paused(observer) {
                     self.state.check_table(detector_id, observer);
                     self.notify_observers();
                 }
@@ -240,10 +238,16 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::DeclareDeaths(detector_id, observer) => {
                 self.declare_deaths(detector_id, observer)
             }
-            ScheduledEvent::Restart(node, step) => self.handle_restart_step(node, step),
-            ScheduledEvent::StallLimit(node_index) => self.stall_limit_reached(node_index),
-            ScheduledEvent::Membership(node, step) => self.handle_membership_step(node, step),
+            ScheduledEvent::Restart(node, step) => faults::handle_restart_step(self, node, step),
+            ScheduledEvent::StallLimit(node_index) => pauses::stall_limit_reached(self, node_index),
+            ScheduledEvent::Membership(node, step) => membership::handle_step(self, node, step),
         }
+    }
+
+    /// Handles an event outside the main loop. All callers share one copy of the code.
+    #[inline(never)]
+    fn handle_event_out_of_line(&mut self, event: EventOf<T>) {
+        self.handle_event(event);
     }
 
     /// Calls the topology with the memory and the context of one node.
@@ -583,16 +587,17 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
         let node_state = &state.node_states[node_index];
-        let periodic_timer = match state.agenda.periodic_timers.taken_timer() {
+        let in_ring = state.agenda.periodic_timers.last_taken();
+        let periodic_timer = match state.agenda.periodic_timers.ring_timer(in_ring) {
             Some(timer) if node_state.generation() == 0 => timer,
             // The ring only has timers of the first process, which has crashed.
-            _ => return state.agenda.periodic_timers.remove_taken(node_index),
+            _ => return state.agenda.periodic_timers.remove_from_ring(in_ring, node_index),
         };
 
-        let mut position = TimerPosition::Ring(state.agenda.periodic_timers.taken_position());
+        let mut position = TimerPosition::Ring(in_ring);
         if node_state.has(NodeFlag::ClockDrifts) {
             // The clock runs at another rate, so the timer can no longer share the ring.
-            state.agenda.periodic_timers.remove_taken(node_index);
+            state.agenda.periodic_timers.remove_from_ring(in_ring, node_index);
             let next = state.now + state.real_duration(node_index, periodic_timer.interval);
             if let Some(number) = state.agenda.periodic_timers.add(next, periodic_timer) {
                 position = TimerPosition::Separate(number);
@@ -627,8 +632,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                 // note the expiry, because either can end last.
                 let is_first_in_pause =
                     state.faults.paused_processes.record_expiry(node_index, position);
-                let is_first_in_block =
-                    state.faults.blocked_processes.record_expiry(node_index, position);
+                let is_first_in_block = state.faults.paused_io.record_expiry(node_index, position);
                 is_first_in_pause && is_first_in_block
             }
             MissedTimers::None => false,
@@ -657,7 +661,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// A message is at the host of its receiver, where it arrived at `arrived`.
+    /// A message is at the host of its receiver. It `arrived` there now, or earlier if it has
+    /// waited in the backlog or for the end of a pause.
     fn message_reached_host(
         &mut self,
         channel: u8,
@@ -665,46 +670,29 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         arrived: Time,
     ) {
         let state = &mut self.state;
-        // A message that arrived earlier has already had its turn in the backlog.
-        if arrived == state.now
+        // A message that has waited has already had its turn in the backlog.
+        let has_waited = arrived != state.now;
+        if !has_waited
             && let Some(busy_nodes) = &mut self.busy_nodes
             && busy_nodes.delay_message(state, channel, in_flight)
         {
             return;
         }
 
-        let node_state = &state.node_states[in_flight.to];
-        // The host itself answers one kind of message in some topologies, even during a pause.
-        let needs_process =
-            state.properties.process.host_message != Some(T::message_kind(&in_flight.message));
-        // An application only opens its port when it has started. Until then, new connections are
-        // refused, both for the messages that the host answers and for those to the application.
-        let is_port_closed = state.setup.network.connections.is_per_request
-            && (!needs_process || state.needs_application(&in_flight.message))
-            && node_state.is_up()
-            && state.is_starting(in_flight.to);
-
-        if node_state.has(NodeFlag::Down) || is_port_closed {
-            let refuses_connections =
-                node_state.has(NodeFlag::RefusesConnections) || is_port_closed;
-            state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
-            state.lose_message(&in_flight);
-            if refuses_connections {
-                state.send_refusal(in_flight);
+        match Reception::of(&in_flight, state) {
+            Reception::Lost { is_refused } => {
+                state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
+                state.lose_message(&in_flight);
+                if is_refused {
+                    send_refusal(state, in_flight);
+                }
             }
-        } else if let Some(scope) = node_state.stops_io()
-            && needs_process
-        {
-            state.wait_for_paused_receiver(channel, in_flight, scope);
-        } else if node_state.has(NodeFlag::ApplicationPaused)
-            && state.needs_application(&in_flight.message)
-        {
-            state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
-        } else if node_state.has(NodeFlag::QueuesMessages) && needs_process {
-            self.receive_queues.enqueue(state, channel, in_flight, arrived);
-        } else {
-            state.log_message(channel, &in_flight, MessageStep::Received);
-            self.process_message(channel, in_flight);
+            Reception::Waits(scope) => wait_for_paused_receiver(state, channel, in_flight, scope),
+            Reception::Queued => self.receive_queues.enqueue(state, channel, in_flight, arrived),
+            Reception::Handled => {
+                state.log_message(channel, &in_flight, MessageStep::Received);
+                self.process_message(channel, in_flight);
+            }
         }
     }
 
@@ -729,7 +717,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         if self.state.node_states[node_index].has(NodeFlag::ApplicationPaused)
             && self.state.needs_application(&in_flight.message)
         {
-            self.state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
+            wait_for_paused_receiver(&mut self.state, channel, in_flight, PauseScope::Application);
         } else {
             self.state.log_message(channel, &in_flight, MessageStep::Received);
             self.process_message(channel, in_flight);
@@ -828,738 +816,6 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
     fn tcp(&mut self) -> Tcp<'_, 'a, T, D> {
         Tcp::new(&mut self.tcp, &mut self.state)
-    }
-}
-
-/// Starts and ends faults.
-///
-/// [`FaultEffect`] says what happens if several faults affect the same node.
-impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
-    fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {
-        match fault_event {
-            FaultEvent::Begin { fault_id, target, effect } => {
-                self.start_fault(FaultId::Planned(*fault_id), *target, effect)
-            }
-            FaultEvent::End { fault_id } => self.end_fault(FaultId::Planned(*fault_id)),
-        }
-    }
-
-    /// Starts a fault in three steps: it changes the state of its node, is recorded, and then has
-    /// its consequences for the scorers, the network and the other nodes.
-    fn start_fault(&mut self, fault_id: FaultId, target: FaultTarget, effect: &'a FaultEffect) {
-        let state = &mut self.state;
-
-        // The plan cannot know who leads, so such a target is looked up now. Without a leader, the
-        // fault does not start.
-        let leader = state.leaders.as_ref().and_then(Leaders::leader);
-        let node = match (target, leader) {
-            (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
-            (FaultTarget::Follower(others), Some(leader)) => {
-                Some(NodeId((leader.0 + others + 1) % state.setup.cluster.members))
-            }
-            (FaultTarget::Network, _) => None,
-            (FaultTarget::Leader | FaultTarget::Follower(_), None) => return,
-        };
-        let affected = node.map(|node| (node, state.node_order.index_of(node)));
-
-        // Even a fault that changes nothing now is kept, because it may outlast the others.
-        state.faults.by_id.insert(fault_id, (node, effect));
-        let effect_at_node = effect.with_node(node, state.setup.cluster.members);
-        if let FaultEffect::Partition(partition) = &*effect_at_node {
-            state.facts.partitions.borrow_mut().start(
-                fault_id,
-                partition,
-                state.setup.cluster,
-                node,
-            );
-            state.update_optimizations();
-        }
-
-        // Step 1: change the state of the node. A second crash or pause of it has no effect.
-        let has_effect = match (effect, affected) {
-            (FaultEffect::Crash { refuses_connections }, Some((_, node_index))) => {
-                state.node_states[node_index].crash(*refuses_connections)
-            }
-            (FaultEffect::Pause(pause), Some((_, node_index))) => {
-                state.pause(node_index, fault_id, *pause)
-            }
-            (FaultEffect::Hang, Some((_, node_index))) => state.hang(node_index, fault_id),
-            (_, Some((node, _))) if effect.is_planned_absence() => {
-                state.faults.absences.add_fault(node, effect, &state.properties.process, state.now)
-            }
-            _ => true,
-        };
-        if !has_effect {
-            return;
-        }
-
-        // Step 2: record the fault.
-        state.log(Event::FaultStarted(active_fault(fault_id, node, &effect_at_node)));
-        state.add_to_history(fault_id, node, &effect_at_node, true);
-        if let FaultId::Planned(_) = fault_id {
-            for scorer in scorers(&mut state.detectors) {
-                scorer.fault_started(effect, node, state.now);
-            }
-        }
-
-        // Step 3: its consequences.
-        match (effect, affected) {
-            (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
-                self.node_crashed(node, node_index, *refuses_connections)
-            }
-            (FaultEffect::Hang, Some((node, _))) => {
-                for scorer in scorers(&mut state.detectors) {
-                    scorer.node_failed(node, state.now);
-                }
-                state.set_frozen(node, true);
-            }
-            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, node_index))) => {
-                self.absence_started(node, node_index)
-            }
-            (FaultEffect::SlowProcessing(distribution), Some((_, node_index))) => {
-                self.receive_queues.slow_down(state, node_index, fault_id, distribution)
-            }
-            (FaultEffect::ClockDrift { ppm }, Some((_, node_index))) => {
-                state.set_drift(node_index, fault_id, Some(*ppm))
-            }
-            (FaultEffect::Degradation(degradation), _) => {
-                state.network.start_degradation(fault_id, degradation, node)
-            }
-            // Pauses and partitions have taken effect above.
-            (FaultEffect::Pause(pause), Some((node, _))) => {
-                state.record_pause(node, pause.scope, true)
-            }
-            (FaultEffect::Partition(_) | FaultEffect::Surge { .. }, _) | (_, None) => (),
-        }
-
-        if effect.stalls_application()
-            && let Some((node, node_index)) = affected
-        {
-            self.stall_started(node, node_index);
-        }
-
-        // A node that fails while it is marked down gets no new verdict, which would trigger its
-        // restart. So look for restarts now.
-        if let Some(restarts) = &mut self.restarts {
-            restarts.follow_verdicts(&mut self.state);
-        }
-    }
-
-    /// Ends a fault, in the same three steps in which it was started.
-    fn end_fault(&mut self, fault_id: FaultId) {
-        let state = &mut self.state;
-        // A restart may have ended the fault already, or it may never have started.
-        let Some((node, effect)) = state.faults.by_id.remove(&fault_id) else { return };
-        let affected = node.map(|node| (node, state.node_order.index_of(node)));
-
-        // Step 1: change the state of the node. It stays down or paused while another crash or
-        // pause is active. If it resumes, `paused_node` gets the events that have waited.
-        let mut paused_node = None;
-        let has_ended = match (effect, affected) {
-            (FaultEffect::Crash { .. }, Some((_, node_index))) => {
-                state.node_states[node_index].restart()
-            }
-            (FaultEffect::Pause(pause), Some((_, node_index))) => {
-                paused_node = state.end_pause(node_index, fault_id, pause.scope);
-                paused_node.is_some()
-            }
-            (FaultEffect::Hang, Some((node, node_index))) => {
-                paused_node = state.end_pause(node_index, fault_id, PauseScope::Application);
-                let hangs = state.faults.hangs.entry(node).or_default();
-                hangs.remove(&fault_id) && hangs.is_empty()
-            }
-            (_, Some((node, _))) if effect.is_planned_absence() => {
-                state.faults.absences.remove_fault(node)
-            }
-            _ => true,
-        };
-        if !has_ended {
-            return;
-        }
-
-        // Step 2: record the end.
-        let effect_at_node = effect.with_node(node, state.setup.cluster.members);
-        state.log(Event::FaultEnded(active_fault(fault_id, node, &effect_at_node)));
-        state.add_to_history(fault_id, node, &effect_at_node, false);
-
-        // Step 3: its consequences.
-        match (effect, affected) {
-            (FaultEffect::Crash { .. }, Some((node, node_index))) => {
-                self.node_restarted(node, node_index)
-            }
-            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, _))) => {
-                self.absence_ended(node)
-            }
-            (FaultEffect::Hang, Some((node, node_index))) => {
-                let observers = state.observers_of(node);
-                for scorer in scorers(&mut state.detectors) {
-                    scorer.node_recovered(node, &observers, state.now);
-                    // A pause of the application that began or ended during the hang was not
-                    // recorded. So record now whether the application is still paused.
-                    let stall = Status::Paused(PauseScope::Application);
-                    let is_still_paused = paused_node.is_none();
-                    scorer.record(node, stall, is_still_paused, state.now);
-                }
-                state.set_frozen(node, false);
-                if let Some(paused_node) = paused_node {
-                    self.resume(node_index, PauseScope::Application, paused_node);
-                }
-            }
-            (FaultEffect::Pause(pause), Some((node, node_index))) => {
-                state.record_pause(node, pause.scope, false);
-                if let Some(paused_node) = paused_node {
-                    self.resume(node_index, pause.scope, paused_node);
-                }
-            }
-            (FaultEffect::SlowProcessing(_), Some((_, node_index))) => {
-                self.receive_queues.end_slow_down(state, node_index, fault_id)
-            }
-            (FaultEffect::ClockDrift { .. }, Some((_, node_index))) => {
-                state.set_drift(node_index, fault_id, None)
-            }
-            (FaultEffect::Partition(_), _) => {
-                state.facts.partitions.borrow_mut().end(fault_id, state.now);
-                state.update_optimizations();
-            }
-            (FaultEffect::Degradation(_), _) => {
-                state.network.end_degradation(fault_id, node);
-                self.tcp().forget_ended_delays();
-            }
-            (FaultEffect::Surge { .. }, _) | (_, None) => (),
-        }
-    }
-
-    /// An action kills a node, or starts it again.
-    #[cold]
-    fn handle_restart_step(&mut self, node: NodeId, step: RestartStep) {
-        let Some(restarts) = &mut self.restarts else { return };
-        match restarts.take_step(&mut self.state, node, step) {
-            Some(RestartAction::Kill(crash)) => self.start_once(FaultId::Action(node), node, crash),
-            Some(RestartAction::Start) => self.end_crashes(node),
-            None => (),
-        }
-    }
-
-    /// Starts a fault that is not in the plan, unless it is active already.
-    fn start_once(&mut self, fault_id: FaultId, node: NodeId, effect: &'a FaultEffect) {
-        if !self.state.faults.by_id.contains_key(&fault_id) {
-            self.start_fault(fault_id, FaultTarget::Node(node), effect);
-        }
-    }
-
-    /// A restart ends all crashes of the node, such as the one that was its reason.
-    fn end_crashes(&mut self, node: NodeId) {
-        let mut crashes = Vec::new();
-        for (&fault_id, &(affected, effect)) in &self.state.faults.by_id {
-            if affected == Some(node) && matches!(effect, FaultEffect::Crash { .. }) {
-                crashes.push(fault_id);
-            }
-        }
-        for fault_id in crashes {
-            self.end_fault(fault_id);
-        }
-    }
-
-    fn node_crashed(&mut self, node: NodeId, node_index: NodeIndex, refuses_connections: bool) {
-        let state = &mut self.state;
-        if let Some(leaders) = &mut state.leaders {
-            leaders.node_crashed(node, state.now);
-        }
-
-        let pairs = state.counted_pairs_of(node);
-        for number in 0..state.detectors.len() {
-            if state.detectors[number].observers.scorer.crashes_while_starting(node) {
-                let observers = state.observers_of(node);
-                state.detectors[number].observers.scorer.start_failed(node, &observers, state.now);
-            }
-        }
-        for detector in &mut state.detectors {
-            detector.observers.scorer.node_crashed(node, pairs, state.now);
-            detector.observer_crashed(node_index, state.now);
-        }
-
-        // Whatever waited in the process is lost with it, and its pauses and hangs are over.
-        self.receive_queues.clear(state, node_index);
-        if let Some(busy_nodes) = &mut self.busy_nodes {
-            busy_nodes.clear(state, node_index);
-        }
-        self.clear_pauses(node_index);
-        let state = &mut self.state;
-        state.faults.hangs.remove(&node);
-
-        // Only a host that is still up can close the connections of the process.
-        if refuses_connections
-            && state.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
-        {
-            ConnectionClose::send_all(state, node_index);
-        }
-    }
-
-    fn node_restarted(&mut self, node: NodeId, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let observers = state.observers_of(node);
-        let pairs = state.counted_pairs_of(node);
-        let is_member = state.setup.cluster.is_member(node);
-        for detector in &mut state.detectors {
-            if is_member && state.setup.startup > Span::ZERO {
-                detector.observers.scorer.startup_began(node, state.now);
-            }
-            detector.observers.scorer.node_restarted(node, pairs, &observers, state.now);
-        }
-
-        // The new process remembers nothing of the old one.
-        self.nodes[node_index] = self.start_node(node_index);
-        self.tell_new_process_of_absences(node_index);
-        if is_member {
-            self.member_started(node, node_index);
-        }
-        self.notify_observers();
-    }
-}
-
-fn active_fault(id: FaultId, node: Option<NodeId>, effect: &FaultEffect) -> ActiveFault {
-    let by_action = matches!(id, FaultId::Action(_));
-    let as_planned = matches!(id, FaultId::Stop(_) | FaultId::Startup(_));
-    ActiveFault { id, node, effect: effect.clone(), by_action, as_planned }
-}
-
-/// The pause of a process whose stalled application sends the heartbeats. Messages come first,
-/// because after a long task an event loop reads before it looks at its timers.
-const STALLED_PROCESS: &FaultEffect = &FaultEffect::Pause(PauseEffect {
-    scope: PauseScope::Process,
-    on_resume: Some(ResumeOrder::MessagesFirst),
-});
-/// The pause of a node that has left at its stall limit.
-const BLOCKED_IO: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
-
-/// What a node does when a pause ends, and when its application stalls.
-///
-/// A pause stops the whole process, only the application, or only input and output: see
-/// [`PauseScope`]. The events that it holds up wait until the node resumes, and are then handled in
-/// the order of [`ResumeStep`].
-///
-/// A pause of only the application is a *stall*. Its effect on heartbeats depends on the process:
-///
-/// - If the application sends the heartbeats itself, the whole process is paused with it.
-/// - Otherwise, with a `stall_limit`, the node leaves at that limit, like a Kafka consumer that
-///   does not poll. Take a limit of 30 s and a stall from 10 s to 60 s: at 40 s the node tells its
-///   observers that it leaves, and its input and output are blocked until 60 s.
-/// - Otherwise the heartbeats go on.
-///
-/// In the first two cases, the engine starts a second pause, [`FaultId::Silence`], which ends with
-/// the stall. So no topology needs a state for stalls.
-impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
-    /// A node handles what was due during its pause.
-    fn resume(
-        &mut self,
-        node_index: NodeIndex,
-        scope: PauseScope,
-        paused_node: PausedNode<EventOf<T>>,
-    ) {
-        let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
-        let resume_order = match scope {
-            // The node's timers went on while it could not read, so they are ahead of the messages.
-            PauseScope::Io => ResumeOrder::TimersFirst,
-            _ => resume_order.unwrap_or(self.state.properties.process.on_resume),
-        };
-
-        if scope == PauseScope::Process {
-            let pause = self.state.now - since;
-            self.act(node_index, |topology, node, context| {
-                topology.on_resumed(node, context, pause, resume_order)
-            });
-            self.leave_if_paused_too_long(node_index, pause);
-        } else if scope == PauseScope::Application {
-            // The stall is over, so the node sends heartbeats again.
-            self.end_fault(FaultId::Silence(self.state.node_order.node_at(node_index)));
-        }
-
-        // The order matters. An observer that checks its deadlines before it reads the waiting
-        // heartbeats can suspect healthy nodes.
-        self.handle_delayed_events(&delayed_events, resume_order, ResumeStep::BeforeChecks);
-        if scope == PauseScope::Process {
-            self.run_missed_checks(node_index, since);
-        }
-        for step in [ResumeStep::Verdicts, ResumeStep::Timers, ResumeStep::Rest] {
-            self.handle_delayed_events(&delayed_events, resume_order, step);
-        }
-    }
-
-    /// An observer runs the checks that it has missed while it was paused.
-    fn run_missed_checks(&mut self, observer: NodeIndex, paused_since: Time) {
-        for number in 0..self.state.detectors.len() {
-            let SimulationState { detectors, now, .. } = &mut self.state;
-            let detector_id = detectors[number].id;
-            let subjects = detectors[number].missed_checks(observer, paused_since, *now);
-            self.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
-            for subject in subjects {
-                let pair = IndexPair { observer, subject };
-                self.handle_event_out_of_line(ScheduledEvent::CheckDeadline(detector_id, pair));
-            }
-        }
-    }
-
-    /// Handles those of the events that belong to this step.
-    fn handle_delayed_events(
-        &mut self,
-        events: &[(Time, EventOf<T>)],
-        order: ResumeOrder,
-        step: ResumeStep,
-    ) {
-        for &(due_at, event) in events {
-            if resume_step(&event, order) != step {
-                continue;
-            }
-            match event {
-                // It arrived at the host during the pause, so partitions no longer matter.
-                ScheduledEvent::Arrival { channel, in_flight } => {
-                    self.message_reached_host(channel, in_flight, due_at)
-                }
-                ScheduledEvent::ConnectionRefused(in_flight) => self.process_refusal(in_flight),
-                event => self.handle_event_out_of_line(event),
-            }
-        }
-    }
-
-    /// Handles an event outside the main loop. All callers share one copy of the code.
-    #[inline(never)]
-    fn handle_event_out_of_line(&mut self, event: EventOf<T>) {
-        self.handle_event(event);
-    }
-
-    /// A paused process crashes: the messages that waited for it are lost.
-    fn clear_pauses(&mut self, node_index: NodeIndex) {
-        let mut waiting = Vec::new();
-        for scope in [PauseScope::Process, PauseScope::Application, PauseScope::Io] {
-            self.state.node_states[node_index].set(scope.into(), false);
-            waiting.extend(self.state.faults.paused(scope).clear(node_index));
-        }
-
-        for event in waiting {
-            match event {
-                ScheduledEvent::Arrival { channel, in_flight } => {
-                    self.state.discard_unread(channel, &in_flight)
-                }
-                ScheduledEvent::Departure(in_flight) => self.state.release_payload(&in_flight),
-                // This may have been the connection's last timer, so nothing else would end it.
-                ScheduledEvent::Tcp(id, _) => self.tcp().discard_all(id),
-                _ => (),
-            }
-        }
-        self.state.update_optimizations();
-    }
-
-    /// The application of a node stops working.
-    fn stall_started(&mut self, node: NodeId, node_index: NodeIndex) {
-        let state = &mut self.state;
-        if !state.setup.cluster.is_member(node) {
-            return;
-        }
-        if state.properties.process.application_sends {
-            self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), STALLED_PROCESS);
-        } else if let Some(limit) = state.properties.process.stall_limit {
-            state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
-        }
-    }
-
-    /// The node leaves, unless its application has worked in the meantime.
-    #[cold]
-    fn stall_limit_reached(&mut self, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let Some(limit) = state.properties.process.stall_limit else { return };
-        let Some(since) = state.faults.paused_applications.since(node_index) else { return };
-        if state.now - since < limit {
-            // This event is left over from an earlier stall.
-            return;
-        }
-
-        // A node that cannot send now gets this event again when it resumes.
-        let is_delayed = state.delay_io(node_index, ScheduledEvent::StallLimit(node_index));
-        if is_delayed {
-            return;
-        }
-
-        self.leave_at_stall_limit(node_index);
-        let node = self.state.node_order.node_at(node_index);
-        self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), BLOCKED_IO);
-    }
-
-    /// A pause of the whole process also stops the application, so the stall limit applies. But the
-    /// node can only leave now that it runs again.
-    fn leave_if_paused_too_long(&mut self, node_index: NodeIndex, pause: Span) {
-        let state = &self.state;
-        let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
-        if is_member && state.properties.process.stall_limit.is_some_and(|limit| pause >= limit) {
-            self.leave_at_stall_limit(node_index);
-        }
-    }
-
-    /// A node tells its observers that it leaves because of the stall limit.
-    fn leave_at_stall_limit(&mut self, node_index: NodeIndex) {
-        // The silence begins after this message, and the stall is its cause.
-        let silent_from = self.state.now.just_after();
-        for detector in &mut self.state.detectors {
-            evidence::action_delayed(detector, node_index, silent_from);
-        }
-        self.act(node_index, |topology, node, context| topology.leave(node, context));
-    }
-}
-
-/// The order in which a node handles what has waited. Within a step, it keeps the order in which
-/// the events were due.
-#[derive(Clone, Copy, PartialEq)]
-enum ResumeStep {
-    /// Outgoing messages, and with `MessagesFirst` also incoming ones. The missed checks of
-    /// deadlines follow this step.
-    BeforeChecks,
-    /// Verdicts that a rate limit has delayed.
-    Verdicts,
-    /// The timers, with `TimersFirst`.
-    Timers,
-    /// Everything else, including whichever of messages and timers did not come first.
-    Rest,
-}
-
-fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
-    use ScheduledEvent::{
-        Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer,
-    };
-    match (event, order) {
-        (
-            Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. },
-            ResumeOrder::MessagesFirst,
-        ) => ResumeStep::BeforeChecks,
-        (Departure(_), _) => ResumeStep::BeforeChecks,
-        (DeclareDeaths(..), _) => ResumeStep::Verdicts,
-        (Timer { .. }, ResumeOrder::TimersFirst) => ResumeStep::Timers,
-        _ => ResumeStep::Rest,
-    }
-}
-
-/// The process has ended, and its host refuses connections.
-const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
-/// The process runs, but its application does no work yet.
-const STARTING: &FaultEffect = &FaultEffect::Hang;
-
-/// Planned leaves, joins, and the time that a node needs to start.
-///
-/// A leave ends with a crash, and a start begins with a hang. So the rest of the engine needs no
-/// further states of a node. Only the scorer knows that these two are planned, and does not count
-/// them.
-///
-/// ```text
-/// absence_started ──drain──▶ stop ──▶ absence_ended, member_started ──startup──▶ ready
-/// announces the leave        crashes  a new process runs, but hangs              the hang ends
-/// ```
-///
-/// An *absence* lasts from the announcement until the node joins again. During the *drain*, the old
-/// process still runs. A node that has not joined yet is absent, too, but announces nothing.
-impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
-    /// A node begins to leave, or is away because it has not joined yet.
-    fn absence_started(&mut self, node: NodeId, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let Absence { stops_at, has_left, .. } =
-            state.faults.absences.of(node).expect("it has begun");
-        if let Some(restarts) = &mut self.restarts {
-            restarts.cancel(node);
-        }
-        for detector in &mut state.detectors {
-            detector.observers.scorer.absence_started(node, has_left, state.now);
-            detector.observers.rejoins.await_return(node_index);
-        }
-
-        if has_left {
-            self.announce_leave(node, node_index);
-        } else {
-            self.tell_others_of_absence(node);
-        }
-
-        if stops_at == self.state.now {
-            self.stop_as_planned(node);
-        } else {
-            self.state.schedule(stops_at, ScheduledEvent::Membership(node, MembershipStep::Stop));
-        }
-    }
-
-    /// The node joins, unless a crash keeps it down.
-    fn absence_ended(&mut self, node: NodeId) {
-        // The absence can be shorter than the drain.
-        self.stop_as_planned(node);
-        let state = &mut self.state;
-        state.faults.absences.end(node);
-        for scorer in scorers(&mut state.detectors) {
-            scorer.absence_ended(node, state.now);
-        }
-
-        // These two crashes keep the old process down. The new one starts when no crash is left.
-        self.end_fault(FaultId::Action(node));
-        self.end_fault(FaultId::Stop(node));
-
-        // If the node is still down, it has crashed, and observers should notice that.
-        let state = &mut self.state;
-        let node_index = state.node_order.index_of(node);
-        if !state.node_states[node_index].is_up() {
-            let observers = state.observers_of(node);
-            for detector in &mut state.detectors {
-                detector.observers.rejoins.stop_awaiting(node_index);
-                detector.observers.scorer.join_failed(node, &observers, state.now);
-            }
-            self.notify_observers();
-        }
-    }
-
-    /// A new process gets the list of the present members, so it does not wait for those that are
-    /// away.
-    fn tell_new_process_of_absences(&mut self, node_index: NodeIndex) {
-        let state = &self.state;
-        let has_stopped = |node: &NodeId| state.faults.by_id.contains_key(&FaultId::Stop(*node));
-        for member in Vec::from_iter(state.faults.absences.nodes().filter(has_stopped)) {
-            self.act(node_index, |topology, node, context| {
-                topology.on_planned_absence(node, context, member)
-            });
-        }
-    }
-
-    /// A new process of a member runs.
-    fn member_started(&mut self, node: NodeId, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let startup = state.setup.startup;
-        let restart_policy = state.setup.restart.as_ref();
-
-        for number in 0..state.detectors.len() {
-            let detector = &mut state.detectors[number];
-            let step = MembershipStep::FirstCheck(detector.id);
-            let first_check = detector.observers.rejoins.subject_started(node_index, state.now);
-            if state.faults.absences.contains(node) {
-                // It has crashed and restarted while it was draining.
-                detector.observers.rejoins.await_return(node_index);
-            }
-
-            // The first check restarts the timeouts, so the new process can get its own verdict.
-            let starts_slowly = startup > Span::ZERO || first_check > state.now;
-            if restart_policy.is_some_and(|policy| policy.repeats || starts_slowly) {
-                state.schedule(first_check, ScheduledEvent::Membership(node, step));
-            }
-        }
-
-        if startup == Span::ZERO {
-            return;
-        }
-
-        // The application hangs until it is ready. It may be restarted if that takes too long.
-        for scorer in scorers(&mut state.detectors) {
-            scorer.record(node, Status::Starting, true, state.now);
-        }
-        if let Some(policy) = restart_policy
-            && let Some(limit) = policy.start_within
-            && limit < startup
-        {
-            let step = MembershipStep::TooSlow(state.now);
-            state.schedule(state.now + limit, ScheduledEvent::Membership(node, step));
-        }
-
-        let ready_at = state.now + startup;
-        state.faults.ready_times.insert(node, ready_at);
-        state.schedule(ready_at, ScheduledEvent::Membership(node, MembershipStep::Ready));
-        self.start_fault(FaultId::Startup(node), FaultTarget::Node(node), STARTING);
-    }
-
-    #[cold]
-    fn handle_membership_step(&mut self, node: NodeId, step: MembershipStep) {
-        let state = &mut self.state;
-        let now = state.now;
-        let node_index = state.node_order.index_of(node);
-
-        // Steps that are left over from an earlier leave or start are recognized by their times.
-        let is_stop_due =
-            state.faults.absences.of(node).is_some_and(|absence| absence.stops_at == now);
-        let is_ready_due = state.faults.ready_times.get(&node) == Some(&now);
-
-        match step {
-            MembershipStep::Announce => self.announce_leave(node, node_index),
-            MembershipStep::Stop if is_stop_due => self.stop_as_planned(node),
-            MembershipStep::Ready if is_ready_due && state.node_states[node_index].is_up() => {
-                self.application_started(node)
-            }
-            // The application has not started within `start_within`, so the node is restarted.
-            MembershipStep::TooSlow(started) => {
-                let is_same_start =
-                    state.faults.ready_times.get(&node) == Some(&(started + state.setup.startup));
-                if is_same_start
-                    && !state.faults.absences.contains(node)
-                    && let Some(restarts) = &mut self.restarts
-                {
-                    single_detector(&mut state.detectors)
-                        .observers
-                        .scorer
-                        .restarts
-                        .set_too_slow(node, true);
-                    restarts.plan(state, node);
-                }
-            }
-            MembershipStep::FirstCheck(id) => {
-                let (detectors, mut scheduler) = state.detectors_and_scheduler();
-                for (check, time) in
-                    leaves::restart_timeouts(&mut detectors[id.index()], node_index, now)
-                {
-                    match check {
-                        Check::Pair(pair) => scheduler.check_deadline(id, pair, Some(time)),
-                        Check::Table(observer) => scheduler.check_table(id, observer, Some(time)),
-                    }
-                }
-            }
-            // These are left over, or the node has crashed while it was starting.
-            MembershipStep::Stop | MembershipStep::Ready => (),
-        }
-    }
-
-    fn application_started(&mut self, node: NodeId) {
-        let now = self.state.now;
-        for scorer in scorers(&mut self.state.detectors) {
-            scorer.startup_ended(node, now);
-        }
-        self.end_fault(FaultId::Startup(node));
-
-        // A hang that began during the start only counts as a failure from now on.
-        if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
-            let observers = self.state.observers_of(node);
-            for scorer in scorers(&mut self.state.detectors) {
-                scorer.start_failed(node, &observers, now);
-            }
-            self.notify_observers();
-        }
-    }
-
-    /// A node tells its observers that it leaves. If it is paused, it does so when it resumes.
-    fn announce_leave(&mut self, node: NodeId, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let announcement = ScheduledEvent::Membership(node, MembershipStep::Announce);
-        if !state.faults.absences.contains(node) || !state.node_states[node_index].is_up() {
-            return;
-        }
-        let is_delayed = state.delay_io(node_index, announcement);
-        if !is_delayed {
-            self.act(node_index, |topology, node, context| topology.leave(node, context));
-            self.notify_observers();
-        }
-    }
-
-    /// Tells all other nodes that a member has not joined yet.
-    fn tell_others_of_absence(&mut self, member: NodeId) {
-        for other in (0..self.state.setup.cluster.nodes()).map(NodeId) {
-            let other_index = self.state.node_order.index_of(other);
-            if other != member && self.state.node_states[other_index].is_up() {
-                self.act(other_index, |topology, node, context| {
-                    topology.on_planned_absence(node, context, member)
-                });
-                self.notify_observers();
-            }
-        }
-    }
-
-    /// Ends the process of a node that is absent, unless it has been stopped already.
-    fn stop_as_planned(&mut self, node: NodeId) {
-        self.start_once(FaultId::Stop(node), node, STOPPED);
     }
 }
 

@@ -127,7 +127,7 @@ impl<'a> MonitorMajority<'a> {
         // Each monitor that has declared the node dead can start the failover: at once if it has a
         // majority, or else when it regains one. The earliest of them counts.
         let mut starts = Vec::new();
-        for (declared, monitor) in self.history.verdicts_of_monitors.get(&node)? {
+        for (declared, monitor) in self.history.votes_of_monitors.get(&node)? {
             if *declared >= marked_down.start {
                 match self.blocked[monitor].at(*declared) {
                     None => starts.push(*declared),

@@ -66,8 +66,8 @@ pub struct History {
     partitions: BTreeMap<FaultId, PastPartition>,
     /// All degradations, also those of single links, which give no node [`Status::Degraded`].
     pub(crate) degradations: BTreeMap<FaultId, PastDegradation>,
-    /// By subject: when each monitor has declared it dead.
-    pub(crate) verdicts_of_monitors: BTreeMap<NodeId, Vec<(Time, NodeId)>>,
+    /// By subject: when each monitor has voted to mark it down.
+    pub(crate) votes_of_monitors: BTreeMap<NodeId, Vec<(Time, NodeId)>>,
     /// The factors of the surges that have not ended.
     surges: BTreeMap<FaultId, f64>,
     /// From each of these times on, clients send this multiple of their usual rate.
@@ -180,10 +180,10 @@ impl History {
         self.degradations.entry(id).and_modify(|past| past.period.end = now).or_insert(begun);
     }
 
-    /// A monitor declares a subject dead.
+    /// A monitor votes to mark a subject down.
     #[cold]
-    pub(crate) fn note_verdict(&mut self, pair: Pair, now: Time) {
-        self.verdicts_of_monitors.entry(pair.subject).or_default().push((now, pair.observer));
+    pub(crate) fn note_vote(&mut self, pair: Pair, now: Time) {
+        self.votes_of_monitors.entry(pair.subject).or_default().push((now, pair.observer));
     }
 
     /// A surge begins, or ends if it has begun before.

@@ -398,7 +398,8 @@ pub struct Outcome {
     pub first_disturbed: Vec<NodeId>,
     /// How many partitions began after the warm-up.
     pub partitions: u64,
-    /// A hash of all results, including wrong opinions that are not recorded in detail.
+    /// A hash of the main results, including wrong opinions that are not recorded in detail. It
+    /// leaves some out, such as the causes and durations of false positives: see `finish_digest`.
     pub digest: Digest,
 }
 

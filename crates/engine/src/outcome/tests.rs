@@ -51,8 +51,14 @@ fn crash_of_monitor(scorer: &mut Scorer, monitor: u32, now: u64) {
 
 fn finish(scorer: Scorer, end: u64) -> Outcome {
     let monitors: Vec<NodeId> = CLUSTER.all_monitors().collect();
-    let observers_by_node = vec![monitors; scorer.open_crashes().len()];
-    scorer.finish(at(end), &observers_by_node)
+    finish_with_observers(scorer, end, &monitors)
+}
+
+/// These observers count for every failure that is still open.
+fn finish_with_observers(scorer: Scorer, end: u64, observers: &[NodeId]) -> Outcome {
+    let with_observers = |node| (node, observers.to_vec());
+    let failed_nodes = Vec::from_iter(scorer.open_failures().into_iter().map(with_observers));
+    scorer.finish(at(end), &failed_nodes)
 }
 
 /// A scorer for three members that watch each other without a detector.
@@ -324,8 +330,11 @@ fn an_observer_that_restarts_later_does_not_delay_the_detection_by_all() {
     scorer.node_restarted(NodeId(2), 2, &ALL_PEERS[..2], at(30));
     scorer.declare(peers(2, 0), at(33), &evidence(None));
     let observers = ALL_PEERS[1..].to_vec();
-    let crash =
-        scorer.finish(at(40), &[observers]).crashes.into_iter().find(|crash| crash.node == N0);
+    let crash = scorer
+        .finish(at(40), &[(N0, observers)])
+        .crashes
+        .into_iter()
+        .find(|crash| crash.node == N0);
     let crash = crash.expect("n0 crashed");
     assert_eq!(
         (crash.first_detected, crash.majority_detected, crash.all_detected),

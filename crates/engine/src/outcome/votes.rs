@@ -103,27 +103,34 @@ impl Votes {
     pub(super) fn voters(&self, subject: NodeId) -> Vec<NodeId> {
         match self {
             Votes::Sparse(voters) => voters.get(subject).map_or(Vec::new(), |all| all.nodes()),
-            Votes::Dense(matrix) => matrix.voters(subject).collect(),
+            Votes::Dense(matrix) => voters_in(matrix.row_of(subject)).collect(),
         }
     }
 
-    /// Whether any observer that votes against a subject passes a test.
-    pub(super) fn has_voter(&self, subject: NodeId, test: impl FnMut(NodeId) -> bool) -> bool {
-        match self {
-            Votes::Sparse(_) => self.voters(subject).into_iter().any(test),
-            Votes::Dense(matrix) => matrix.voters(subject).any(test),
-        }
+    /// The same as [`Self::voters`], but a row of the matrix is only read as far as needed.
+    #[inline]
+    pub(super) fn iter_voters(&self, subject: NodeId) -> impl Iterator<Item = NodeId> {
+        let (listed, row) = match self {
+            Votes::Sparse(_) => (self.voters(subject), &[][..]),
+            Votes::Dense(matrix) => (Vec::new(), matrix.row_of(subject)),
+        };
+        listed.into_iter().chain(voters_in(row))
     }
 }
 
+#[inline]
+fn voters_in(row: &[u64]) -> impl Iterator<Item = NodeId> {
+    SetBits::of(row).map(|number| NodeId(number as u32))
+}
+
 impl VoteMatrix {
-    /// A subject has no voters unless it is followed.
-    fn voters(&self, subject: NodeId) -> impl Iterator<Item = NodeId> {
-        let words = match self.followed.entry_of(subject) {
+    /// The row of a subject is empty unless it is followed.
+    #[inline]
+    fn row_of(&self, subject: NodeId) -> &[u64] {
+        match self.followed.entry_of(subject) {
             Some(row) => &self.words[row * self.words_per_row..][..self.words_per_row],
             None => &[],
-        };
-        SetBits::of(words).map(|number| NodeId(number as u32))
+        }
     }
 
     /// The row and the word with the bit of a pair, if its subject is followed.

@@ -151,6 +151,22 @@ pub(crate) struct RoundTimes {
     pub receivers: Vec<ReceiverTimes>,
 }
 
+impl RoundTimes {
+    /// Prepares the lists for these receivers. Those of earlier rounds are reused, and not cleared.
+    #[inline]
+    pub(crate) fn reuse_for(&mut self, receivers: &[NodeId]) {
+        self.receivers.truncate(receivers.len());
+        for (position, &node) in receivers.iter().enumerate() {
+            match self.receivers.get_mut(position) {
+                Some(times) => times.node = node,
+                None => {
+                    self.receivers.push(ReceiverTimes { node, arrived: vec![], replied: vec![] })
+                }
+            }
+        }
+    }
+}
+
 /// The messages between the sender and one receiver, by round.
 ///
 /// Unless a detector learns or the protocol has its own timeout, the arrival that ends a round may

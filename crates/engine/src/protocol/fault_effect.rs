@@ -4,7 +4,6 @@
 //! [`FaultEvent`]s. For example, a crash of n7 begins at 60 s, and ends at 90 s. The event loop
 //! carries out the plan, and knows a fault only by its [`FaultEffect`].
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
@@ -75,7 +74,8 @@ pub enum FaultTarget {
     Node(NodeId),
     /// The node that leads at that moment. If there is no leader, the fault does nothing.
     Leader,
-    /// The member that comes after the leader and this many others. It needs a leader, too.
+    /// The member that comes after the leader and this many others. If n3 of five members leads,
+    /// `Follower(0)` is n4, and `Follower(1)` is n0. It needs a leader, too.
     Follower(u32),
     /// The network. The effect says which part of it.
     Network,
@@ -141,7 +141,7 @@ impl FaultEffect {
             },
             _ => &[],
         };
-        ranges.iter().cloned().flatten().map(NodeId)
+        nodes_in(ranges)
     }
 
     /// An ordinary pause.
@@ -174,12 +174,12 @@ impl FaultEffect {
 
     /// Completes the effect when the fault starts, and its target `node` is known. Only a partition
     /// with sides changes: the plan cannot know who will lead, so it leaves that side empty.
-    pub(crate) fn with_node(&self, node: Option<NodeId>, members: u32) -> Cow<'_, FaultEffect> {
+    pub(crate) fn with_node(&self, node: Option<NodeId>, members: u32) -> FaultEffect {
         match (self, node) {
             (FaultEffect::Partition(partition), Some(node)) if !partition.sides.is_empty() => {
-                Cow::Owned(FaultEffect::Partition(Arc::new(partition.with_leader(node, members))))
+                FaultEffect::Partition(Arc::new(partition.with_leader(node, members)))
             }
-            _ => Cow::Borrowed(self),
+            _ => self.clone(),
         }
     }
 
@@ -244,11 +244,17 @@ pub(crate) enum ResumeOrder {
 /// Which nodes cannot reach each other.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NetworkPartition {
-    /// The nodes on each side. With several sides, a node on none of them reaches all nodes. With
-    /// one side, all other nodes form the other side. With no side, the affected node is isolated.
-    /// An empty side is that of the leader.
+    /// The nodes on each side. The number of sides gives the partition its `Shape`:
+    ///
+    /// | sides   | meaning                                  |
+    /// |---------|------------------------------------------|
+    /// | none    | the target of the fault is isolated      |
+    /// | one     | all other nodes form the other side      |
+    /// | several | a node on none of them reaches all nodes |
+    ///
+    /// In a plan, an empty side is reserved for the leader, who is put there when the fault starts.
     #[serde(skip)]
-    pub sides: Vec<Vec<Range<u32>>>,
+    pub sides: Vec<NodeRanges>,
     /// What is blocked, seen from the first side.
     pub(crate) direction: BlockedDirection,
     /// The only channel that is blocked. `None` stands for all.
@@ -256,7 +262,22 @@ pub struct NetworkPartition {
     pub channel: Option<u8>,
 }
 
+/// What the sides of a partition mean.
+enum Shape<'a> {
+    IsolatesTarget,
+    OneAgainstRest(&'a NodeRanges),
+    SeveralSides,
+}
+
 impl NetworkPartition {
+    fn shape(&self) -> Shape<'_> {
+        match &self.sides[..] {
+            [] => Shape::IsolatesTarget,
+            [side] => Shape::OneAgainstRest(side),
+            _ => Shape::SeveralSides,
+        }
+    }
+
     /// Puts the leader on the empty side, which the plan has reserved for it.
     ///
     /// If another side names the same node, the first member that is on no side replaces it there.
@@ -282,51 +303,52 @@ impl NetworkPartition {
         NetworkPartition { sides, ..*self }
     }
 
-    fn side_of(&self, NodeId(node): NodeId) -> Option<usize> {
-        self.sides.iter().position(|side| side.iter().any(|nodes| nodes.contains(&node)))
+    fn side_of(&self, node: NodeId) -> Option<usize> {
+        self.sides.iter().position(|side| contains_node(side, node))
     }
 
     /// Whether it blocks the messages between two nodes in at least one direction. `affected` is
-    /// the target of the fault, which a partition without sides isolates.
+    /// the target of the fault.
     pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
-        let sides = [one, other].map(|node| self.side_of(node));
-        match self.sides.len() {
-            // One of the two is the isolated node.
-            0 => (Some(one) == affected) != (Some(other) == affected),
-            // One is on the named side, and the other is among the rest.
-            1 => sides[0] != sides[1],
-            // They are on different sides. A node on no side reaches all others.
-            _ => sides[0] != sides[1] && !sides.contains(&None),
+        match self.shape() {
+            Shape::IsolatesTarget => (Some(one) == affected) != (Some(other) == affected),
+            Shape::OneAgainstRest(side) => contains_node(side, one) != contains_node(side, other),
+            Shape::SeveralSides => {
+                let sides = [one, other].map(|node| self.side_of(node));
+                sides[0] != sides[1] && !sides.contains(&None)
+            }
         }
     }
 
     /// Whether some nodes are on no side, and so reach all others. Then only some links are broken.
     pub(crate) fn is_partial(&self, nodes: u32) -> bool {
-        let on_sides: usize = self.sides.iter().flatten().map(ExactSizeIterator::len).sum();
-        self.sides.len() > 1 && on_sides < nodes as usize
+        let on_sides: usize = self.sides.iter().map(|side| count_nodes(side)).sum();
+        matches!(self.shape(), Shape::SeveralSides) && on_sides < nodes as usize
     }
 
-    /// The nodes that it separates from the rest: those that are isolated, or those outside the
-    /// largest side.
+    /// The nodes that it separates from the rest: the isolated target, the only side however large
+    /// that is, or all sides but the largest.
     pub fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
-        if self.sides.is_empty() {
-            return Vec::from_iter(affected);
-        }
+        match self.shape() {
+            Shape::IsolatesTarget => Vec::from_iter(affected),
+            Shape::OneAgainstRest(side) => nodes_in(side).collect(),
+            Shape::SeveralSides => {
+                // Among sides of equal size, the one with the highest node number counts as the
+                // largest. Monitors are numbered after the members, so this prefers their side.
+                let largest = (0..self.sides.len()).max_by_key(|&number| {
+                    let side = &self.sides[number];
+                    (count_nodes(side), side.iter().map(|range| range.end).max())
+                });
 
-        let mut sides = Vec::from_iter(&self.sides);
-        // Among sides of equal size, the one with the highest node number counts as the largest.
-        // Monitors are numbered after the members, so this prefers the side of a monitor.
-        let largest = (0..sides.len()).max_by_key(|&side| {
-            let size: usize = sides[side].iter().map(ExactSizeIterator::len).sum();
-            let end = sides[side].iter().map(|range| range.end).max();
-            (size, end)
-        });
-        if sides.len() > 1
-            && let Some(largest) = largest
-        {
-            sides.remove(largest);
+                let mut nodes = Vec::new();
+                for (number, side) in self.sides.iter().enumerate() {
+                    if Some(number) != largest {
+                        nodes.extend(nodes_in(side));
+                    }
+                }
+                nodes
+            }
         }
-        sides.into_iter().flatten().cloned().flatten().map(NodeId).collect()
     }
 }
 
@@ -366,9 +388,7 @@ impl Degradation {
     pub(crate) fn nodes(&self, affected: Option<NodeId>) -> Vec<NodeId> {
         match &self.links {
             _ if self.is_around_target() => Vec::from_iter(affected),
-            DegradedLinks::ToAndFrom(nodes) => {
-                nodes.iter().cloned().flatten().map(NodeId).collect()
-            }
+            DegradedLinks::ToAndFrom(nodes) => nodes_in(nodes).collect(),
             DegradedLinks::Between(..) => Vec::new(),
         }
     }
@@ -403,16 +423,27 @@ impl Degradation {
     }
 }
 
-fn contains_node(ranges: &[Range<u32>], node: NodeId) -> bool {
-    ranges.iter().any(|range| range.contains(&node.0))
-}
-
 /// A selection of links.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DegradedLinks {
-    /// All links from and to these nodes. If the list is empty, all links from and to the affected
-    /// node.
-    ToAndFrom(Vec<Range<u32>>),
+    /// All links from and to these nodes. If the list is empty, all links from and to the target
+    /// of the fault.
+    ToAndFrom(NodeRanges),
     /// All links from the first nodes to the second ones.
-    Between(Vec<Range<u32>>, Vec<Range<u32>>),
+    Between(NodeRanges, NodeRanges),
+}
+
+/// A set of nodes, as ranges of their numbers.
+type NodeRanges = Vec<Range<u32>>;
+
+pub(super) fn nodes_in(ranges: &[Range<u32>]) -> impl Iterator<Item = NodeId> {
+    ranges.iter().cloned().flatten().map(NodeId)
+}
+
+fn count_nodes(ranges: &[Range<u32>]) -> usize {
+    ranges.iter().map(ExactSizeIterator::len).sum()
+}
+
+fn contains_node(ranges: &[Range<u32>], node: NodeId) -> bool {
+    ranges.iter().any(|range| range.contains(&node.0))
 }

@@ -10,6 +10,9 @@
 //! For example, one of 3,200 members crashes, and there are no other faults. That member is a group
 //! by itself, and the others form 32 groups of up to 100. So a table has 33 *entries* instead of
 //! 3,200. The size of a group is the *weight* of its entry.
+//!
+//! If instead all members have pauses of different lengths, the groups begin with the longest
+//! pauses. They have the sizes 1, 1, 1, 1, 1, 1, 2, 2, 3, 4, 5, 7, and so on up to 100.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -18,15 +21,15 @@ use hbsim_base::units::{Span, Time};
 use smallvec::SmallVec;
 
 use super::cluster::NodeId;
+use super::fault_effect::nodes_in;
 use super::rng::{RandomPurpose, RandomStreams};
 use super::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 
-/// A group has at most one in this many of all members.
+/// Groups are small enough that all members together form about this many, or more.
 const GROUPS_OF_ALL: usize = 32;
-/// A group also has at most one in this many members of its [`Stratum`].
+/// They are also small enough that each [`Stratum`] forms about this many, or more.
 const GROUPS_OF_STRATUM: usize = 8;
-/// Where faults differ, a group is at most a third as large as all groups with longer faults
-/// together.
+/// Where faults differ, a group has one member for this many in the earlier groups of its stratum.
 const GROWTH: usize = 3;
 
 /// A sample for thousands of nodes has up to about this many entries.
@@ -34,16 +37,18 @@ const USUAL_ENTRIES: usize = 112;
 
 /// A word for each entry. Those of a usual sample need no allocation, so they are loaded together
 /// with their node.
-pub(crate) type Entries = SmallVec<[u16; USUAL_ENTRIES]>;
+pub(crate) type WordPerEntry = SmallVec<[u16; USUAL_ENTRIES]>;
 
 /// The followed members. Each has an entry in the tables.
+///
+/// If all members are followed, both lists are empty. Every lookup in them then finds nothing, and
+/// gives the answer for that case: the entry of a node is its number, and has the weight 1.
 #[derive(Clone, Debug, Default)]
 pub struct FollowedMembers {
-    /// For each entry, the members that it stands for. The followed one comes first. Empty if all
-    /// are followed.
+    /// For each entry, the members that it stands for. The followed one comes first.
     groups: Vec<Vec<NodeId>>,
-    /// The entry of each member, if it is followed. Empty if all are followed.
-    entries: Vec<Option<u32>>,
+    /// The entry of each member, if it is followed.
+    entry_by_member: Vec<Option<u32>>,
 }
 
 /// What the faults of a run do to a member.
@@ -51,14 +56,25 @@ pub struct FollowedMembers {
 struct Exposure {
     /// Whether it crashes, hangs or is absent. Such a member is always followed.
     fails: bool,
-    /// The length of that partition, and the side of the member in it.
-    longest_partition: (Span, usize),
+    longest_partition: Span,
+    /// The side of the member in its longest partition.
+    side: usize,
     /// This is kept apart, so that a mild fault that lasts much longer does not hide it.
     longest_pause: Span,
     longest_other_fault: Span,
 }
 
+impl Exposure {
+    /// The order of members within a stratum. The highest comes first.
+    fn severity(&self) -> (Span, Span, Span) {
+        (self.longest_pause, self.longest_partition, self.longest_other_fault)
+    }
+}
+
 /// What members must have in common to stand for each other. Each group lies within one stratum.
+///
+/// It only tells partitions and other faults apart roughly, and pauses not at all. Their exact
+/// lengths decide the order within the stratum: see [`Exposure::severity`].
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum<Links> {
     /// The binary logarithm of the length of their longest partition. Long ones come first.
@@ -71,14 +87,16 @@ struct Stratum<Links> {
 impl FollowedMembers {
     /// All members. The entry of each is its number.
     pub(crate) const ALL: FollowedMembers =
-        FollowedMembers { groups: Vec::new(), entries: Vec::new() };
+        FollowedMembers { groups: Vec::new(), entry_by_member: Vec::new() };
 
     /// About how many members a sample has, besides those that crash.
     pub fn expected_sample(members: f64, kinds_of_faults: usize) -> f64 {
         let largest_group = (members / GROUPS_OF_ALL as f64).max(1.0);
         // The groups with the longest faults grow geometrically until they have that size.
         let growing_groups = libm::log(largest_group) / libm::log(1.0 + 1.0 / GROWTH as f64);
-        (GROUPS_OF_ALL as f64 + kinds_of_faults.min(2) as f64 * growing_groups).min(members)
+        // The estimate allows one such series for each kind of fault, but no more than two.
+        let series = kinds_of_faults.min(2) as f64;
+        (GROUPS_OF_ALL as f64 + series * growing_groups).min(members)
     }
 
     /// Chooses a sample for a run with these faults. A member only stands for others with the same
@@ -100,10 +118,9 @@ impl FollowedMembers {
                 groups.push(vec![member]);
                 continue;
             }
-            let (length, side) = exposure.longest_partition;
             let stratum = Stratum {
-                partition_magnitude: Reverse(length.nanos().checked_ilog2()),
-                side,
+                partition_magnitude: Reverse(exposure.longest_partition.nanos().checked_ilog2()),
+                side: exposure.side,
                 has_other_fault: exposure.longest_other_fault > Span::ZERO,
                 links: links_of(member),
             };
@@ -112,10 +129,7 @@ impl FollowedMembers {
 
         // Each stratum is cut into groups, beginning with its worst faults, and one member of each
         // is drawn.
-        let severity = |member: &NodeId| {
-            let exposure = exposures[member.index()];
-            (exposure.longest_pause, exposure.longest_partition.0, exposure.longest_other_fault)
-        };
+        let severity = |member: &NodeId| exposures[member.index()].severity();
         let mut random = streams.of(RandomPurpose::FollowedMembers).at(0, 0);
         for mut stratum in strata.into_values() {
             stratum.sort_by_key(|member| Reverse(severity(member)));
@@ -125,26 +139,22 @@ impl FollowedMembers {
 
             let mut start = 0;
             while start < stratum.len() {
-                // Members with equal faults form a group of the largest size. Otherwise the size
-                // grows with `start`, the number of members that are already in groups.
-                let next = &stratum[start..stratum.len().min(start + largest)];
-                let are_alike = severity(&next[0]) == severity(&next[next.len() - 1]);
-                let size =
-                    if are_alike { next.len() } else { (start / GROWTH).clamp(1, next.len()) };
+                let candidates = &stratum[start..stratum.len().min(start + largest)];
+                let size = group_size(candidates, start, &exposures);
 
                 // The followed member comes first in its group.
-                let mut group = next[..size].to_vec();
+                let mut group = candidates[..size].to_vec();
                 group.swap(0, random.below(size as u32) as usize);
                 groups.push(group);
                 start += size;
             }
         }
 
-        let mut entries = vec![None; members as usize];
+        let mut entry_by_member = vec![None; members as usize];
         for (entry, group) in (0..).zip(&groups) {
-            entries[group[0].index()] = Some(entry);
+            entry_by_member[group[0].index()] = Some(entry);
         }
-        FollowedMembers { groups, entries }
+        FollowedMembers { groups, entry_by_member }
     }
 
     /// Whether some members stand for others.
@@ -161,9 +171,9 @@ impl FollowedMembers {
     /// The entry of a member, if it is followed.
     #[inline]
     pub(crate) fn entry_of(&self, member: NodeId) -> Option<usize> {
-        match self.entries.get(member.index()) {
+        match self.entry_by_member.get(member.index()) {
             Some(entry) => entry.map(|entry| entry as usize),
-            // There is no sample, so the entry of each member is its number.
+            // There is no sample, or the node is no member.
             None => Some(member.index()),
         }
     }
@@ -197,6 +207,14 @@ impl FollowedMembers {
     }
 }
 
+/// How many of the `candidates` form the next group. They are sorted by severity, and are as many
+/// as a group may have. `grouped` members of their stratum are in earlier groups.
+fn group_size(candidates: &[NodeId], grouped: usize, exposures: &[Exposure]) -> usize {
+    let severity_at = |position: usize| exposures[candidates[position].index()].severity();
+    let are_alike = severity_at(0) == severity_at(candidates.len() - 1);
+    if are_alike { candidates.len() } else { (grouped / GROWTH).clamp(1, candidates.len()) }
+}
+
 /// What the faults of a run do to each member.
 fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Exposure> {
     let ends = FaultEvent::end_times(faults);
@@ -206,12 +224,15 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
         let length = ends.get(fault_id).map_or(end, |time| end.min(*time)) - *start;
         for (side, member) in sides_and_nodes(*target, effect) {
-            let Some(exposure) = exposures.get_mut(member as usize) else { continue };
+            let Some(exposure) = exposures.get_mut(member.index()) else { continue };
             match effect {
                 FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.fails = true,
                 FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.fails = true,
                 FaultEffect::Partition(_) => {
-                    exposure.longest_partition = exposure.longest_partition.max((length, side))
+                    if (length, side) > (exposure.longest_partition, exposure.side) {
+                        exposure.longest_partition = length;
+                        exposure.side = side;
+                    }
                 }
                 FaultEffect::Pause(_) => {
                     exposure.longest_pause = exposure.longest_pause.max(length)
@@ -224,9 +245,9 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
 }
 
 /// The nodes that a fault names, each with its side.
-fn sides_and_nodes(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32)> {
+fn sides_and_nodes(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, NodeId)> {
     let sides = match (target, effect) {
-        (FaultTarget::Node(node), _) => return vec![(0, node.0)],
+        (FaultTarget::Node(node), _) => return vec![(0, node)],
         (_, FaultEffect::Partition(partition)) => partition.sides.iter().collect(),
         (_, FaultEffect::Degradation(degradation)) => match &degradation.links {
             DegradedLinks::ToAndFrom(nodes) | DegradedLinks::Between(nodes, _) => vec![nodes],
@@ -236,7 +257,7 @@ fn sides_and_nodes(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32
 
     let mut nodes = Vec::new();
     for (side, ranges) in sides.into_iter().enumerate() {
-        for node in ranges.iter().cloned().flatten() {
+        for node in nodes_in(ranges) {
             nodes.push((side, node));
         }
     }

@@ -53,9 +53,8 @@ impl<T: FullTopology> BusyNodes<T> {
                 let node_index = state.node_order.index_of(member);
                 state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
             }
-            // A waiting timer is known by its position, which could change in the ring. Starting
-            // the ring before the nodes set their timers keeps all timers out of it.
-            state.agenda.periodic_timers.start();
+            // A waiting timer is known by its position, which could change in the ring.
+            state.agenda.periodic_timers.disable_ring();
         }
         BusyNodes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
     }

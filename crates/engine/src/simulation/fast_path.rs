@@ -22,8 +22,8 @@
 //! queue, which is always correct.
 //!
 //! A formula for a whole quiet period would be faster still, but only right on average. Here each
-//! message has the latency that it would have had in the queue. So equal digests show that the
-//! shortcut is right, without any statistics.
+//! message has the latency that it would have had in the queue. So tests can demand equal results,
+//! without any statistics.
 
 mod interference;
 mod stretch;
@@ -39,7 +39,7 @@ use crate::monitoring::{FailureDetector, QuietPair};
 use crate::network::tcp::{CONTROL_KIND, Direction};
 use crate::network::{StableLink, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::protocol::exchange::{ReceiverTimes, ReplyMeaning, RoundDeadline};
+use crate::protocol::exchange::{ReplyMeaning, RoundDeadline};
 use crate::protocol::{
     ClusterView, Detector, Exchange, FullTopology, NodeId, RandomPurpose, RoundTimes,
 };
@@ -68,9 +68,11 @@ pub(super) struct FastPath<'a> {
     uncounted_rounds: Vec<u8>,
     /// The shortest timeout, if all detectors have a fixed one.
     fixed_timeout: Option<Span>,
-    /// No detector ignores a heartbeat that travels at most this long, and no sender gives up on it.
+    /// No detector ignores a heartbeat that travels at most this long, and no sender gives up on
+    /// it.
     max_latency: Span,
-    // Buffers for the current stretch.
+    // Buffers for the current stretch, each with an item for each receiver. They are only kept to
+    // save allocations.
     receivers: Vec<NodeId>,
     links: Vec<QuietLink<'a>>,
     rounds: RoundTimes,
@@ -95,8 +97,10 @@ impl<'a> FastPath<'a> {
     pub(super) fn new(
         state: &SimulationState<'_, impl FullTopology, impl Detector>,
     ) -> Option<Self> {
-        let SimulationState { setup, properties, node_order, detectors, optimizations, .. } = state;
-        let nodes = optimizations.in_flight.as_ref()?.len();
+        let SimulationState { setup, properties, node_order, detectors, .. } = state;
+        if !state.uses_fast_path() {
+            return None;
+        }
 
         let connections = setup.network.connections;
         let reply_deadline = if connections.gives_up_on_late_reply {
@@ -109,7 +113,7 @@ impl<'a> FastPath<'a> {
 
         Some(FastPath {
             fault_times: FaultTimes::new(setup.faults, node_order, properties),
-            uncounted_rounds: vec![0; nodes],
+            uncounted_rounds: vec![0; setup.cluster.nodes() as usize],
             // `None` is less than any timeout, so one detector without a fixed one decides.
             fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
             max_latency,
@@ -144,7 +148,9 @@ impl<'a> FastPath<'a> {
         {
             return false;
         }
-        let Some(mut exchange) = self.exchange(run, sender, timer) else { return false };
+        let Some(mut exchange) = exchange_of(run, sender, timer, &mut self.receivers) else {
+            return false;
+        };
 
         // A sender that still waits for a reply may yet give up on its connection.
         if run.state.setup.network.connections.gives_up_on_late_reply {
@@ -177,31 +183,7 @@ impl<'a> FastPath<'a> {
         true
     }
 
-    /// Asks the topology which exchange a timer starts, and fills `self.receivers`.
-    fn exchange<T: FullTopology>(
-        &mut self,
-        run: &mut EventLoop<'a, T, impl Detector>,
-        sender: NodeIndex,
-        timer: T::Timer,
-    ) -> Option<Exchange> {
-        let SimulationState { node_order, node_states, setup, now, .. } = &mut run.state;
-        let state_of = |node| {
-            let index = node_order.index_of(node).as_usize();
-            node_states[index].is_up().then(|| &run.nodes[index])
-        };
-        let view = ClusterView {
-            me: node_order.node_at(sender),
-            state: &run.nodes[sender],
-            state_of: &state_of,
-            cluster: setup.cluster,
-            now: *now,
-        };
-
-        self.receivers.clear();
-        run.topology.exchange(&view, timer, &mut self.receivers)
-    }
-
-    /// Counts a stretch. Tries less often where that keeps failing, for example with high packet
+    /// Calls `count_stretch`, but less often where that keeps failing, for example with high packet
     /// loss.
     fn count_with_backoff<T: FullTopology>(
         &mut self,
@@ -209,7 +191,8 @@ impl<'a> FastPath<'a> {
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
-        // The backoff is kept by member, even if a monitor starts the exchange.
+        // The backoff is kept by member. A monitor that probes has an exchange for each member, and
+        // takes its jitter from that member.
         let member = if run.state.node_order.is_member(sender) {
             sender
         } else {
@@ -230,16 +213,26 @@ impl<'a> FastPath<'a> {
         next
     }
 
-    /// Counts as many rounds as possible. Returns the start of the next one, or `None` if none was
-    /// counted.
+    /// Counts as many rounds with `self.receivers` as possible. Returns the start of the next one,
+    /// or `None` if none was counted.
     fn count_stretch<T: FullTopology>(
         &mut self,
         run: &mut EventLoop<'a, T, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
-        let mut stretch = self.find_stretch(&run.state, sender, exchange)?;
-        let FastPath { links, rounds, .. } = self;
+        self.links.clear();
+        for (position, receiver) in (0..).zip(&self.receivers) {
+            let receiver = run.state.node_order.index_of(*receiver);
+            self.links.push(quiet_link(&run.state, sender, receiver, &exchange, position)?);
+        }
+        if self.links.is_empty() {
+            return None;
+        }
+
+        let mut stretch = self.plan_stretch(&run.state, sender, exchange, &self.links);
+        let FastPath { receivers, links, rounds, .. } = self;
+        rounds.reuse_for(receivers);
 
         let mut batch = 1;
         for _ in 0..MAX_BATCHES {
@@ -286,14 +279,14 @@ impl<'a> FastPath<'a> {
         (length > Span::ZERO).then_some(stretch.next)
     }
 
-    /// The stretch that begins now, if all links of the exchange are quiet. Fills `self.links`, and
-    /// prepares `self.rounds` for the same receivers.
-    fn find_stretch(
-        &mut self,
+    /// The limits of a stretch that begins now on these links.
+    fn plan_stretch(
+        &self,
         state: &SimulationState<'a, impl FullTopology, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
-    ) -> Option<Stretch> {
+        links: &[QuietLink<'a>],
+    ) -> Stretch {
         let now = state.now;
 
         // A stretch lies wholly in the warm-up or wholly after it, and ends before the next fault.
@@ -311,34 +304,18 @@ impl<'a> FastPath<'a> {
         deadline.after_previous =
             deadline.after_previous.min(self.fixed_timeout.unwrap_or(Span::LONGEST));
 
-        self.links.clear();
-        for (position, receiver) in (0..).zip(&self.receivers) {
-            let receiver = state.node_order.index_of(*receiver);
-            let link = Self::quiet_link(state, sender, receiver, &exchange, position)?;
-            until = until.min(self.fault_times.next(receiver, now));
+        for link in links {
+            until = until.min(self.fault_times.next(link.receiver, now));
             if let Some(pair) = link.pair_if_up() {
                 let deadlines =
                     state.detectors.iter().map(|detector| pair.plain_deadline(detector));
                 deadline.first = deadlines.fold(deadline.first, Time::min);
             }
-            self.links.push(link);
-        }
-
-        // The buffers of earlier stretches are reused, and get their receivers afterwards.
-        let node = *self.receivers.first()?;
-        let buffers = &mut self.rounds.receivers;
-        buffers.resize_with(self.links.len(), || ReceiverTimes {
-            node,
-            arrived: Vec::new(),
-            replied: Vec::new(),
-        });
-        for (buffer, node) in buffers.iter_mut().zip(&self.receivers) {
-            buffer.node = *node;
         }
 
         let jitter_stream = state.setup.cluster.random_stream_id(exchange.jitter_of);
         let timeout = exchange.reply.and_then(|reply| reply.timeout);
-        Some(Stretch {
+        Stretch {
             exchange,
             jitter: state.setup.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
             next: RoundStart { time: now, due: exchange.due },
@@ -346,78 +323,116 @@ impl<'a> FastPath<'a> {
             max_duration: self.max_latency.min(timeout.unwrap_or(Span::LONGEST)),
             deadline,
             detectors_learn: self.fixed_timeout.is_none(),
-        })
+        }
+    }
+}
+
+/// Asks the topology which exchange a timer starts, and fills `receivers`.
+fn exchange_of<T: FullTopology>(
+    run: &mut EventLoop<'_, T, impl Detector>,
+    sender: NodeIndex,
+    timer: T::Timer,
+    receivers: &mut Vec<NodeId>,
+) -> Option<Exchange> {
+    let SimulationState { node_order, node_states, setup, now, .. } = &mut run.state;
+    let state_of = |node| {
+        let index = node_order.index_of(node).as_usize();
+        node_states[index].is_up().then(|| &run.nodes[index])
+    };
+    let view = ClusterView {
+        me: node_order.node_at(sender),
+        state: &run.nodes[sender],
+        state_of: &state_of,
+        cluster: setup.cluster,
+        now: *now,
+    };
+
+    receivers.clear();
+    run.topology.exchange(&view, timer, receivers)
+}
+
+/// The link to the receiver at this position, if it is quiet. A round on it has these messages:
+///
+/// | receiver | `handshake`, if requests need one | `outward`               | `back`            |
+/// |----------|-----------------------------------|-------------------------|-------------------|
+/// | up       | SYN and SYN-ACK                   | the message             | the reply, if any |
+/// | down     |                                   | the message, or the SYN |                   |
+fn quiet_link<'a>(
+    state: &SimulationState<'a, impl FullTopology, impl Detector>,
+    sender: NodeIndex,
+    receiver: NodeIndex,
+    exchange: &Exchange,
+    position: u32,
+) -> Option<QuietLink<'a>> {
+    // The receiver must be either healthy, or down and silent.
+    let receiver_state = &state.node_states[receiver];
+    let is_up = receiver_state.is_up();
+    let is_impaired = is_up && !is_unaffected_by_faults(state, receiver);
+    if is_impaired || receiver_state.has(NodeFlag::RefusesConnections) {
+        return None;
     }
 
-    /// The link to the receiver at this position, if it is quiet.
-    fn quiet_link(
-        state: &SimulationState<'a, impl FullTopology, impl Detector>,
-        sender: NodeIndex,
-        receiver: NodeIndex,
-        exchange: &Exchange,
-        position: u32,
-    ) -> Option<QuietLink<'a>> {
-        // The receiver must be either healthy, or down and silent.
-        let receiver_state = &state.node_states[receiver];
-        let is_up = receiver_state.is_up();
-        let is_impaired = is_up && !is_unaffected_by_faults(state, receiver);
-        if is_impaired || receiver_state.has(NodeFlag::RefusesConnections) {
-            return None;
-        }
+    // No message between the two nodes may still be in the event queue. That is only recorded by
+    // node, so there may be one if `from` has a message on its way and `to` expects one.
+    //
+    // With a timeout of the protocol, as in an election, messages to other nodes matter, too. So
+    // it is enough that `from` has any on its way, such as from one follower to another.
+    let in_flight_until = state.optimizations.in_flight.as_deref()?;
+    let may_be_in_flight = |from: NodeIndex, to: NodeIndex| {
+        in_flight_until[from.as_usize()].outgoing >= state.now
+            && (in_flight_until[to.as_usize()].incoming >= state.now
+                || exchange.protocol_timeout.is_some())
+    };
+    if may_be_in_flight(sender, receiver)
+        || (exchange.reply.is_some() && may_be_in_flight(receiver, sender))
+    {
+        return None;
+    }
 
-        // No message between the two nodes may still be in the event queue. That is only recorded
-        // by node, so there may be one if `from` has a message on its way and `to` expects one.
-        let in_flight = state.optimizations.in_flight.as_deref()?;
-        let may_be_in_flight = |from: NodeIndex, to: NodeIndex| {
-            // A protocol with its own timeout can also be affected by messages to other nodes.
-            in_flight[from.as_usize()].sent >= state.now
-                && (in_flight[to.as_usize()].received >= state.now
-                    || exchange.protocol_timeout.is_some())
-        };
-        if may_be_in_flight(sender, receiver)
-            || (exchange.reply.is_some() && may_be_in_flight(receiver, sender))
-        {
-            return None;
+    // If the observer is up, the pair must be quiet for every detector. All that agree return the
+    // same `QuietPair`, so any of them can be kept.
+    let sender_observes =
+        exchange.reply.is_some_and(|reply| reply.meaning != ReplyMeaning::Acknowledgement);
+    let indices = if sender_observes {
+        IndexPair { observer: sender, subject: receiver }
+    } else {
+        IndexPair { observer: receiver, subject: sender }
+    };
+    let mut pair = None;
+    if is_up || sender_observes {
+        for detector in &state.detectors {
+            pair = Some(QuietPair::of(detector, indices, is_up, state.now)?);
         }
+    }
 
-        // If the observer is up, the pair must be quiet for every detector.
-        let sender_observes =
-            exchange.reply.is_some_and(|reply| reply.meaning != ReplyMeaning::Acknowledgement);
-        let indices = if sender_observes {
-            IndexPair { observer: sender, subject: receiver }
+    let outward = stable_link(state, sender, receiver, exchange.kind, position)?;
+    let mut link = QuietLink {
+        receiver,
+        is_up,
+        handshake: None,
+        outward,
+        back: None,
+        pair,
+        last_heartbeat: None,
+    };
+    if is_up && let Some(reply) = exchange.reply {
+        link.back = Some(stable_link(state, receiver, sender, reply.kind, 0)?);
+    }
+
+    // Where each request opens a connection, the packets of its handshake must arrive, too. As in
+    // `tcp`, their direction serves as their position, which selects their random numbers.
+    if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
+        let syn = stable_link(state, sender, receiver, CONTROL_KIND, Direction::ToServer as u32)?;
+        if is_up {
+            let syn_ack =
+                stable_link(state, receiver, sender, CONTROL_KIND, Direction::ToClient as u32)?;
+            link.handshake = Some([syn, syn_ack]);
         } else {
-            IndexPair { observer: receiver, subject: sender }
-        };
-        let mut pair = None;
-        if is_up || sender_observes {
-            for detector in &state.detectors {
-                pair = Some(QuietPair::of(detector, indices, is_up, state.now)?);
-            }
+            // Nobody answers the handshake, so the request itself is never sent.
+            link.outward = syn;
         }
-
-        let mut outward = stable_link(state, sender, receiver, exchange.kind, position)?;
-        let back = match exchange.reply {
-            Some(reply) if is_up => Some(stable_link(state, receiver, sender, reply.kind, 0)?),
-            _ => None,
-        };
-
-        // Where each request opens a connection, the packets of its handshake must arrive, too.
-        let mut handshake = None;
-        if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
-            let syn =
-                stable_link(state, sender, receiver, CONTROL_KIND, Direction::ToServer as u32)?;
-            if is_up {
-                let syn_ack =
-                    stable_link(state, receiver, sender, CONTROL_KIND, Direction::ToClient as u32)?;
-                handshake = Some([syn, syn_ack]);
-            } else {
-                // Nobody answers the handshake, so the request itself is never sent.
-                outward = syn;
-            }
-        }
-
-        Some(QuietLink { receiver, is_up, handshake, outward, back, pair, last_heartbeat: None })
     }
+    Some(link)
 }
 
 /// Whether no fault affects how a node sends and receives.

@@ -27,7 +27,7 @@ pub struct EngineOutput {
     pub history: Option<History>,
     /// The recorded events; empty if the run had no event filter.
     pub event_log: RecordedEvents,
-    /// A hash of all results except the recorded events.
+    /// The digest of `outcome`, with `traffic` added.
     pub digest: Digest,
 }
 
@@ -55,11 +55,11 @@ pub(super) fn collect<T: FullTopology>(
     // A failure that lasts beyond the run is judged by the observers that the node has now.
     let mut observers = BTreeMap::new();
     for detector in &state.detectors {
-        for node in detector.observers.scorer.open_crashes() {
-            observers.entry(node).or_insert_with(|| state.observers_of(node));
+        for node in detector.observers.scorer.open_failures() {
+            observers.entry(node).or_insert_with(|| state.counted_observers_of(node));
         }
     }
-    let observers_by_node = Vec::from_iter(observers.into_values());
+    let failed_nodes = Vec::from_iter(observers);
 
     let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
     let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
@@ -73,7 +73,7 @@ pub(super) fn collect<T: FullTopology>(
     for mut scorer in scorers {
         scorer.set_leadership(leadership);
         let history = scorer.history.take();
-        let outcome = scorer.finish(setup.end, &observers_by_node);
+        let outcome = scorer.finish(setup.end, &failed_nodes);
         let mut digest = outcome.digest;
         counters.traffic.add_to(&mut digest);
         outputs.push(EngineOutput {

@@ -9,7 +9,7 @@
 //! 0.2 s and 0.7 s, the ring yields 0.2 s and 0.7 s in its first round, then 1.2 s and 1.7 s.
 //!
 //! The agenda gets each timer from [`PeriodicTimers::take_next`]. If a fault affects its node, the
-//! event loop then asks about that timer with the methods that have `taken` in their names.
+//! event loop then asks for its position with [`PeriodicTimers::last_taken`].
 
 use hbsim_base::units::{Span, Time};
 
@@ -26,7 +26,8 @@ pub(super) struct PeriodicTimers<T> {
     pub(super) keeps_positions: bool,
     /// Sorted by phase once the run has started.
     ring: Vec<RingTimer<T>>,
-    started: bool,
+    /// Whether the ring takes no further timers.
+    is_ring_closed: bool,
     /// Timers in the ring whose node has crashed. They are dropped at the end of a round.
     removed: usize,
     /// The position in the ring of the timer that expires next.
@@ -65,7 +66,7 @@ impl<T: Copy> PeriodicTimers<T> {
             missed: MissedTimers::One,
             keeps_positions: false,
             ring: Vec::new(),
-            started: false,
+            is_ring_closed: false,
             removed: 0,
             cursor: 0,
             round_start: Time::ZERO,
@@ -84,7 +85,7 @@ impl<T: Copy> PeriodicTimers<T> {
         let has_same_schedule =
             self.interval == periodic_timer.interval && self.missed == periodic_timer.missed;
         let fits_ring = self.ring.is_empty() || has_same_schedule;
-        if !self.started && fits_ring && phase < periodic_timer.interval {
+        if !self.is_ring_closed && fits_ring && phase < periodic_timer.interval {
             self.interval = periodic_timer.interval;
             self.missed = periodic_timer.missed;
             self.ring.push(RingTimer {
@@ -103,9 +104,14 @@ impl<T: Copy> PeriodicTimers<T> {
         Some((self.separate.len() - 1) as u32)
     }
 
+    /// Makes all timers separate. Must be called before any timer is added.
+    pub(super) fn disable_ring(&mut self) {
+        self.is_ring_closed = true;
+    }
+
     /// The run starts. Timers that are added from now on are separate.
     pub(super) fn start(&mut self) {
-        self.started = true;
+        self.is_ring_closed = true;
         // A stable sort: timers with the same phase stay in the order in which they were added.
         self.ring.sort_by_cached_key(|ring_timer| ring_timer.phase);
     }
@@ -130,25 +136,23 @@ impl<T: Copy> PeriodicTimers<T> {
         taken
     }
 
-    /// Removes the timer that was taken last, because its node has crashed or needs a separate
-    /// timer.
-    pub(super) fn remove_taken(&mut self, node_index: NodeIndex) {
-        let taken = self.taken_position();
-        if self.ring[taken].node_index == Some(node_index) {
-            self.ring[taken].node_index = None;
+    /// Removes the timer at this position, because its node has crashed or needs a separate timer.
+    pub(super) fn remove_from_ring(&mut self, position: usize, node_index: NodeIndex) {
+        if self.ring[position].node_index == Some(node_index) {
+            self.ring[position].node_index = None;
             self.removed += 1;
         }
     }
 
     /// The position in the ring of the timer that was taken last.
-    pub(super) fn taken_position(&self) -> usize {
+    pub(super) fn last_taken(&self) -> usize {
         // At the start of a round, that is the final timer of the round before.
         self.cursor.checked_sub(1).unwrap_or(self.ring.len() - 1)
     }
 
-    /// The timer that was taken last, in the form of a separate timer.
-    pub(super) fn taken_timer(&self) -> Option<PeriodicTimer<T>> {
-        let RingTimer { node_index, timer, .. } = self.ring[self.taken_position()];
+    /// The timer at this position in the ring, in the form of a separate timer.
+    pub(super) fn ring_timer(&self, position: usize) -> Option<PeriodicTimer<T>> {
+        let RingTimer { node_index, timer, .. } = self.ring[position];
         Some(PeriodicTimer {
             node_index: node_index?,
             generation: 0,
@@ -231,7 +235,8 @@ mod tests {
         }
         periodic_timers.start();
         take(&mut periodic_timers, 2);
-        periodic_timers.remove_taken(NodeIndex(1)); // Taken last, and the round has already ended.
+        // The round has already ended.
+        periodic_timers.remove_from_ring(periodic_timers.last_taken(), NodeIndex(1));
         assert_eq!(
             take(&mut periodic_timers, 4),
             [(11, Some(0)), (15, None), (21, Some(0)), (31, Some(0))]

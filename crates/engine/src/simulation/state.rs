@@ -2,6 +2,9 @@
 //!
 //! That memory is kept apart in the event loop. A topology borrows its node and its context at the
 //! same time, and the context needs all of this state.
+//!
+//! The methods here are small steps that several features share. What faults do to this state is in
+//! `faults` and `pauses`.
 
 use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,21 +17,19 @@ use super::clocks::DriftingClocks;
 use super::event_queue::Queue;
 use super::events::{EventOf, InFlight, ScheduledEvent};
 use super::node_state::{NodeFlag, NodeState};
-use super::paused_nodes::{PausedNode, PausedNodes};
+use super::paused_nodes::PausedNodes;
 use super::setup::RunSetup;
 use crate::event_log::{Event, MessageInfo, MessageStep};
 use crate::monitoring::{DetectorId, FailureDetector, evidence};
 use crate::network::partitions::Partitions;
-use crate::network::{Delivery, Link, MessageKey, MissingReason, NetworkState, SendAttempt};
+use crate::network::{Link, MissingReason, NetworkState, SendAttempt};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
-use crate::outcome::history::{Status, StopReason};
 use crate::outcome::message_counts::MessageCounts;
 use crate::outcome::peak_load::PeakLoad;
 use crate::outcome::{Leaders, Scorer};
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
-    Detector, DisconnectPolicy, FaultEffect, FaultId, FullTopology, NodeId, PauseEffect,
-    PauseScope, Properties, Succession,
+    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope, Properties, Succession,
 };
 use crate::run_facts::RunFacts;
 
@@ -64,7 +65,7 @@ pub(super) struct ActiveFaults<'a, T: FullTopology> {
     pub(super) clocks: DriftingClocks,
     pub(super) paused_processes: PausedNodes<EventOf<T>>,
     pub(super) paused_applications: PausedNodes<EventOf<T>>,
-    pub(super) blocked_processes: PausedNodes<EventOf<T>>,
+    pub(super) paused_io: PausedNodes<EventOf<T>>,
     /// The faults by which nodes hang.
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
     /// When the application of a node is ready, or was, after its most recent start.
@@ -79,7 +80,7 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
             clocks: DriftingClocks::default(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
-            blocked_processes: PausedNodes::new(),
+            paused_io: PausedNodes::new(),
             hangs: BTreeMap::new(),
             ready_times: BTreeMap::new(),
             absences: Absences::default(),
@@ -91,7 +92,7 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
         match scope {
             PauseScope::Process => &mut self.paused_processes,
             PauseScope::Application => &mut self.paused_applications,
-            PauseScope::Io => &mut self.blocked_processes,
+            PauseScope::Io => &mut self.paused_io,
         }
     }
 }
@@ -114,8 +115,8 @@ pub(super) struct Optimizations {
     /// Until when each node has messages in flight, by [`NodeIndex`]. Only the fast path needs
     /// that, so this is `None` in a run without it.
     pub(super) in_flight: Option<Box<[InFlightUntil]>>,
-    /// Whether there is no partition, no blocked process, no event log and no load, so that a
-    /// message needs no further checks.
+    /// Whether there is no partition, no pause of input and output, no event log and no load, so
+    /// that a message needs no further checks.
     pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
@@ -130,8 +131,8 @@ pub(super) struct Optimizations {
 /// Until when the event queue contains messages from and to a node.
 #[derive(Clone, Copy, Default)]
 pub(super) struct InFlightUntil {
-    pub(super) sent: Time,
-    pub(super) received: Time,
+    pub(super) outgoing: Time,
+    pub(super) incoming: Time,
 }
 
 /// The scorer of each detector.
@@ -189,6 +190,7 @@ impl<T: FullTopology> Scheduler<'_, T> {
     }
 }
 
+/// Nodes, detectors and the agenda.
 impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn new(
         topology: &'a T,
@@ -230,7 +232,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         let optimizations = Optimizations {
             in_flight: uses_fast_path
                 .then(|| vec![InFlightUntil::default(); cluster.nodes() as usize].into()),
-            delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
+            delivers_directly: false, // It is set below.
             can_have_notifications: setup.restart.is_some()
                 || detectors.iter().any(|detector| detector.observers.can_notify()),
             prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
@@ -258,12 +260,18 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             properties,
         };
 
+        state.update_direct_delivery();
+
+        // The fast path postpones timers, which is not possible in the ring. A run that could use
+        // the fast path but does not has no ring either, so that its timers take the same way.
         if allows_fast_path {
-            // The fast path postpones timers, which is not possible in the ring. Starting the ring
-            // before any node has set a timer keeps it empty.
-            state.agenda.periodic_timers.start();
+            state.agenda.periodic_timers.disable_ring();
         }
         state
+    }
+
+    pub(super) fn uses_fast_path(&self) -> bool {
+        self.optimizations.in_flight.is_some()
     }
 
     /// The nodes that watch a subject now.
@@ -273,8 +281,10 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.detectors[0].current_observers_of(subject)
     }
 
-    /// The observers that count in the results for a subject.
-    pub(super) fn observers_of(&self, subject: NodeId) -> Vec<NodeId> {
+    /// The observers that count in the results for a subject. With a monitor, those are the nodes
+    /// that watch it now. Where news is passed on, as in gossip or SWIM, they are all nodes that
+    /// can have an opinion, whether they watch it or not.
+    pub(super) fn counted_observers_of(&self, subject: NodeId) -> Vec<NodeId> {
         match self.properties.counted_observers(self.setup.cluster, subject) {
             None => self.current_observers_of(self.node_order.index_of(subject)),
             Some(ranges) => {
@@ -283,9 +293,11 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
     }
 
-    /// In how many pairs `node` is the observer or the subject, while the other node is up. Only
-    /// pairs whose opinions count in the results are included. Zero if the results only count the
-    /// current observers; see [`Properties::counted_observers`].
+    /// Where news is passed on: in how many pairs `node` is the observer or the subject, while the
+    /// other node is up. In gossip with five members that are up, that is 4 + 4 = 8.
+    ///
+    /// Zero elsewhere, as with a monitor. There, the scorer counts a pair while its observer
+    /// watches its subject; see [`Properties::counted_observers`].
     pub(super) fn counted_pairs_of(&self, node: NodeId) -> u64 {
         let properties = &self.properties;
         let cluster = self.setup.cluster;
@@ -308,12 +320,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.properties.process.application_message == Some(T::message_kind(message))
     }
 
-    /// Whether the application of a node is still starting.
-    #[inline]
-    pub(super) fn is_starting(&self, node_index: NodeIndex) -> bool {
-        self.faults.by_id.contains_key(&FaultId::Startup(self.node_order.node_at(node_index)))
-    }
-
     /// The generation of a node, or `None` if it is down.
     pub(super) fn generation_if_up(&self, node_index: NodeIndex) -> Option<u32> {
         let node_state = &self.node_states[node_index];
@@ -321,7 +327,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     }
 
     #[inline]
-    pub(super) fn is_paused(&self, node_index: NodeIndex) -> bool {
+    pub(super) fn is_process_paused(&self, node_index: NodeIndex) -> bool {
         !self.faults.paused_processes.is_empty()
             && self.node_states[node_index].has(NodeFlag::Paused)
     }
@@ -329,7 +335,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// If the process is paused, delays an event until it resumes and returns true.
     #[inline]
     pub(super) fn delay_if_paused(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let is_paused = self.is_paused(node_index);
+        let is_paused = self.is_process_paused(node_index);
         if is_paused {
             self.faults.paused_processes.delay(node_index, event, self.now);
         }
@@ -349,17 +355,28 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.faults.paused(scope).delay(node_index, event, self.now);
     }
 
-    /// Must be called when a partition or a pause has begun or ended.
-    pub(super) fn update_optimizations(&mut self) {
-        let none_is_blocked = self.faults.blocked_processes.is_empty();
-        self.optimizations.delivers_directly = none_is_blocked
+    /// A paused node delays or skips something that it should do now.
+    pub(super) fn action_delayed(&mut self, node_index: NodeIndex) {
+        for detector in &mut self.detectors {
+            evidence::action_delayed(detector, node_index, self.now);
+        }
+        self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
+    }
+
+    /// Must be called when a pause has begun or ended.
+    pub(super) fn pauses_changed(&mut self) {
+        // A paused process remembers its missed timers by their positions in the ring.
+        self.agenda.periodic_timers.keeps_positions =
+            !self.faults.paused_io.is_empty() || !self.faults.paused_processes.is_empty();
+        self.update_direct_delivery();
+    }
+
+    /// Must be called when a partition has begun or ended.
+    pub(super) fn update_direct_delivery(&mut self) {
+        self.optimizations.delivers_directly = self.faults.paused_io.is_empty()
             && self.partitions().is_empty()
             && self.setup.event_filter.is_none()
             && self.setup.load.is_none();
-
-        // A paused or blocked process remembers its missed timers by their positions in the ring.
-        self.agenda.periodic_timers.keeps_positions =
-            !none_is_blocked || !self.faults.paused_processes.is_empty();
     }
 
     /// How long a span on the clock of a node takes in true time.
@@ -431,10 +448,10 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     #[inline(always)]
     pub(super) fn record_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
         if let Some(in_flight) = &mut self.optimizations.in_flight {
-            let sent = &mut in_flight[from.as_usize()].sent;
-            *sent = time.max(*sent);
-            let received = &mut in_flight[to.as_usize()].received;
-            *received = time.max(*received);
+            let outgoing = &mut in_flight[from.as_usize()].outgoing;
+            *outgoing = time.max(*outgoing);
+            let incoming = &mut in_flight[to.as_usize()].incoming;
+            *incoming = time.max(*incoming);
         }
     }
 
@@ -465,9 +482,11 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             self.agenda.queue.push(time, event);
         }
     }
+}
 
-    // Messages: counting and logging them, and telling the detectors of those that go missing.
-
+/// The accounting of messages: counting and logging them, and telling the detectors of those that
+/// go missing. Sending and receiving themselves are in `sending` and `reception`.
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.
     #[inline]
     pub(super) fn is_measuring(&self) -> bool {
@@ -556,18 +575,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.release_payload(in_flight);
     }
 
-    /// A message waits for a process, or for a part of it, to resume.
-    pub(super) fn wait_for_paused_receiver(
-        &mut self,
-        channel: u8,
-        in_flight: InFlight<T::Message>,
-        scope: PauseScope,
-    ) {
-        self.delay(in_flight.to, scope, ScheduledEvent::Arrival { channel, in_flight });
-        self.report_missing(&in_flight, MissingReason::ReceiverPaused);
-        self.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
-    }
-
     /// Tells the detectors why a message is lost or late. That can explain a wrong opinion.
     pub(super) fn report_missing(
         &mut self,
@@ -601,34 +608,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
     }
 
-    /// The host of a crashed process answers "connection refused".
-    pub(super) fn send_refusal(&mut self, in_flight: InFlight<T::Message>) {
-        if self.setup.network.connections.on_disconnect == DisconnectPolicy::Probe {
-            return; // The sender keeps trying to connect.
-        }
-
-        // The answer travels in the opposite direction.
-        let [sender, refuser] = self.sender_and_receiver(&in_flight);
-        if self.partitions().blocks(refuser, sender) {
-            return;
-        }
-
-        let link = self.link(in_flight.to, in_flight.from);
-        let message_key =
-            MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
-        let attempt = SendAttempt {
-            ends: [refuser, sender],
-            link,
-            channel: 0,
-            previous_attempts: 0,
-            bytes: SendAttempt::ONE_PACKET,
-        };
-        if let Delivery::Arrives(delay) = self.network.attempt(attempt, message_key) {
-            self.record_in_flight(in_flight.to, in_flight.from, self.now + delay);
-            self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
-        }
-    }
-
     #[inline]
     pub(super) fn sender_and_receiver(&self, in_flight: &InFlight<T::Message>) -> [NodeId; 2] {
         [self.node_order.node_at(in_flight.from), self.node_order.node_at(in_flight.to)]
@@ -639,188 +618,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         Link {
             from: self.node_order.random_stream_id(from),
             to: self.node_order.random_stream_id(to),
-        }
-    }
-
-    // Faults: what they change in this state. The event loop handles their further consequences.
-
-    /// A pause fault starts. Returns true if it pauses a node that was running.
-    pub(super) fn pause(
-        &mut self,
-        node_index: NodeIndex,
-        fault_id: FaultId,
-        pause: PauseEffect,
-    ) -> bool {
-        let node_state = &mut self.node_states[node_index];
-        if node_state.has(NodeFlag::Down) {
-            return false;
-        }
-
-        let was_running = !node_state.has(pause.scope.into());
-        node_state.set(pause.scope.into(), true);
-        self.faults.paused(pause.scope).pause(node_index, fault_id, pause, self.now);
-        self.update_optimizations();
-        was_running
-    }
-
-    /// A pause fault ends. Returns the delayed events if the node resumes, because no other pause
-    /// is active.
-    pub(super) fn end_pause(
-        &mut self,
-        node_index: NodeIndex,
-        fault_id: FaultId,
-        scope: PauseScope,
-    ) -> Option<PausedNode<EventOf<T>>> {
-        let mut paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
-        if scope == PauseScope::Io {
-            // If the whole process is paused, too, the events go on waiting for that pause.
-            self.faults.paused_processes.take_over(node_index, &mut paused_node);
-        }
-
-        self.node_states[node_index].set(scope.into(), false);
-        self.update_optimizations();
-        if scope == PauseScope::Process {
-            for detector in &mut self.detectors {
-                detector.observers.pause_guards.observer_resumed(
-                    node_index,
-                    paused_node.since,
-                    self.now,
-                );
-            }
-        }
-        Some(paused_node)
-    }
-
-    /// Tells the scorers that a pause begins or ends, so that they can name it as the cause of a
-    /// false positive. A pause of the application only counts if heartbeats need the application.
-    pub(super) fn record_pause(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
-        if scope == PauseScope::Application && !self.properties.process.needs_application() {
-            return;
-        }
-        for detector in &mut self.detectors {
-            if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
-                recent_faults.set_paused(node, is_paused, self.now);
-            }
-        }
-    }
-
-    /// A paused node delays or skips something that it should do now.
-    pub(super) fn action_delayed(&mut self, node_index: NodeIndex) {
-        for detector in &mut self.detectors {
-            evidence::action_delayed(detector, node_index, self.now);
-        }
-        self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
-    }
-
-    /// Records that a fault begins or ends in the history, from which the results of clients are
-    /// calculated. Slow processing and clock drift do not affect clients, and are left out.
-    pub(super) fn add_to_history(
-        &mut self,
-        id: FaultId,
-        node: Option<NodeId>,
-        effect: &FaultEffect,
-        begins: bool,
-    ) {
-        if !self.setup.needs_history() {
-            return;
-        }
-
-        for scorer in scorers(&mut self.detectors) {
-            match (effect, node) {
-                (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
-                    let reason = match self.faults.absences.of(node) {
-                        Some(absence) if absence.has_left => StopReason::Left,
-                        Some(_) => StopReason::NotJoined,
-                        None if scorer.restarts.is_killed_by_mistake(node) => {
-                            StopReason::FalsePositive
-                        }
-                        None => StopReason::Failure,
-                    };
-                    let status = Status::Crashed { refuses_connections, reason };
-                    scorer.record(node, status, begins, self.now);
-                }
-                (FaultEffect::Hang, Some(node)) => {
-                    scorer.record(node, Status::Hung, begins, self.now)
-                }
-                (FaultEffect::Pause(pause), Some(node)) => {
-                    scorer.record(node, Status::Paused(pause.scope), begins, self.now)
-                }
-                (&FaultEffect::Surge { factor }, _) => {
-                    let Some(history) = &mut scorer.history else { continue };
-                    history.note_surge(id, factor, self.now);
-                }
-                // Clients do not use the channels of the heartbeats.
-                _ if effect.channel().is_some() => (),
-                (FaultEffect::Partition(partition), _) => {
-                    let Some(history) = &mut scorer.history else { continue };
-                    history.note_partition(id, partition, node, self.now);
-                    // Clients are with the nodes that reach all others, if there are any.
-                    if !partition.is_partial(self.setup.cluster.nodes()) {
-                        for node in partition.cut_off(node) {
-                            scorer.record(node, Status::CutOff, begins, self.now);
-                        }
-                    }
-                }
-                (FaultEffect::Degradation(degradation), _) => {
-                    let Some(history) = &mut scorer.history else { continue };
-                    history.note_degradation(id, degradation, node, self.now);
-                    for node in degradation.nodes(node) {
-                        scorer.record(node, Status::Degraded(id), begins, self.now);
-                    }
-                }
-                _ => (),
-            }
-        }
-    }
-
-    /// A hang starts. Returns true if the node was up and did not hang already.
-    pub(super) fn hang(&mut self, node_index: NodeIndex, fault_id: FaultId) -> bool {
-        if !self.node_states[node_index].is_up() {
-            return false;
-        }
-
-        // A hang works like a pause of the application. But it counts as a failure.
-        let pause = PauseEffect { scope: PauseScope::Application, on_resume: None };
-        self.pause(node_index, fault_id, pause);
-        let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
-        hangs.insert(fault_id);
-        hangs.len() == 1
-    }
-
-    /// A hang begins or ends. If the application of a member also runs its protocol, the hang
-    /// *freezes* the member: its whole protocol stops. This tells the leaders and the scorers.
-    pub(super) fn set_frozen(&mut self, node: NodeId, is_frozen: bool) {
-        if !self.properties.process.application_sends || !self.setup.cluster.is_member(node) {
-            return;
-        }
-        if let Some(leaders) = &mut self.leaders {
-            leaders.set_frozen(node, is_frozen, self.now);
-        }
-        for scorer in scorers(&mut self.detectors) {
-            scorer.set_frozen(node, is_frozen, self.now);
-        }
-    }
-
-    /// A fault begins to change the rate of a clock by `ppm`, or ends if that is `None`. Timers
-    /// that are already set do not move.
-    pub(super) fn set_drift(&mut self, node_index: NodeIndex, fault_id: FaultId, ppm: Option<f64>) {
-        let drifts = self.faults.clocks.set_drift(node_index, fault_id, ppm);
-        self.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
-        let rate = self.faults.clocks.rate(node_index);
-
-        // Deadlines follow the clock of their observer, so a check can be due earlier now.
-        let now = self.now;
-        let is_up = self.node_states[node_index].is_up();
-        let (detectors, mut scheduler) = self.detectors_and_scheduler();
-        for detector in detectors {
-            for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
-                scheduler.check_deadline(detector.id, indices, Some(time));
-            }
-            // A node that is down keeps its table, but must not check it.
-            if is_up {
-                let check = detector.tables.reschedule_check(&detector.observers, node_index, now);
-                scheduler.check_table(detector.id, node_index, check);
-            }
         }
     }
 }

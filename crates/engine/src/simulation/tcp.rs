@@ -41,6 +41,7 @@ use hbsim_base::units::{MinMax, Span, Time};
 
 use super::events::{InFlight, ScheduledEvent, TcpEvent};
 use super::node_state::NodeFlag;
+use super::reception::send_refusal;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
 use crate::network::tcp::{
@@ -474,7 +475,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             self.state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
             self.state.lose_message(&in_flight);
             if refuses {
-                self.state.send_refusal(in_flight);
+                send_refusal(self.state, in_flight);
             }
         }
         if phase != ConnectionPhase::Open {

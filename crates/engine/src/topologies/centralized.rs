@@ -60,7 +60,8 @@ enum Timer {
     Monitor,
 }
 
-/// What a node remembers. It is `None` for a plain member, which needs no memory.
+/// What a node remembers. It is `None` for a plain member, which needs no memory. An enum with a
+/// variant for each of the three cases would take 16 bytes for each node instead of 8.
 pub(crate) type State = Option<Box<Role>>;
 
 #[derive(Debug)]
@@ -95,15 +96,18 @@ impl Topology for Centralized {
     }
 
     fn on_timer(&self, state: &mut State, context: &mut impl Context<Self>, timer: PackedTimer) {
-        match (timer.unpack(), state.as_deref_mut()) {
+        let timer = timer.unpack();
+        let Some(role) = state.as_deref_mut() else {
             // A plain member sends its heartbeat. It sets no other timers.
-            (Timer::Heartbeat(due_time), None) => {
-                self.send_heartbeats(context, due_time, context.cluster().all_monitors())
+            if let Timer::Heartbeat(due_time) = timer {
+                self.send_heartbeats(context, due_time, context.cluster().all_monitors());
             }
-            (Timer::AckTimeout(_) | Timer::Monitor, None) => (),
+            return;
+        };
 
-            (timer, Some(Role::Member(member))) => member.on_timer(self, context, timer),
-            (timer, Some(Role::Monitor(monitor))) => monitor.on_timer(self, context, timer),
+        match role {
+            Role::Member(member) => member.on_timer(self, context, timer),
+            Role::Monitor(monitor) => monitor.on_timer(self, context, timer),
         }
     }
 
@@ -131,11 +135,14 @@ impl Topology for Centralized {
         subject: NodeId,
         opinion: Opinion,
     ) {
-        match state.as_deref_mut() {
-            Some(Role::Monitor(monitor)) => monitor.on_opinion(self, context, subject, opinion),
-            // A member that watches the monitors belongs to no group of them.
-            _ => self.monitors.on_opinion(None, context, subject, opinion),
+        if let Some(Role::Monitor(monitor)) = state.as_deref_mut() {
+            return monitor.on_opinion(self, context, subject, opinion);
         }
+
+        // This is a member that watches the monitors. Members do not vote among themselves, so its
+        // opinion of a monitor becomes the verdict at once.
+        let group_of_monitors = None;
+        self.monitors.on_opinion(group_of_monitors, context, subject, opinion);
     }
 
     // The rest is about TCP, leaves and pauses, and what the engine must know before the run.
@@ -201,13 +208,17 @@ impl Topology for Centralized {
         // fast path does not simulate that.
         properties.speed.has_exchanges &= self.connection_check.is_none();
         properties.reacts_to_opinions = self.monitors.need_votes() || self.monitors.have_standbys();
+
         properties.heartbeats.expiry_is_final = self.expiry_is_final;
+        // With `watch_monitors`, monitors send heartbeats, too, and members do not reply to those.
         properties.heartbeats.are_acknowledged = self.acknowledge && !self.monitors.are_watched();
+        // Replies and news of the active monitor go from an observer to its subject. The
+        // heartbeats of `watch_monitors` do not, because there the monitor is the subject.
+        properties.heartbeats.are_one_way = self.is_plain();
+
         properties.process.discovery_takes = self.discovery_takes;
         properties.process.stall_limit = self.stall_limit;
         properties.process.leave_takes = Some(Span::ZERO);
-        // With acknowledgements or standbys, members also receive messages from monitors.
-        properties.heartbeats.are_one_way = !self.acknowledge && !self.monitors.have_standbys();
         properties
     }
 }
@@ -240,16 +251,15 @@ impl Centralized {
         sent: Time,
         message: Message,
     ) {
-        match (message, state.as_deref_mut()) {
-            (Message::Leave, _) => context.subject_left(from, sent),
-            (_, Some(Role::Member(member))) => {
-                member.on_message(self, context, from, sent, message)
-            }
-            (_, Some(Role::Monitor(monitor))) => {
-                monitor.on_message(self, context, from, sent, message)
-            }
-            // Nobody sends these to a plain member.
-            (Message::Heartbeat(_) | Message::Reply(_) | Message::Monitor(_), None) => (),
+        if let Message::Leave = message {
+            return context.subject_left(from, sent);
+        }
+
+        // Nobody sends the other messages to a plain member.
+        let Some(role) = state.as_deref_mut() else { return };
+        match role {
+            Role::Member(member) => member.on_message(self, context, from, sent, message),
+            Role::Monitor(monitor) => monitor.on_message(self, context, from, sent, message),
         }
     }
 }
@@ -268,6 +278,9 @@ fn send(context: &mut impl Context<Centralized>, to: NodeId, message: Message) {
 // The protocol ends here. What follows are its keys, its description for traffic counts and the
 // fast path, and the model for predictions.
 
+// In `table!`, what follows `=` reads a key of the scenario, and what follows `=>` computes the
+// field. So after the `=>` of `ack_timeout`, that name is the value that the user wrote, and the
+// field is only set if heartbeats wait for replies. `has_leaves` is only computed.
 hbsim_base::table! {
     /// Every node sends heartbeats to one or more monitors.
     pub struct Centralized(context: TopologyReadContext<'_>) {
@@ -386,10 +399,10 @@ impl Shortcuts for Centralized {
             None => receivers.extend(view.cluster.all_monitors()),
             // With `watch_monitors`, a monitor sends heartbeats, too.
             Some(Role::Monitor(_)) => receivers.extend(view.cluster.all_members()),
+            // A reply has replaced this timer, so it starts no round.
             Some(Role::Member(member)) if member.is_outdated(self, timer) => return None,
-            // A member has a state because of standbys or acknowledgements. With standbys there is
-            // no fast path, so this member gets acknowledgements.
             Some(Role::Member(_)) => {
+                debug_assert!(self.acknowledge, "with standbys, `has_exchanges` is false");
                 receivers.extend(view.cluster.all_monitors());
                 exchange.reply = Some(Reply {
                     kind: Message::Reply(0).packed().kind(),
@@ -434,6 +447,14 @@ impl Shortcuts for Centralized {
     }
 }
 
+/// The messages per member and interval, with `active` active monitors:
+///
+/// | option           | messages             | sent by                             |
+/// |------------------|----------------------|-------------------------------------|
+/// | always           | `active`             | the member                          |
+/// | `acknowledge`    | `active`             | monitors, as replies                |
+/// | `watch_monitors` | `active`             | monitors, on their own              |
+/// | standbys         | `standbys / members` | the active monitor, to its standbys |
 impl Predictable for Centralized {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let traffic = self.monitors.traffic_pattern(cluster, Initiator::Subject);
@@ -447,9 +468,8 @@ impl Predictable for Centralized {
             next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
             traffic: Some(TrafficPattern {
                 replies: if self.acknowledge { active } else { 0.0 },
-                // With `watch_monitors`, each active monitor also sends a heartbeat to each member,
-                // whether that is up or not. `watches_per_member` counts both directions, so the
-                // `active` heartbeats that a member sends itself are subtracted.
+                // `traffic` has the messages to standbys. `watches_per_member` counts heartbeats in
+                // both directions, so the `active` ones that the member sends are subtracted.
                 observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member()
                     - active,
                 ..traffic
@@ -468,16 +488,17 @@ impl Centralized {
 
         let handled_share = self.monitors.handled_share(members, self.heartbeat_schedule.interval);
         let replies = if self.acknowledge { active * handled_share.unwrap_or(1.0) } else { 0.0 };
-        // From the active monitor to the standbys.
-        let announcements = standbys / members;
+        let to_standbys = standbys / members;
         let watches = self.monitors.watches_per_member();
 
         Cost {
-            messages: watches + replies + announcements,
-            // The timer of the next heartbeat, and the `AckTimeout` that it has replaced.
+            messages: watches + replies + to_standbys,
+            // The timer of the next heartbeat, and the `AckTimeout` that it has replaced. Without
+            // `ack_timeout`, the estimate leaves out the one timer of a member.
             timers: if self.ack_timeout.is_some() { 2.0 } else { 0.0 },
             bytes: if self.is_plain() { 0.0 } else { size_of::<Role>() as f64 },
             watches,
+            // Each standby watches all members if it takes over.
             reserved_watches: standbys,
             ..Cost::default()
         }

@@ -87,9 +87,8 @@ fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
         declare(&mut scorer, 2, 1, 11);
         declare(&mut scorer, 1, 0, 12);
         history(&mut scorer);
-        let observers_by_node = vec![ALL_PEERS.to_vec(); scorer.open_crashes().len()];
         assert_eq!(
-            scorer.finish(at(40), &observers_by_node).split_brain_nanos,
+            finish_with_observers(scorer, 40, &ALL_PEERS).split_brain_nanos,
             Some(nanos(seconds)),
             "{seconds} s"
         );
@@ -173,7 +172,7 @@ fn a_crashed_observer_does_not_keep_a_restarted_node_marked_down() {
     scorer.declare(peers(1, 0), at(12), &evidence(Some(9)));
     scorer.node_crashed(NodeId(1), 2, at(14));
     scorer.node_restarted(N0, 2, &[NodeId(1), NodeId(2)], at(20));
-    let outcome = scorer.finish(at(40), &[vec![N0, NodeId(2)]]);
+    let outcome = scorer.finish(at(40), &[(NodeId(1), vec![N0, NodeId(2)])]);
     assert_eq!(outcome.false_downtime_nanos, 0);
     assert_eq!(
         (outcome.crashes[0].first_detected, outcome.crashes[0].all_detected),

@@ -22,6 +22,34 @@
 //!
 //! Rounds 0 and 1 are counted. Round 2 is not over when round 3 starts, so it is left to the event
 //! queue. Counting too few rounds is always safe: it only costs speed.
+//!
+//! # The lists of a batch
+//!
+//! From step 1 until the end of step 3, the lists in [`RoundTimes`] differ in length. If `count`
+//! rounds are in time on all links, this holds:
+//!
+//! - `sent` has more than `count` items, so `sent[round + 1]` exists for each counted round.
+//! - `arrived` has at least `count` items on each link, and so has `replied` if the link has a way
+//!   back. Otherwise `replied` is empty.
+//! - The last message of a round may only have an upper bound for its arrival, until `make_exact`
+//!   replaces it. All times are exact if a detector learns or the protocol has its own timeout.
+//!
+//! At the end, all lists are cut to `count` items.
+//!
+//! # When the next round starts
+//!
+//! It is due one interval after a time that depends on the [`IntervalStart`]. Its jitter is a
+//! random number, for which the same time must be used as in the event loop.
+//!
+//! | kind                    | the interval counts from     | the jitter is drawn at       |
+//! |-------------------------|------------------------------|------------------------------|
+//! | `Due`                   | when the last round was due  | the start of the last round  |
+//! | `AfterSending`          | a delay after the last start | the same time                |
+//! | `Reply`                 | the first reply              | the same time                |
+//! | `Reply`, receivers down | the timeout of the probe     | just after that time         |
+//! | `Announcement`          | the reply                    | the arrival of the heartbeat |
+//!
+//! The first two kinds are in `next_start`, and the others in `calculate_round_by_round`.
 
 use hbsim_base::units::{Span, Time};
 
@@ -265,22 +293,23 @@ impl Stretch {
             && self.next.time == self.next.due
     }
 
-    /// The start of the next round, for a schedule that does not depend on replies.
+    /// The start of the next round, for `Due` and `AfterSending`, which do not depend on replies.
     #[inline(always)]
     fn next_start(&self, start: RoundStart) -> RoundStart {
         let period = &self.exchange.period;
-        let (due, now) = match self.exchange.interval_start {
-            IntervalStart::AfterSending(delay) => {
-                (start.time + delay + period.interval, start.time + delay)
-            }
-            _ => (period.next_due(start.due, start.time), start.time),
-        };
-        RoundStart { time: self.with_jitter(due, now), due }
+        if let IntervalStart::AfterSending(delay) = self.exchange.interval_start {
+            let scheduled_at = start.time + delay;
+            let due = scheduled_at + period.interval;
+            return RoundStart { time: self.with_jitter(due, scheduled_at), due };
+        }
+        let due = period.next_due(start.due, start.time);
+        RoundStart { time: self.with_jitter(due, start.time), due }
     }
 
+    /// When a timer expires that the event loop would set at `scheduled_at`.
     #[inline(always)]
-    fn with_jitter(&self, due: Time, now: Time) -> Time {
-        self.exchange.period.with_jitter(due, now, || self.jitter.at(now))
+    fn with_jitter(&self, due: Time, scheduled_at: Time) -> Time {
+        self.exchange.period.with_jitter(due, scheduled_at, || self.jitter.at(scheduled_at))
     }
 
     /// The start of the round after the first `count`.
@@ -311,6 +340,8 @@ impl Stretch {
         let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
 
         // The last counted round must be over within the stretch, including its reply timeout.
+        // These rounds do not overlap, so if one is over, all before it are. Only those at the very
+        // end of the stretch are not, so the search goes backwards.
         let timeout = self.exchange.reply.and_then(|reply| reply.timeout).unwrap_or_default();
         let ends_in_stretch =
             |round: &usize| ends[*round].max((sent[*round] + timeout).just_after()) < self.until;
@@ -335,6 +366,9 @@ impl Stretch {
     /// A faster [`Self::first_late_round`] for rounds that start exactly one interval apart. Its
     /// three conditions then become one limit on the duration. For example, with an interval of
     /// 1 s and a timeout of 1.2 s, each round has 0.2 s until its deadline.
+    ///
+    /// It is slightly stricter, which is safe. A round that ends exactly at its deadline is late
+    /// here. And round 0 gets the same limit, besides its own deadline, which the caller checks.
     #[inline(always)]
     fn first_late_regular_round(&self, sent: &[Time], ends: &[Time]) -> Option<usize> {
         let interval = self.exchange.period.interval;
@@ -353,21 +387,25 @@ impl Stretch {
     #[inline(always)]
     fn heartbeat(&self, round: usize, link: usize, rounds: &RoundTimes) -> HeartbeatArrival {
         let receiver = &rounds.receivers[link];
-        let mut sent = rounds.sent[round];
-        let mut arrived = receiver.arrived[round];
-        let mut exchange_started = sent;
+        let started = rounds.sent[round];
+        let delivered = receiver.arrived[round];
 
-        if let Some(reply) = self.exchange.reply
-            && reply.meaning != ReplyMeaning::Acknowledgement
-        {
+        match self.exchange.reply.map(|reply| reply.meaning) {
+            // The sign of life is the first message.
+            None | Some(ReplyMeaning::Acknowledgement) => HeartbeatArrival {
+                sent: started,
+                arrived: delivered,
+                counts_from: delivered,
+                exchange_started: started,
+            },
             // The sign of life is the reply, which is sent when the first message arrives.
-            sent = arrived;
-            arrived = receiver.replied[round];
-            if reply.meaning == ReplyMeaning::Heartbeat {
-                exchange_started = sent;
-            }
+            Some(meaning @ (ReplyMeaning::Reply | ReplyMeaning::Heartbeat)) => HeartbeatArrival {
+                sent: delivered,
+                arrived: receiver.replied[round],
+                counts_from: receiver.replied[round],
+                exchange_started: if meaning == ReplyMeaning::Reply { started } else { delivered },
+            },
         }
-        HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }
     }
 
     /// Whether all heartbeats of a round arrive by the present deadlines of all detectors.

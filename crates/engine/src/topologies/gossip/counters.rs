@@ -33,7 +33,7 @@ use std::borrow::Cow;
 use smallvec::smallvec;
 
 use crate::protocol::entry_set::{ENTRIES_PER_WORD, EntrySet};
-use crate::protocol::followed::Entries;
+use crate::protocol::followed::WordPerEntry;
 use crate::protocol::prefetch::prefetch_all;
 
 /// The bit of a counter that says that its member has left.
@@ -47,7 +47,7 @@ pub(super) struct Counters {
     /// Whether the counters have the bit [`HAS_LEFT`].
     has_leaves: bool,
     /// The lower halves of all counters, followed in a wide table by their upper halves.
-    words: Entries,
+    words: WordPerEntry,
 }
 
 /// Reads a counter from the words of a narrow or a wide table with `len` entries.

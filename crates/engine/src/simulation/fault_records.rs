@@ -1,0 +1,114 @@
+//! The three records of a fault, and who reads them.
+//!
+//! | record         | written by                   | read for                                |
+//! |----------------|------------------------------|-----------------------------------------|
+//! | the event log  | `record_start`, `record_end` | traces                                  |
+//! | `History`      | `record_start`, `record_end` | the results of clients, and timelines   |
+//! | `RecentFaults` | `record_possible_cause`      | the causes of false positives in gossip |
+
+use super::state::{SimulationState, scorers};
+use crate::event_log::{ActiveFault, Event};
+use crate::outcome::history::{Status, StopReason};
+use crate::protocol::{Cluster, Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope};
+
+/// A fault whose target is known to be `node`.
+pub(super) fn active_fault(
+    id: FaultId,
+    node: Option<NodeId>,
+    effect: &FaultEffect,
+    cluster: Cluster,
+) -> ActiveFault {
+    let effect = effect.with_node(node, cluster.members);
+    let by_action = matches!(id, FaultId::Action(_));
+    let as_planned = matches!(id, FaultId::Stop(_) | FaultId::Startup(_));
+    ActiveFault { id, node, effect, by_action, as_planned }
+}
+
+pub(super) fn record_start(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+) {
+    state.log(Event::FaultStarted(fault.clone()));
+    add_to_history(state, fault, true);
+}
+
+pub(super) fn record_end(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+) {
+    state.log(Event::FaultEnded(fault.clone()));
+    add_to_history(state, fault, false);
+}
+
+/// A pause begins or ends, which may be the cause of a false positive. A pause of the application
+/// only counts if heartbeats need the application.
+pub(super) fn record_possible_cause(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    node: NodeId,
+    scope: PauseScope,
+    is_paused: bool,
+) {
+    if scope == PauseScope::Application && !state.properties.process.needs_application() {
+        return;
+    }
+    for scorer in scorers(&mut state.detectors) {
+        if let Some(recent_faults) = &mut scorer.recent_faults {
+            recent_faults.set_paused(node, is_paused, state.now);
+        }
+    }
+}
+
+/// Slow processing and clock drift do not affect clients, and are left out.
+fn add_to_history(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+    begins: bool,
+) {
+    if !state.setup.needs_history() {
+        return;
+    }
+
+    let ActiveFault { id, node, ref effect, .. } = *fault;
+    for scorer in scorers(&mut state.detectors) {
+        match (effect, node) {
+            (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
+                let reason = match state.faults.absences.of(node) {
+                    Some(absence) if absence.has_left => StopReason::Left,
+                    Some(_) => StopReason::NotJoined,
+                    None if scorer.restarts.is_killed_by_mistake(node) => StopReason::FalsePositive,
+                    None => StopReason::Failure,
+                };
+                let status = Status::Crashed { refuses_connections, reason };
+                scorer.record(node, status, begins, state.now);
+            }
+            (FaultEffect::Hang, Some(node)) => scorer.record(node, Status::Hung, begins, state.now),
+            (FaultEffect::Pause(pause), Some(node)) => {
+                scorer.record(node, Status::Paused(pause.scope), begins, state.now)
+            }
+            (&FaultEffect::Surge { factor }, _) => {
+                let Some(history) = &mut scorer.history else { continue };
+                history.note_surge(id, factor, state.now);
+            }
+            // Clients do not use the channels of the heartbeats.
+            _ if effect.channel().is_some() => (),
+            (FaultEffect::Partition(partition), _) => {
+                let Some(history) = &mut scorer.history else { continue };
+                history.note_partition(id, partition, node, state.now);
+                // Clients are with the nodes that reach all others, if there are any.
+                if !partition.is_partial(state.setup.cluster.nodes()) {
+                    for node in partition.cut_off(node) {
+                        scorer.record(node, Status::CutOff, begins, state.now);
+                    }
+                }
+            }
+            (FaultEffect::Degradation(degradation), _) => {
+                let Some(history) = &mut scorer.history else { continue };
+                history.note_degradation(id, degradation, node, state.now);
+                for node in degradation.nodes(node) {
+                    scorer.record(node, Status::Degraded(id), begins, state.now);
+                }
+            }
+            _ => (),
+        }
+    }
+}

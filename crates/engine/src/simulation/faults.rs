@@ -1,0 +1,316 @@
+//! Starts and ends faults.
+//!
+//! Crashes, pauses, hangs and absences each have a pair of functions, `start_x` and `end_x`, here
+//! or in `pauses` and `membership`. Such a function first changes the state of the node. If another
+//! fault hides that change, as with the second of two crashes, it stops there. Otherwise it records
+//! the fault (`fault_records`), and carries out the consequences. All other effects are
+//! *independent*: no fault hides them.
+//!
+//! Besides the faults of the plan, the engine starts four of its own. So `start_fault` and
+//! `end_fault` can call themselves through these functions:
+//!
+//! | [`FaultId`] | effect | started by                             | ended by                     |
+//! |-------------|--------|----------------------------------------|------------------------------|
+//! | `Action`    | crash  | `handle_restart_step`                  | `end_crashes`, `end_absence` |
+//! | `Stop`      | crash  | `stop_as_planned`                      | `end_crashes`, `end_absence` |
+//! | `Startup`   | hang   | `member_started`                       | `application_started`        |
+//! | `Silence`   | pause  | `stall_started`, `stall_limit_reached` | `resume` of the application  |
+//!
+//! A crash ends the effect of all pauses and hangs, also of `Startup` and `Silence`. They stay in
+//! the list of active faults, but their end changes nothing.
+
+use hbsim_base::units::Span;
+
+use super::events::{ConnectionClose, RestartStep};
+use super::fault_records::{active_fault, record_end, record_start};
+use super::node_state::NodeFlag;
+use super::restarts::RestartAction;
+use super::state::{SimulationState, scorers};
+use super::{EventLoop, membership, pauses};
+use crate::event_log::ActiveFault;
+use crate::outcome::Leaders;
+use crate::protocol::{
+    Detector, DisconnectPolicy, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology, NodeId,
+};
+
+/// A fault of the plan starts or ends.
+pub(super) fn apply_event<'a>(
+    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
+    event: &'a FaultEvent,
+) {
+    match event {
+        FaultEvent::Begin { fault_id, target, effect } => {
+            start_fault(run, FaultId::Planned(*fault_id), *target, effect)
+        }
+        FaultEvent::End { fault_id } => end_fault(run, FaultId::Planned(*fault_id)),
+    }
+}
+
+pub(super) fn start_fault<'a>(
+    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
+    id: FaultId,
+    target: FaultTarget,
+    effect: &'a FaultEffect,
+) {
+    let state = &mut run.state;
+
+    // The plan cannot know who leads, so such a target is looked up now. Without a leader, the
+    // fault does not start.
+    let leader = state.leaders.as_ref().and_then(Leaders::leader);
+    let node = match (target, leader) {
+        (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
+        (FaultTarget::Follower(others), Some(leader)) => {
+            Some(NodeId((leader.0 + others + 1) % state.setup.cluster.members))
+        }
+        (FaultTarget::Network, _) => None,
+        (FaultTarget::Leader | FaultTarget::Follower(_), None) => return,
+    };
+
+    // Even a fault that changes nothing now is kept, because it may outlast the others.
+    state.faults.by_id.insert(id, (node, effect));
+    let fault = &active_fault(id, node, effect, state.setup.cluster);
+    let has_effect = match (effect, node) {
+        (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
+            start_crash(run, fault, node, refuses_connections)
+        }
+        (&FaultEffect::Pause(pause), Some(node)) => pauses::start_pause(run, fault, node, pause),
+        (FaultEffect::Hang, Some(node)) => pauses::start_hang(run, fault, node),
+        (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some(node)) => {
+            membership::start_absence(run, fault, node)
+        }
+        _ => {
+            start_independent(run, fault);
+            true
+        }
+    };
+    if !has_effect {
+        return;
+    }
+
+    if let FaultId::Planned(_) = id {
+        for scorer in scorers(&mut run.state.detectors) {
+            scorer.fault_started(effect, node, run.state.now);
+        }
+    }
+
+    // A node that fails while it is marked down gets no new verdict, which would trigger its
+    // restart. So look for restarts now.
+    if let Some(restarts) = &mut run.restarts {
+        restarts.follow_verdicts(&mut run.state);
+    }
+}
+
+pub(super) fn end_fault(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, id: FaultId) {
+    // A restart may have ended the fault already, or it may never have started.
+    let Some((node, effect)) = run.state.faults.by_id.remove(&id) else { return };
+    let fault = &active_fault(id, node, effect, run.state.setup.cluster);
+    match (effect, node) {
+        (FaultEffect::Crash { .. }, Some(node)) => end_crash(run, fault, node),
+        (FaultEffect::Pause(pause), Some(node)) => pauses::end_pause(run, fault, node, pause.scope),
+        (FaultEffect::Hang, Some(node)) => pauses::end_hang(run, fault, node),
+        (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some(node)) => {
+            membership::end_absence(run, fault, node)
+        }
+        _ => end_independent(run, fault),
+    }
+}
+
+/// Starts a fault that is not in the plan, unless it is active already.
+pub(super) fn start_once<'a>(
+    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
+    id: FaultId,
+    node: NodeId,
+    effect: &'a FaultEffect,
+) {
+    if !run.state.faults.by_id.contains_key(&id) {
+        start_fault(run, id, FaultTarget::Node(node), effect);
+    }
+}
+
+/// Returns false if the node is down already.
+fn start_crash(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+    node: NodeId,
+    refuses_connections: bool,
+) -> bool {
+    let state = &mut run.state;
+    let node_index = state.node_order.index_of(node);
+    let was_up = state.node_states[node_index].crash(refuses_connections);
+    if !was_up {
+        return false;
+    }
+    record_start(state, fault);
+
+    if let Some(leaders) = &mut state.leaders {
+        leaders.node_crashed(node, state.now);
+    }
+    let pairs = state.counted_pairs_of(node);
+    for number in 0..state.detectors.len() {
+        if state.detectors[number].observers.scorer.crashes_while_starting(node) {
+            let observers = state.counted_observers_of(node);
+            let scorer = &mut state.detectors[number].observers.scorer;
+            scorer.replace_open_failure(node, &observers, state.now);
+        }
+    }
+    for detector in &mut state.detectors {
+        detector.observers.scorer.node_crashed(node, pairs, state.now);
+        detector.observer_crashed(node_index, state.now);
+    }
+
+    // Whatever waited in the process is lost with it, and its pauses and hangs are over.
+    run.receive_queues.clear(state, node_index);
+    if let Some(busy_nodes) = &mut run.busy_nodes {
+        busy_nodes.clear(state, node_index);
+    }
+    pauses::clear(run, node_index);
+    let state = &mut run.state;
+    state.faults.hangs.remove(&node);
+
+    // Only a host that is still up can close the connections of the process.
+    if refuses_connections
+        && state.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
+    {
+        ConnectionClose::send_all(state, node_index);
+    }
+    true
+}
+
+/// The node restarts, unless another crash keeps it down.
+fn end_crash(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+    node: NodeId,
+) {
+    let state = &mut run.state;
+    let node_index = state.node_order.index_of(node);
+    let is_up = state.node_states[node_index].restart();
+    if !is_up {
+        return;
+    }
+    record_end(state, fault);
+
+    let observers = state.counted_observers_of(node);
+    let pairs = state.counted_pairs_of(node);
+    let is_member = state.setup.cluster.is_member(node);
+    for scorer in scorers(&mut state.detectors) {
+        if is_member && state.setup.startup > Span::ZERO {
+            scorer.startup_began(node, state.now);
+        }
+        scorer.node_restarted(node, pairs, &observers, state.now);
+    }
+
+    // The new process remembers nothing of the old one.
+    run.nodes[node_index] = run.start_node(node_index);
+    membership::tell_new_process_of_absences(run, node_index);
+    if is_member {
+        membership::member_started(run, node, node_index);
+    }
+    run.notify_observers();
+}
+
+/// Starts a fault that takes effect whatever other faults are active.
+fn start_independent(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+) {
+    let state = &mut run.state;
+    record_start(state, fault);
+    match (&fault.effect, fault.node) {
+        (FaultEffect::Partition(partition), node) => {
+            let cluster = state.setup.cluster;
+            state.facts.partitions.borrow_mut().start(fault.id, partition, cluster, node);
+            state.update_direct_delivery();
+        }
+        (FaultEffect::Degradation(degradation), node) => {
+            state.network.start_degradation(fault.id, degradation, node)
+        }
+        (FaultEffect::SlowProcessing(distribution), Some(node)) => {
+            let node_index = state.node_order.index_of(node);
+            run.receive_queues.slow_down(state, node_index, fault.id, distribution)
+        }
+        (FaultEffect::ClockDrift { ppm }, Some(node)) => {
+            set_drift(state, node, fault.id, Some(*ppm))
+        }
+        // A surge only needs its record, from which the requests of clients follow.
+        _ => (),
+    }
+}
+
+fn end_independent(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, fault: &ActiveFault) {
+    let state = &mut run.state;
+    record_end(state, fault);
+    match (&fault.effect, fault.node) {
+        (FaultEffect::Partition(_), _) => {
+            state.facts.partitions.borrow_mut().end(fault.id, state.now);
+            state.update_direct_delivery();
+        }
+        (FaultEffect::Degradation(_), node) => {
+            state.network.end_degradation(fault.id, node);
+            run.tcp().forget_ended_delays();
+        }
+        (FaultEffect::SlowProcessing(_), Some(node)) => {
+            let node_index = state.node_order.index_of(node);
+            run.receive_queues.end_slow_down(state, node_index, fault.id)
+        }
+        (FaultEffect::ClockDrift { .. }, Some(node)) => set_drift(state, node, fault.id, None),
+        _ => (),
+    }
+}
+
+/// A fault begins to change the rate of a clock by `ppm`, or ends if that is `None`. Timers that
+/// are already set do not move.
+fn set_drift(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    node: NodeId,
+    id: FaultId,
+    ppm: Option<f64>,
+) {
+    let node_index = state.node_order.index_of(node);
+    let drifts = state.faults.clocks.set_drift(node_index, id, ppm);
+    state.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
+    let rate = state.faults.clocks.rate(node_index);
+
+    // Deadlines follow the clock of their observer, so a check can be due earlier now.
+    let now = state.now;
+    let is_up = state.node_states[node_index].is_up();
+    let (detectors, mut scheduler) = state.detectors_and_scheduler();
+    for detector in detectors {
+        for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
+            scheduler.check_deadline(detector.id, indices, Some(time));
+        }
+        // A node that is down keeps its table, but must not check it.
+        if is_up {
+            let check = detector.tables.reschedule_check(&detector.observers, node_index, now);
+            scheduler.check_table(detector.id, node_index, check);
+        }
+    }
+}
+
+/// An action kills a node, or starts it again.
+#[cold]
+pub(super) fn handle_restart_step(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    node: NodeId,
+    step: RestartStep,
+) {
+    let Some(restarts) = &mut run.restarts else { return };
+    match restarts.take_step(&mut run.state, node, step) {
+        Some(RestartAction::Kill(crash)) => start_once(run, FaultId::Action(node), node, crash),
+        Some(RestartAction::Start) => end_crashes(run, node),
+        None => (),
+    }
+}
+
+/// A restart ends all crashes of the node, such as the one that was its reason.
+fn end_crashes(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, node: NodeId) {
+    let mut crashes = Vec::new();
+    for (&id, &(affected, effect)) in &run.state.faults.by_id {
+        if affected == Some(node) && matches!(effect, FaultEffect::Crash { .. }) {
+            crashes.push(id);
+        }
+    }
+    for id in crashes {
+        end_fault(run, id);
+    }
+}

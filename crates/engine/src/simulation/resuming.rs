@@ -1,0 +1,121 @@
+//! What a node does when a pause ends: it handles the events that have waited, in the order of
+//! [`ResumeStep`].
+
+use hbsim_base::units::Time;
+
+use super::EventLoop;
+use super::events::{EventOf, ScheduledEvent};
+use super::faults::end_fault;
+use super::paused_nodes::PausedNode;
+use super::pauses::leave_if_paused_too_long;
+use super::state::SimulationState;
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::protocol::{Detector, FaultId, FullTopology, PauseScope, ResumeOrder};
+
+/// A node handles what was due during its pause.
+pub(super) fn resume<T: FullTopology>(
+    run: &mut EventLoop<'_, T, impl Detector>,
+    node_index: NodeIndex,
+    scope: PauseScope,
+    paused_node: PausedNode<EventOf<T>>,
+) {
+    let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
+    let resume_order = match scope {
+        // The node's timers went on while it could not read, so they are ahead of the messages.
+        PauseScope::Io => ResumeOrder::TimersFirst,
+        _ => resume_order.unwrap_or(run.state.properties.process.on_resume),
+    };
+
+    if scope == PauseScope::Process {
+        let pause = run.state.now - since;
+        run.act(node_index, |topology, node, context| {
+            topology.on_resumed(node, context, pause, resume_order)
+        });
+        leave_if_paused_too_long(run, node_index, pause);
+    } else if scope == PauseScope::Application {
+        // The stall is over, so the node sends heartbeats again.
+        let node = run.state.node_order.node_at(node_index);
+        end_fault(run, FaultId::Silence(node));
+    }
+
+    // The order matters. An observer that checks its deadlines before it reads the waiting
+    // heartbeats can suspect healthy nodes.
+    handle_delayed_events(run, &delayed_events, resume_order, ResumeStep::BeforeChecks);
+    if scope == PauseScope::Process {
+        run_missed_checks(run, node_index, since);
+    }
+    for step in [ResumeStep::Verdicts, ResumeStep::Timers, ResumeStep::Rest] {
+        handle_delayed_events(run, &delayed_events, resume_order, step);
+    }
+}
+
+/// An observer runs the checks that it has missed while it was paused.
+fn run_missed_checks(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    observer: NodeIndex,
+    paused_since: Time,
+) {
+    for number in 0..run.state.detectors.len() {
+        let SimulationState { detectors, now, .. } = &mut run.state;
+        let detector_id = detectors[number].id;
+        let subjects = detectors[number].missed_checks(observer, paused_since, *now);
+        run.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
+        for subject in subjects {
+            let pair = IndexPair { observer, subject };
+            run.handle_event_out_of_line(ScheduledEvent::CheckDeadline(detector_id, pair));
+        }
+    }
+}
+
+/// Handles those of the events that belong to this step.
+fn handle_delayed_events<T: FullTopology>(
+    run: &mut EventLoop<'_, T, impl Detector>,
+    events: &[(Time, EventOf<T>)],
+    order: ResumeOrder,
+    step: ResumeStep,
+) {
+    for &(due_at, event) in events {
+        if resume_step(&event, order) != step {
+            continue;
+        }
+        match event {
+            // It arrived at the host during the pause, so partitions no longer matter.
+            ScheduledEvent::Arrival { channel, in_flight } => {
+                run.message_reached_host(channel, in_flight, due_at)
+            }
+            ScheduledEvent::ConnectionRefused(in_flight) => run.process_refusal(in_flight),
+            event => run.handle_event_out_of_line(event),
+        }
+    }
+}
+
+/// The order in which a node handles what has waited. Within a step, it keeps the order in which
+/// the events were due.
+#[derive(Clone, Copy, PartialEq)]
+enum ResumeStep {
+    /// Outgoing messages, and with `MessagesFirst` also incoming ones. The missed checks of
+    /// deadlines follow this step.
+    BeforeChecks,
+    /// Verdicts that a rate limit has delayed.
+    Verdicts,
+    /// The timers, with `TimersFirst`.
+    Timers,
+    /// Everything else, including whichever of messages and timers did not come first.
+    Rest,
+}
+
+fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
+    use ScheduledEvent::{
+        Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer,
+    };
+    match (event, order) {
+        (
+            Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. },
+            ResumeOrder::MessagesFirst,
+        ) => ResumeStep::BeforeChecks,
+        (Departure(_), _) => ResumeStep::BeforeChecks,
+        (DeclareDeaths(..), _) => ResumeStep::Verdicts,
+        (Timer { .. }, ResumeOrder::TimersFirst) => ResumeStep::Timers,
+        _ => ResumeStep::Rest,
+    }
+}
