@@ -504,7 +504,7 @@ impl Hierarchical {
             // its votes, and one for the reports of each region.
             timers: (2.0 * coordinators + voters + regions * globals) / members,
             watches: coordinators_per_region,
-            // Each coordinator keeps one byte for each of its members in its roster.
+            // The roster of a coordinator needs at most one byte for each member.
             bytes: coordinators_per_region + observer_bytes / members,
             ..Cost::default()
         }

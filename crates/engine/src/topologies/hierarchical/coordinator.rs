@@ -50,12 +50,12 @@ struct ActiveState {
 /// and who gets announcements. The current opinions are in [`ActiveState::dead`].
 #[derive(Clone, Debug, Default)]
 struct Roster {
-    /// The id of the member that `contacts` begins with.
-    first_member: u32,
-    /// One for each member; empty once all have sent a heartbeat.
+    /// One for each member of the region; empty once all have sent a heartbeat.
     contacts: Vec<Contact>,
     /// How many of `contacts` are not `Heard`. This saves a search for each heartbeat.
     unheard: u32,
+    /// How many of `contacts` are `Unknown`. This saves a search for each report.
+    unknown: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +123,7 @@ impl Coordinator {
             return;
         }
 
-        self.active.roster.record(member, Contact::Heard);
+        self.active.roster.record(&self.region, member, Contact::Heard);
         context.heartbeat_received(member, sent);
 
         // The detector knows nothing of an inherited death, so it would not withdraw it.
@@ -148,7 +148,7 @@ impl Coordinator {
         // From now on, the opinion is its own.
         self.active.inherited.remove(&member);
         if dead {
-            self.active.roster.record(member, Contact::TimedOut);
+            self.active.roster.record(&self.region, member, Contact::TimedOut);
         }
         self.update_and_report(config, context, Vote { subject: member, dead });
     }
@@ -336,32 +336,31 @@ pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, vote: Vote
 
 impl Roster {
     fn new(region: &Range<u32>) -> Roster {
-        Roster {
-            first_member: region.start,
-            contacts: vec![Contact::Unknown; region.len()],
-            unheard: region.end - region.start,
-        }
+        let count = region.end - region.start;
+        Roster { contacts: vec![Contact::Unknown; region.len()], unheard: count, unknown: count }
     }
 
     /// Whether each member has sent a heartbeat or timed out.
     fn is_complete(&self) -> bool {
-        !self.contacts.contains(&Contact::Unknown)
+        self.unknown == 0
     }
 
     /// Records a heartbeat or a timeout of a member, unless all members have been heard already.
     #[inline]
-    fn record(&mut self, member: NodeId, contact: Contact) {
+    fn record(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
         if !self.contacts.is_empty() {
-            self.update(member, contact);
+            self.update(region, member, contact);
         }
     }
 
-    fn update(&mut self, member: NodeId, contact: Contact) {
+    fn update(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
         // A node outside of the region has no entry, and is ignored.
-        let Some(position) = member.0.checked_sub(self.first_member) else { return };
+        let Some(position) = member.0.checked_sub(region.start) else { return };
         let Some(entry) = self.contacts.get_mut(position as usize) else { return };
-        if *entry == Contact::Heard {
-            return;
+        match entry {
+            Contact::Unknown => self.unknown -= 1,
+            Contact::TimedOut => (),
+            Contact::Heard => return,
         }
         *entry = contact;
 
