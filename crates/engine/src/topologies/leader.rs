@@ -494,6 +494,7 @@ fn has_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
     state.votes_received.as_slice().len() >= majority(context.cluster())
 }
 
+#[inline]
 fn send_to_others(context: &mut impl Context<Leader>, message: Message) {
     for other in others(context.cluster(), context.me()) {
         context.send(other, message);
@@ -506,12 +507,14 @@ impl Leader {
     /// members send heartbeats, a follower may hear from a node that its leader considers dead, and
     /// then the opinion of the leader counts.
     fn is_sign_of_life(&self, state: &MemberState, message: Message) -> bool {
-        match message {
-            Message::MemberHeartbeat(_) | Message::HeartbeatReply(_) | Message::LeaderReply(_) => {
-                self.heartbeats == HeartbeatSenders::Leader || state.leader.is_none()
-            }
-            _ => true,
+        // This runs for every message, so the cheapest test comes first.
+        if self.heartbeats == HeartbeatSenders::Leader || state.leader.is_none() {
+            return true;
         }
+        !matches!(
+            message,
+            Message::MemberHeartbeat(_) | Message::HeartbeatReply(_) | Message::LeaderReply(_)
+        )
     }
 
     /// Trusts the sender of a message. A leader also tells its detector.
