@@ -192,7 +192,7 @@ impl Topology for Centralized {
         if let Some(Role::Member(Member { acknowledgements: Some(acknowledgements), .. })) =
             state.as_deref()
             && order == ResumeOrder::TimersFirst
-            && acknowledgements.has_given_up_by_now(self, context)
+            && acknowledgements.member_finds_connection_closed(self, context)
         {
             self.leave(state, context);
         }
@@ -422,7 +422,7 @@ impl Shortcuts for Centralized {
         if let Some(Role::Member(member)) = state.as_deref_mut()
             && let Some(acknowledgements) = &mut member.acknowledgements
         {
-            acknowledgements.expect(timer);
+            acknowledgements.replace_next_timer(timer);
         }
         timer.packed()
     }
@@ -438,7 +438,7 @@ impl Shortcuts for Centralized {
         if let Some(Role::Member(member)) = state.as_deref_mut()
             && let Some(acknowledgements) = &mut member.acknowledgements
         {
-            acknowledgements.skip(rounds.sent.len() as u32);
+            acknowledgements.skip_rounds(rounds.sent.len() as u32);
         }
     }
 

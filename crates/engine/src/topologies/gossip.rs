@@ -89,7 +89,9 @@ impl Topology for Gossip {
 
         let mut counters = Counters::new(context.followed().count(members), self.has_leaves);
         // After a restart, the counter must be higher than before, or the others would ignore it.
-        // So it begins where it could be by now if this member had never been down.
+        // So it begins where it could be by now if this member had never been down. That is
+        // an estimate: with a fast clock, for example, the old counter can still be higher. Then
+        // `merge_table` catches up.
         if let Some(entry) = my_entry(context) {
             let rounds = (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32;
             counters.start_at(entry, rounds.wrapping_mul(self.most_counts_per_round()));
@@ -229,8 +231,8 @@ impl Gossip {
     ) {
         let mut risen = state.counters.merge(&context.payload(payload_id)[offset..]);
 
-        // After a restart, the others know a higher counter of this member. It continues from
-        // there, but that is no heartbeat.
+        // If `start` has estimated too low, the others know a higher counter of this member from
+        // before its restart. It continues from there, but that is no heartbeat.
         if let Some(me) = my_entry(context) {
             risen.remove(me);
         }

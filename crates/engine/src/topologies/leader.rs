@@ -12,7 +12,11 @@
 //! ```
 //!
 //! The leader watches the followers with the detector of the scenario. Its heartbeats contain the
-//! nodes that it considers dead.
+//! nodes that it considers dead. `deaths` keeps that list.
+//!
+//! A leader counts as dead when another takes its place. Who has replaced whom is in the
+//! *succession*, a record of the simulator that all nodes share. No real node has such a record, so
+//! elections never depend on it: it only tells a new leader which former ones to declare dead.
 //!
 //! Some keys select the variants of real systems:
 //!
@@ -24,9 +28,22 @@
 //! - `tick`: timeouts count ticks instead of reading a clock, so they stand still during a pause.
 //! - `heartbeats = "all"`: every member sends heartbeats to every other, as in MongoDB.
 //!
+//! With `candidate = "highest"`, n1 wins although the timeout of n0 expires first:
+//!
+//! ```text
+//! n2 (leader) ✕
+//! n0 ──PreVoteRequest──▶ n1    n1 has not heard from n2 for a while either, and counts n0
+//! n0 ◀──PreVote───────── n1    n0 counts n1
+//! n0 ◀──PreVoteRequest── n1    n1 has given up n2, too
+//!   … `election_delay` …       each has counted a majority, and has set `HighestMayStand`
+//! n0 ◀──VoteRequest───── n1    n1 is the highest that it has counted, and n0 is not
+//! ```
+//!
 //! `impl Topology` shows which method handles each timer and message. Elections and heartbeats
-//! follow, and then the keys, the support for the fast path, and the model for predictions.
+//! follow, and then the keys and the model for predictions.
 
+mod deaths;
+mod fast_path;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -41,11 +58,9 @@ use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Phase,
     Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
 };
-use crate::protocol::exchange::{Reply, ReplyMeaning, RoundDeadline};
 use crate::protocol::{
-    Authority, Cluster, ClusterView, ConnectionEvent, Context, ElectionRole, Exchange,
-    MissedTimers, NodeId, NodeRole, Opinion, PayloadId, Properties, RandomPurpose, ResumeOrder,
-    RoundTimes, Shortcuts, SuspicionReason, Topology, Traffic, Watches,
+    Authority, Cluster, ConnectionEvent, Context, ElectionRole, MissedTimers, NodeId, NodeRole,
+    Opinion, PayloadId, Properties, RandomPurpose, ResumeOrder, Topology, Traffic, Watches,
 };
 use state::MemberState;
 
@@ -87,8 +102,12 @@ pub(crate) enum Timer {
     ElectionTimeout,
     /// A leader must check whether a majority still replies.
     CheckQuorum,
-    /// The election delay of this term has passed.
-    ElectionDelay(Term),
+    /// With `CandidateRule::First`: a candidate in this term has needed `election_delay` to store
+    /// its own vote, and can now request the others.
+    VoteStored(Term),
+    /// With `CandidateRule::Highest`: a member in this term has waited `election_delay` for higher
+    /// members to join its pre-vote.
+    HighestMayStand(Term),
 }
 
 impl Topology for Leader {
@@ -120,7 +139,17 @@ impl Topology for Leader {
             Timer::Heartbeat(_) => (), // From an earlier term as leader.
             Timer::ElectionTimeout => self.on_election_timeout(state, context),
             Timer::CheckQuorum => self.on_quorum_check(state, context),
-            Timer::ElectionDelay(term) => self.after_election_delay(state, context, term),
+            Timer::VoteStored(term) => {
+                if term == state.term && state.role == ElectionRole::Candidate {
+                    send_to_others(context, Message::VoteRequest(term));
+                }
+            }
+            Timer::HighestMayStand(term) => {
+                if term == state.term && state.in_pre_vote && is_highest_of_majority(state, context)
+                {
+                    self.start_election(state, context);
+                }
+            }
         }
     }
 
@@ -194,17 +223,8 @@ impl Topology for Leader {
         subject: NodeId,
         opinion: Opinion,
     ) {
-        if state.role != ElectionRole::Leader || !self.evict_followers {
-            return;
-        }
-        if opinion == Opinion::Dead {
-            state.dead.add(subject);
-            state.detected_dead.add(subject);
-            context.declare_dead(subject);
-        } else {
-            state.dead.remove(subject);
-            state.detected_dead.remove(subject);
-            context.declare_alive(subject);
+        if state.role == ElectionRole::Leader && self.evict_followers {
+            state.deaths.on_opinion(context, subject, opinion);
         }
     }
 
@@ -274,8 +294,7 @@ impl Leader {
     /// Gives up the present leader, and tries to replace it.
     fn try_to_replace_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         if let Some(leader) = state.leader.take() {
-            state.dead.add(leader);
-            context.consider_dead(leader, SuspicionReason::Silence(state.leader_sent_at));
+            state.deaths.on_leader_lost(context, leader, state.leader_sent_at);
         }
         if self.pre_vote {
             self.start_pre_vote(state, context);
@@ -312,35 +331,9 @@ impl Leader {
         if has_majority(state, context) {
             self.become_leader(state, context);
         } else if self.candidate == CandidateRule::First && self.election_delay > Span::ZERO {
-            context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
+            context.wake_at(context.now() + self.election_delay, Timer::VoteStored(state.term));
         } else {
             send_to_others(context, Message::VoteRequest(state.term));
-        }
-    }
-
-    /// `election_delay` has passed. With `CandidateRule::First`, that is the time that a candidate
-    /// needs to store its own vote. With `Highest`, a member has waited for higher ones to join its
-    /// pre-vote.
-    fn after_election_delay(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        term: Term,
-    ) {
-        if term != state.term {
-            return; // This timer is outdated.
-        }
-
-        let voters = state.votes_received.as_slice();
-        let is_highest = has_majority(state, context) && voters.last() == Some(&context.me());
-        match self.candidate {
-            CandidateRule::First if state.role == ElectionRole::Candidate => {
-                send_to_others(context, Message::VoteRequest(state.term))
-            }
-            CandidateRule::Highest if state.in_pre_vote && is_highest => {
-                self.start_election(state, context)
-            }
-            CandidateRule::First | CandidateRule::Highest => (),
         }
     }
 
@@ -358,8 +351,8 @@ impl Leader {
         match self.candidate {
             CandidateRule::First => self.start_election(state, context),
             CandidateRule::Highest => {
-                context
-                    .wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
+                let timer = Timer::HighestMayStand(state.term);
+                context.wake_at(context.now() + self.election_delay, timer);
             }
         }
     }
@@ -483,7 +476,7 @@ impl Leader {
         }
         if previous_role == ElectionRole::Leader {
             resign(context);
-            self.unwatch_followers(state, context);
+            state.deaths.on_deposed(context);
             self.reset_election_timer(state, context);
         }
     }
@@ -494,6 +487,11 @@ fn has_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
     state.votes_received.as_slice().len() >= majority(context.cluster())
 }
 
+/// Whether this member has the pre-votes of a majority, and the highest id in that majority.
+fn is_highest_of_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
+    has_majority(state, context) && state.votes_received.as_slice().last() == Some(&context.me())
+}
+
 #[inline]
 fn send_to_others(context: &mut impl Context<Leader>, message: Message) {
     for other in others(context.cluster(), context.me()) {
@@ -501,14 +499,14 @@ fn send_to_others(context: &mut impl Context<Leader>, message: Message) {
     }
 }
 
-/// Heartbeats of the leader, replies of the followers, and lists of dead nodes.
+/// Heartbeats of the leader, replies of the followers, and quorum checks.
 impl Leader {
     /// Whether a message is a reason to trust its sender. Usually every message is. But if all
     /// members send heartbeats, a follower may hear from a node that its leader considers dead, and
     /// then the opinion of the leader counts.
     fn is_sign_of_life(&self, state: &MemberState, message: Message) -> bool {
         // This runs for every message, so the cheapest test comes first.
-        if self.heartbeats == HeartbeatSenders::Leader || state.leader.is_none() {
+        if self.heartbeats == HeartbeatSenders::Leader || state.follows_nobody() {
             return true;
         }
         !matches!(
@@ -525,63 +523,21 @@ impl Leader {
         from: NodeId,
         sent: Time,
     ) {
-        if state.role != ElectionRole::Leader {
-            if state.dead.remove(from) {
-                self.trust_again(state, context, from);
-            }
-            return;
-        }
-
-        // The detector only withdraws its own opinions, so the leader must withdraw those that it
-        // had before its election.
-        let is_inherited_death = state.dead.contains(from) && !state.detected_dead.contains(from);
-        if is_inherited_death {
-            state.dead.remove(from);
-            context.trust(from);
-            context.declare_alive(from);
-            context.watch(from);
-        }
-        context.heartbeat_received(from, sent);
-    }
-
-    /// As follower: trusts a node that it considered dead.
-    fn trust_again(&self, state: &mut MemberState, context: &mut impl Context<Self>, node: NodeId) {
-        context.trust(node);
-        if state.verdicts_stand {
-            context.declare_alive(node);
-        }
-        // A former leader still watches the nodes that its detector found dead.
-        if state.detected_dead.remove(node) {
-            context.unwatch(node);
+        if state.role == ElectionRole::Leader {
+            state.deaths.on_heard_as_leader(context, from);
+            context.heartbeat_received(from, sent);
+        } else {
+            state.deaths.on_heard_as_follower(context, from);
         }
     }
 
-    /// Becomes leader. The nodes that it considers dead are now declared dead for the cluster, and
-    /// it watches all others. It watches a dead node again as soon as a message arrives from it,
-    /// unless its own detector has declared it dead.
+    /// Takes over as leader, and sends the first heartbeat.
     fn become_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let me = context.me();
         state.role = ElectionRole::Leader;
         state.leader = None;
-        state.verdicts_stand = true;
-
-        // The leader that it replaces is dead for the cluster, even if this node has never missed
-        // it. It may have restarted since, or have won before its own timeout had expired.
-        let me = context.me();
         context.succession().take_over(me);
-        for replaced in context.succession().dead.clone() {
-            if !state.dead.contains(replaced) {
-                state.dead.add(replaced);
-                context.consider_dead(replaced, SuspicionReason::Silence(state.leader_sent_at));
-            }
-        }
-
-        for other in others(context.cluster(), context.me()) {
-            if state.dead.contains(other) {
-                context.declare_dead(other);
-            } else {
-                context.watch(other);
-            }
-        }
+        state.deaths.on_elected(context, state.leader_sent_at);
         context.set_election_role(ElectionRole::Leader);
 
         if self.check_quorum {
@@ -595,16 +551,6 @@ impl Leader {
         self.broadcast_leadership(state, context);
         if self.heartbeats == HeartbeatSenders::Leader {
             self.schedule_next_heartbeat(state, context, DueTime(context.now()));
-        }
-    }
-
-    /// Stops watching the living followers. The dead ones are left alone, because their verdicts
-    /// stay in force until there is another leader.
-    fn unwatch_followers(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        for other in others(context.cluster(), context.me()) {
-            if !state.dead.contains(other) {
-                context.unwatch(other);
-            }
         }
     }
 
@@ -632,7 +578,7 @@ impl Leader {
 
     /// Sends a heartbeat with the list of dead nodes to all followers.
     fn broadcast_leadership(&self, state: &MemberState, context: &mut impl Context<Self>) {
-        let dead = state.dead.as_slice();
+        let dead = state.deaths.nodes();
         let count = dead.len() as u32;
         let dead_nodes =
             if count == 0 { None } else { Some(DeadNodes(context.store_payload(dead), count)) };
@@ -703,7 +649,7 @@ impl Leader {
     }
 
     /// Follows the sender of a heartbeat, unless its term is over. For heartbeats that the fast
-    /// path skips, `apply_rounds_to_follower` does the same.
+    /// path skips, `fast_path::replay_at_follower` does the same.
     fn on_heartbeat(
         &self,
         state: &mut MemberState,
@@ -732,57 +678,15 @@ impl Leader {
                 self.on_leader_heard(state, context, sent);
             }
 
-            // A former leader withdraws its verdicts, because those of the new one count now.
-            if state.verdicts_stand {
-                state.verdicts_stand = false;
-                for &node in state.dead.as_slice() {
-                    context.declare_alive(node);
-                }
-            }
+            state.deaths.withdraw_verdicts(context);
 
             // Heartbeats can overtake each other, and only the newest list counts.
             if is_new_leader || sent >= state.dead_nodes_sent_at {
                 state.dead_nodes_sent_at = sent;
-                self.adopt_dead_nodes(state, context, dead_nodes);
+                state.deaths.adopt_list(context, dead_nodes);
             }
         }
         context.send(from, Message::HeartbeatReply(state.term));
-    }
-
-    /// Takes over the list of dead nodes from the leader.
-    fn adopt_dead_nodes(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        dead_nodes: Option<DeadNodes>,
-    ) {
-        state.dead_list_buffer.clear();
-        if let Some(DeadNodes(payload_id, _)) = dead_nodes {
-            let me = context.me();
-            for &node in context.payload(payload_id) {
-                if node != me {
-                    state.dead_list_buffer.add(node);
-                }
-            }
-        }
-        if state.dead_list_buffer == state.dead {
-            return;
-        }
-
-        let previous = std::mem::take(&mut state.dead);
-        state.dead = std::mem::take(&mut state.dead_list_buffer);
-        for &node in state.dead.as_slice() {
-            if !previous.contains(node) {
-                context.consider_dead(node, SuspicionReason::ReportedByOther);
-            }
-        }
-        for &node in previous.as_slice() {
-            if !state.dead.contains(node) {
-                self.trust_again(state, context, node);
-            }
-        }
-        // The old list is the buffer for the next heartbeat.
-        state.dead_list_buffer = previous;
     }
 
     fn on_heartbeat_reply(
@@ -834,8 +738,8 @@ impl Leader {
         self.election_timeout.min + self.tick.unwrap_or_default()
     }
 
-    /// Steps down if no majority has replied within the minimum election timeout. For checks that
-    /// the fast path skips, see `apply_rounds_to_leader`.
+    /// Steps down if no majority has replied within the last `quorum_period`. For checks that the
+    /// fast path skips, see `fast_path::replay_at_leader`.
     fn on_quorum_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         if state.role != ElectionRole::Leader || context.now() < state.next_quorum_check {
             return; // This timer is outdated.
@@ -871,8 +775,8 @@ fn majority(cluster: Cluster) -> usize {
     cluster.members as usize / 2 + 1
 }
 
-// The protocol ends here. What follows are its keys, its description for traffic counts and the
-// fast path, and the model for predictions.
+// The protocol ends here. What follows are its keys, its description for traffic counts, and the
+// model for predictions.
 
 hbsim_base::table! {
     /// The nodes elect a leader as in Raft, and the leader sends heartbeats to all others.
@@ -1049,177 +953,6 @@ impl Traffic for Leader {
 
     fn sends_on_timer(&self, timer: &Timer) -> bool {
         matches!(timer, Timer::Heartbeat(_))
-    }
-}
-
-impl Shortcuts for Leader {
-    fn exchange(
-        &self,
-        view: &ClusterView<'_, MemberState>,
-        timer: Timer,
-        receivers: &mut Vec<NodeId>,
-    ) -> Option<Exchange> {
-        let Timer::Heartbeat(due_time) = timer else { return None };
-        self.heartbeat_exchange(view, due_time, receivers)
-    }
-
-    fn postpone(&self, state: &mut MemberState, _: Timer, due: Time) -> Timer {
-        state.next_heartbeat = Some(DueTime(due));
-        Timer::Heartbeat(DueTime(due))
-    }
-
-    fn on_rounds_counted(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        rounds: &RoundTimes,
-    ) {
-        match state.role {
-            ElectionRole::Leader => self.apply_rounds_to_leader(state, context, rounds),
-            ElectionRole::Follower | ElectionRole::Candidate => {
-                self.apply_rounds_to_follower(state, context, rounds)
-            }
-        }
-    }
-
-    fn timer_rank(timer: &Timer) -> u64 {
-        match timer {
-            Timer::ElectionTimeout => 0,
-            Timer::CheckQuorum => 1,
-            Timer::Heartbeat(_) => 2,
-            Timer::ElectionDelay(_) => 3,
-        }
-    }
-}
-
-/// Support for the fast path, which skips the events of uneventful *rounds*: a heartbeat to all
-/// followers, and their replies. See `protocol/exchange.rs`.
-///
-/// `heartbeat_exchange` says whether rounds may be skipped. No handler runs for a skipped round, so
-/// the two `apply_rounds` methods afterwards update the state and the timers as the handlers would
-/// have done.
-impl Leader {
-    /// The exchange of a leader whom all living members follow, if they agree which members are
-    /// dead.
-    fn heartbeat_exchange(
-        &self,
-        view: &ClusterView<'_, MemberState>,
-        due_time: DueTime,
-        receivers: &mut Vec<NodeId>,
-    ) -> Option<Exchange> {
-        let leader = view.state;
-        let MinMax { min, max } = self.election_timeout;
-        if leader.role != ElectionRole::Leader || leader.next_heartbeat != Some(due_time) {
-            return None;
-        }
-
-        // The earliest timeout that expires unless the next heartbeat or its reply arrives.
-        let mut first_deadline = Time::NEVER;
-        let mut living = 1; // The leader itself.
-        for node in others(view.cluster, view.me) {
-            receivers.push(node);
-            let Some(follower) = (view.state_of)(node) else { continue };
-            let is_either_considered_dead =
-                leader.dead.contains(node) || leader.dead.contains(view.me);
-            if is_either_considered_dead || !follower.is_in_step_with(view.me, leader) {
-                return None;
-            }
-
-            living += 1;
-            first_deadline = first_deadline.min(follower.election_deadline);
-            if self.check_quorum {
-                first_deadline = first_deadline.min(leader.last_replies[node.index()] + min);
-            }
-        }
-        if living < majority(view.cluster) {
-            return None;
-        }
-
-        let kind = Self::message_kind(&Message::HeartbeatReply(leader.term));
-        Some(Exchange {
-            extra_bytes: u64::from(self.entry_bytes) * leader.dead.as_slice().len() as u64,
-            // An election timer starts when the heartbeat arrives, or when a restarted member may
-            // vote again. Each of the two waits takes at most `max`.
-            reply: Some(Reply { kind, meaning: ReplyMeaning::Heartbeat, timeout: Some(max + max) }),
-            protocol_timeout: Some(RoundDeadline { first: first_deadline, after_previous: min }),
-            ..self.heartbeat_schedule.exchange(view.me, due_time)
-        })
-    }
-
-    /// Replays skipped heartbeats at a follower. This must agree with `on_heartbeat` and
-    /// `on_election_timeout`.
-    ///
-    /// Each heartbeat moves the election deadline, but timers cannot be cancelled. For example, a
-    /// timer is set for 200 ms, and heartbeats move the deadline to 380 ms. The timer still expires
-    /// at 200 ms, and is then set for 380 ms. The replay tracks that timer in `next_check`, and
-    /// only sets the last one.
-    fn apply_rounds_to_follower(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        rounds: &RoundTimes,
-    ) {
-        let my_position = rounds.receivers.partition_point(|receiver| receiver.node < context.me());
-        let arrivals = &rounds.receivers[my_position].arrived;
-
-        let mut next_check = state.next_election_check;
-        for (&sent, &arrived) in rounds.sent.iter().zip(arrivals) {
-            // The timer expired before this heartbeat, and was set for the deadline of that time.
-            if next_check <= arrived {
-                next_check = state.election_deadline.just_after();
-            }
-
-            // The new timeout is random, so it can end before the timer that is set.
-            state.election_deadline = self.draw_election_deadline(context, arrived);
-            next_check = next_check.min(state.election_deadline.just_after());
-            state.leader_received_at = arrived;
-            state.leader_sent_at = sent;
-            state.dead_nodes_sent_at = sent;
-        }
-
-        if next_check != state.next_election_check {
-            state.next_election_check = context.wake_at(next_check, Timer::ElectionTimeout);
-        }
-    }
-
-    /// Replays skipped replies at the leader. This must agree with `record_reply` and
-    /// `on_quorum_check`.
-    ///
-    /// All quorum checks between these replies succeed, because only rounds that are in time are
-    /// skipped. But each check determines the time of the next, so they are replayed one by one.
-    fn apply_rounds_to_leader(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        rounds: &RoundTimes,
-    ) {
-        if !self.check_quorum {
-            return;
-        }
-
-        // Each pass records the replies that arrived before `next_check`, and then moves that check
-        // forward. The loop ends with the first check that comes after all replies.
-        let mut next_check = state.next_quorum_check;
-        loop {
-            let mut are_all_recorded = true;
-            for receiver in &rounds.receivers {
-                let before_check =
-                    receiver.replied.partition_point(|replied| *replied < next_check);
-                are_all_recorded &= before_check == receiver.replied.len();
-                if let Some(replied) = receiver.replied[..before_check].last() {
-                    state.last_replies[receiver.node.index()] = *replied;
-                }
-            }
-            if are_all_recorded {
-                break;
-            }
-            let replied_at = state.majority_replied_since(majority(context.cluster()));
-            next_check = self.quorum_check_time(replied_at, next_check);
-        }
-
-        if next_check != state.next_quorum_check {
-            state.next_quorum_check = context.wake_at(next_check, Timer::CheckQuorum);
-        }
     }
 }
 

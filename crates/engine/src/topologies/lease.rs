@@ -10,17 +10,42 @@
 //! in time, so that it has stopped before the lease expires. A pause or a slow clock defeats that,
 //! and then there are two leaders.
 //!
-//! The detector of the scenario decides when the lease has expired. It runs at the store, as with
-//! Patroni on etcd. With `poll_every` it runs at each candidate, as in the leader election of
-//! Kubernetes.
-//!
 //! The store answers with its `Record` of the lease, from which a member derives its `Role`:
 //!
 //! ```text
 //! Candidate ──▶ Leader      the store has granted its request within `renew_deadline`
 //! Leader ──▶ Demoting       a renewal was not confirmed within `renew_deadline`
 //! Demoting ──▶ Candidate    `demotion_takes` has passed
-//! Leader ──▶ Candidate      the record no longer names it (only without `poll_every`)
+//! Leader ──▶ Candidate      the record no longer names it (only if the store watches)
+//! ```
+//!
+//! The detector of the scenario decides when the lease has expired. There are two protocols, which
+//! differ in where it runs.
+//!
+//! # The store watches
+//!
+//! This is the default, as with Patroni on etcd. The store tells all members when the holder
+//! changes, and those that do not lead also read the record in every interval.
+//!
+//! ```text
+//! n0 ──Renew─────────▶ store    a heartbeat of n0 for the detector of the store
+//! n0 ✕                          that detector considers n0 dead, so the lease is free
+//! n1 ◀──Record(free)── store
+//! n1 ──Acquire───────▶ store    the first request wins
+//! n1 ◀──Record(n1)──── store    n1 leads
+//! ```
+//!
+//! # The candidates poll
+//!
+//! With `poll_every`, as in the leader election of Kubernetes, each member runs its own detector.
+//!
+//! ```text
+//! n0 ──Renew─────────▶ store    changes the time in the record
+//! n1 ──Read──────────▶ store
+//! n1 ◀──Record(n0)──── store    a changed record is a heartbeat of n0 for the detector of n1
+//! n0 ✕                          the record stays the same, so that detector considers n0 dead
+//! n1 ──Acquire───────▶ store    at its next poll; succeeds if the record is still the same
+//! n1 ◀──Record(n1)──── store    n1 leads
 //! ```
 
 mod store;
@@ -83,15 +108,33 @@ pub(crate) enum Node {
 }
 
 /// Whether a member acts as the leader. The store may see that differently.
-#[derive(Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Role {
-    /// It waits for the lease.
-    #[default]
-    Candidate,
-    /// It accepts writes, and renews the lease.
-    Leader,
+    /// It waits for the lease. `asked_at` is the time of its unanswered `Acquire`.
+    Candidate { asked_at: Option<Time> },
+    /// It accepts writes, and renews the lease. `unconfirmed_since` is the time of its first
+    /// `Renew` since the last confirmation.
+    Leader { unconfirmed_since: Option<Time> },
     /// It has given up the lease, but still accepts writes.
     Demoting,
+}
+
+impl Role {
+    /// Whether the member waits for a reply, and this record can be that reply. Only a record that
+    /// was written after the request can.
+    fn is_answered_by(self, record: Record) -> bool {
+        match self {
+            Role::Candidate { asked_at: Some(since) }
+            | Role::Leader { unconfirmed_since: Some(since) } => since <= record.written,
+            _ => false,
+        }
+    }
+}
+
+impl Default for Role {
+    fn default() -> Role {
+        Role::Candidate { asked_at: None }
+    }
 }
 
 /// The state of a member.
@@ -104,9 +147,6 @@ pub(crate) struct Member {
     seen_at: Time,
     /// Whether its own detector says that the lease in this record has expired.
     is_lease_expired: bool,
-    /// Since when it has tried to renew the lease, if it leads. Otherwise, since when it has asked
-    /// for it.
-    trying_since: Option<Time>,
     /// Whether it has given up a lease that the store still had in its name.
     has_declared_itself_dead: bool,
 }
@@ -139,8 +179,8 @@ impl Topology for Lease {
                     due_time,
                     Timer::Heartbeat,
                 );
-                if member.role == Role::Leader {
-                    self.renew(member, context);
+                if let Role::Leader { unconfirmed_since } = &mut member.role {
+                    self.renew(context, unconfirmed_since);
                 } else if self.store_watches() {
                     send_to_store(context, Message::Read);
                 }
@@ -148,13 +188,12 @@ impl Topology for Lease {
             }
             Timer::Poll => {
                 self.schedule_poll(context);
-                if member.role == Role::Candidate {
+                if let Role::Candidate { .. } = member.role {
                     self.poll(member, context);
                 }
             }
             Timer::RenewDeadline(since) => {
-                let is_unconfirmed = member.trying_since == Some(since);
-                if member.role == Role::Leader && is_unconfirmed {
+                if member.role == (Role::Leader { unconfirmed_since: Some(since) }) {
                     self.start_demotion(member, context);
                 }
             }
@@ -242,7 +281,6 @@ impl Lease {
     fn start_demotion(&self, member: &mut Member, context: &mut impl Context<Self>) {
         let me = context.me();
         member.role = Role::Demoting;
-        member.trying_since = None;
         context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
 
         // A living leader has lost its role. That is a false positive, even before the lease
@@ -255,25 +293,27 @@ impl Lease {
     }
 
     /// Sends a renewal. The deadline counts from the first renewal that is still unconfirmed.
-    fn renew(&self, member: &mut Member, context: &mut impl Context<Self>) {
+    fn renew(&self, context: &mut impl Context<Self>, unconfirmed_since: &mut Option<Time>) {
         let now = context.now();
-        if member.trying_since.is_none() {
-            member.trying_since = Some(now);
+        if unconfirmed_since.is_none() {
+            *unconfirmed_since = Some(now);
             context.wake_at(now + self.renew_deadline, Timer::RenewDeadline(now));
         }
         send_to_store(context, Message::Renew);
     }
 
-    /// When the member sent its unanswered request. `None` if there is none, or if a reply would
+    /// When a candidate sent its unanswered `Acquire`. `None` if there is none, or if a reply would
     /// now be too late.
     fn pending_since(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
-        member.trying_since.filter(|since| context.now() - *since < self.renew_deadline)
+        let Role::Candidate { asked_at } = member.role else { return None };
+        asked_at.filter(|since| context.now() - *since < self.renew_deadline)
     }
 
-    /// Asks for the lease. If an earlier request is pending, `trying_since` keeps its time, so that
-    /// the reply to it still counts.
+    /// A candidate asks for the lease. If an earlier request is pending, `asked_at` keeps its time,
+    /// so that the reply to it still counts.
     fn acquire(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
-        member.trying_since = self.pending_since(member, context).or(Some(context.now()));
+        let asked_at = self.pending_since(member, context).or(Some(context.now()));
+        member.role = Role::Candidate { asked_at };
         send_to_store(context, Message::Acquire(record));
     }
 
@@ -287,40 +327,44 @@ impl Lease {
 
     /// A member receives the record of the store, as a reply or because the holder has changed. It
     /// remembers the record, adjusts its role, informs its detector, and may ask for the lease.
+    ///
+    /// ```text
+    /// role        holder in the record   the store watches   the candidates poll
+    /// Candidate   itself, as it asked    leads, if in time   leads, if in time
+    ///             itself, from earlier   asks once           waits, see `may_take`
+    ///             another                waits               waits
+    ///             nobody                 asks                asks
+    /// Leader      itself                 goes on             goes on
+    ///             another                stops               goes on until `renew_deadline`
+    ///             nobody                 stops, and asks     goes on until `renew_deadline`
+    /// Demoting    any                    goes on             goes on
+    /// ```
     fn on_record(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
-        let me = context.me();
         let previous = member.record;
         if previous.is_some_and(|previous| previous.written > record.written) {
             return; // A newer record has overtaken this one.
         }
 
-        let is_mine = record.holder == Some(me);
         let is_new = previous != Some(record);
         if is_new {
             member.record = Some(record);
             member.seen_at = context.now();
         }
 
-        // Only a record that was written after the request can be the answer to it.
-        let is_granted =
-            is_mine && member.trying_since.is_some_and(|since| since <= record.written);
+        let is_mine = record.holder == Some(context.me());
+        let is_granted = is_mine && member.role.is_answered_by(record);
         if is_granted {
             self.on_lease_granted(member, context);
         } else if !is_mine {
-            match member.role {
-                Role::Leader if self.store_watches() => stop_leading(member, context),
-                // A pending `Acquire` names the old record, so the store will refuse it.
-                Role::Candidate if is_new => member.trying_since = None,
-                // With `poll_every`, a leader continues until it misses its `renew_deadline`.
-                _ => (),
-            }
+            self.on_lease_not_mine(member, context, is_new);
         }
 
         // A holder that gave up has declared itself dead. That ends when it leads again, or when
         // the lease is no longer in its name.
-        if member.has_declared_itself_dead && (member.role == Role::Leader || !is_mine) {
+        let is_leader = matches!(member.role, Role::Leader { .. });
+        if member.has_declared_itself_dead && (is_leader || !is_mine) {
             member.has_declared_itself_dead = false;
-            context.declare_alive(me);
+            context.declare_alive(context.me());
         }
 
         if !self.store_watches() && is_new {
@@ -328,7 +372,7 @@ impl Lease {
             report_change_to_detector(member, context, previous_holder, record);
         }
 
-        if member.role == Role::Candidate
+        if let Role::Candidate { .. } = member.role
             && !is_granted
             && self.asks_at_once(member, context, record)
         {
@@ -351,13 +395,34 @@ impl Lease {
 
     /// The store has renewed the lease, or given it to this member.
     fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
-        let is_in_time = self.pending_since(member, context).is_some();
-        member.trying_since = None;
-        if member.role != Role::Leader && is_in_time {
-            member.role = Role::Leader;
+        if let Role::Leader { unconfirmed_since } = &mut member.role {
+            *unconfirmed_since = None;
+        } else if self.pending_since(member, context).is_some() {
+            member.role = Role::Leader { unconfirmed_since: None };
             // A candidacy is what counts as an election in the results.
             context.set_election_role(ElectionRole::Candidate);
             context.set_election_role(ElectionRole::Leader);
+        } else {
+            // The reply is too late, so the lease is in the name of a candidate. It asks again with
+            // the next record if the store watches, and otherwise when `may_take` allows it.
+            member.role = Role::Candidate { asked_at: None };
+        }
+    }
+
+    /// The record names another holder, or none. `is_new` is false if the member has seen this
+    /// record before.
+    fn on_lease_not_mine(
+        &self,
+        member: &mut Member,
+        context: &mut impl Context<Self>,
+        is_new: bool,
+    ) {
+        match &mut member.role {
+            Role::Leader { .. } if self.store_watches() => stop_leading(member, context),
+            // A pending `Acquire` names the old record, so the store will refuse it.
+            Role::Candidate { asked_at } if is_new => *asked_at = None,
+            // With `poll_every`, a leader continues until it misses its `renew_deadline`.
+            _ => (),
         }
     }
 }
@@ -367,8 +432,7 @@ fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
 }
 
 fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
-    member.role = Role::Candidate;
-    member.trying_since = None;
+    member.role = Role::Candidate { asked_at: None };
     context.set_election_role(ElectionRole::Follower);
 }
 

@@ -8,6 +8,7 @@
 //! settings, and starts an `AnyProcess` for each node. This file passes each event of the engine
 //! to that process.
 
+mod leadership;
 mod node;
 mod process;
 

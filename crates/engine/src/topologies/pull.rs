@@ -123,17 +123,10 @@ impl Topology for Pull {
                 }
             }
             Timer::ProbeTimeout(subject, requested_at) => {
-                // With `connect_within`, this timer only fails a probe whose connection is not open
-                // yet. Afterwards `ReplyTimeout` decides.
-                if prober.reply_deadline(self, subject).is_none() {
-                    let end = requested_at + self.first_timeout();
-                    prober.fail_probe(self, context, subject, requested_at, end);
-                }
+                prober.on_probe_timeout(self, context, subject, requested_at)
             }
             Timer::ReplyTimeout(subject, requested_at) => {
-                if let Some(end) = prober.reply_deadline(self, subject) {
-                    prober.fail_probe(self, context, subject, requested_at, end);
-                }
+                prober.on_reply_timeout(self, context, subject, requested_at)
             }
             Timer::Monitor => {
                 let Some(group) = &mut prober.group else { return };

@@ -23,12 +23,19 @@
 //! - A member that has been dead for `gossip_to_dead` is *forgotten*, and no longer counts for the
 //!   size of the cluster.
 //!
-//! `impl Topology` shows which method handles which timer and message. These methods follow in five
-//! groups: probing, membership, dissemination, push-pull and reconnecting. The keys come last.
+//! A member *knows the cluster* unless it has just restarted. Then it takes all members for alive,
+//! until a push-pull with a member that knows the cluster has told it better.
+//!
+//! `impl Topology` shows which method handles which timer and message. These methods follow in
+//! three groups: probing, membership and dissemination. The keys come last. `push_pull` and
+//! `reconnect` are modules of their own.
+//!
 //! `self.send` attaches pending updates to a message, and `context.send` does not.
 
 mod broadcasts;
 mod messages;
+mod push_pull;
+mod reconnect;
 mod records;
 mod shuffle;
 mod state;
@@ -48,7 +55,6 @@ use super::{
 };
 use crate::monitoring::grid_at_or_after;
 use crate::network::packets::MAX_DATAGRAM_BYTES;
-use crate::network::tcp::handshake_timeout;
 use crate::protocol::{
     Cluster, Context, NodeId, PayloadId, Properties, Random, RandomPurpose, Shortcuts,
     SuspicionReason, Topology, Traffic, Watches,
@@ -81,7 +87,7 @@ impl Topology for Swim {
             incarnation: now.nanos(),
             health_score: 0,
             remembered_members: members,
-            has_joined: now == Time::ZERO,
+            knows_cluster: now == Time::ZERO,
             connecting_to: None,
             broadcasts: BroadcastQueue::default(),
             gossip_scheduled: false,
@@ -97,10 +103,11 @@ impl Topology for Swim {
             let alive = Update::about_self(me, MemberStatus::Alive, state.incarnation);
             self.broadcast(&mut state, context, alive);
             if self.has_leaves {
-                // When this timer expires, the member has learned which others are away.
+                // The partner must not be a member that is away. The engine tells of those with
+                // `on_planned_absence`, after `start` and before any timer expires.
                 context.wake_at(now, Timer::Join);
             } else {
-                self.push_pull(&mut state, context);
+                push_pull::start(self, &mut state, context);
             }
         }
         state
@@ -124,13 +131,15 @@ impl Topology for Swim {
                 self.on_helper_timeout(state, context, origin, probe_number)
             }
             Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
-            Timer::Reconnect => self.reconnect(state, context),
-            Timer::RetryConnect(retransmissions) => self.connect(state, context, retransmissions),
+            Timer::Reconnect => reconnect::start(self, state, context),
+            Timer::RetryConnect(retransmissions) => {
+                reconnect::retry(self, state, context, retransmissions)
+            }
             Timer::Gossip => self.gossip(state, context),
-            Timer::Join => self.push_pull(state, context),
+            Timer::Join => push_pull::start(self, state, context),
             Timer::PushPull => {
-                self.push_pull(state, context);
-                self.schedule_push_pull(state, context, context.now());
+                push_pull::start(self, state, context);
+                push_pull::schedule(self, state, context, context.now());
             }
         }
     }
@@ -143,28 +152,31 @@ impl Topology for Swim {
         sent: Time,
         message: Message,
     ) {
-        let Message { kind, subject, probe_number, .. } = message;
-        match kind {
-            MessageKind::PushPullRequest => {
-                return self.on_push_pull_request(state, context, from, sent, message);
-            }
-            MessageKind::PushPullReply => return self.on_push_pull_reply(state, context, message),
-            // Updates come first: a member that learns from a ping that it is suspected refutes
-            // that in its ack.
-            _ => self.apply_updates(state, context, message.payload_id()),
+        let Message { kind, probe_number, .. } = message;
+        // Updates come first: a member that learns from a ping that it is suspected refutes that in
+        // its ack.
+        if !is_push_pull(kind) {
+            self.apply_updates(state, context, message.payload_id());
         }
+
         match kind {
             MessageKind::Ping => {
                 self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
             }
+            // An indirect probe goes from its origin through a helper to the target, and back.
+            MessageKind::PingReq => {
+                let target = message.subject;
+                self.ping_for_other(state, context, from, target, probe_number)
+            }
             MessageKind::IndirectPing => {
-                let ack = Message::new(MessageKind::IndirectAck, subject, probe_number);
+                let origin = message.subject;
+                let ack = Message::new(MessageKind::IndirectAck, origin, probe_number);
                 self.send(state, context, from, ack)
             }
-            MessageKind::PingReq => {
-                self.ping_for_other(state, context, from, subject, probe_number)
+            MessageKind::IndirectAck => {
+                let origin = message.subject;
+                self.relay_ack(state, context, origin, probe_number)
             }
-            MessageKind::IndirectAck => self.relay_ack(state, context, subject, probe_number),
             // Messages over TCP carry no updates.
             MessageKind::TcpPing => {
                 context.send(from, Message::new(MessageKind::TcpAck, from, probe_number))
@@ -175,9 +187,13 @@ impl Topology for Swim {
             MessageKind::Connect => {
                 context.send(from, Message::new(MessageKind::Accept, from, NO_PROBE))
             }
-            MessageKind::Accept => self.on_accepted(state, context, from),
+            MessageKind::Accept => reconnect::on_accepted(state, context, from),
             MessageKind::Nack => state.probe.count_nack(probe_number),
-            MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
+            MessageKind::PushPullRequest => {
+                push_pull::on_request(self, state, context, from, sent, message)
+            }
+            MessageKind::PushPullReply => push_pull::on_reply(self, state, context, message),
+            MessageKind::Gossip => (), // It has nothing but its updates.
         }
     }
 
@@ -201,6 +217,8 @@ impl Topology for Swim {
     fn properties(&self, _: Cluster) -> Properties {
         let mut properties = self.heartbeat_schedule.properties();
         properties.watches = Watches::Nobody;
+        // There is no `on_opinion`. But the timeout in `[detector]` changes what is sent, so
+        // several detectors must not share one simulation.
         properties.reacts_to_opinions = true;
         properties.heartbeats.are_replies = true;
         properties.authority = self.verdict_by.authority();
@@ -748,7 +766,7 @@ impl Swim {
 
         state.gossip_phase = (now + self.gossip_interval.fraction(phase())).since_start();
         let first_push_pull = now + self.push_pull_interval.fraction(phase());
-        self.schedule_push_pull(state, context, first_push_pull);
+        push_pull::schedule(self, state, context, first_push_pull);
         if self.reconnect_interval > Span::ZERO {
             context.wake_at(now + self.reconnect_interval.fraction(phase()), Timer::Reconnect);
         }
@@ -844,200 +862,10 @@ impl Swim {
     }
 }
 
-/// Push-pull: two members exchange their full states over TCP.
-///
-/// A suspicion in a full state counts as a confirmation by the receiver. So it matters that a late
-/// exchange fails: otherwise members that were blocked together would confirm all their suspicions
-/// of healthy members to each other.
-impl Swim {
-    fn schedule_push_pull(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: Time,
-    ) {
-        if self.push_pull_interval > Span::ZERO {
-            let wait = push_pull_scaled(self.push_pull_interval, state.remembered_members);
-            context.wake_at(from + wait, Timer::PushPull);
-        }
-    }
-
-    /// Starts a push-pull with a random member that is alive.
-    fn push_pull(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        if self.push_pull_interval == Span::ZERO {
-            return;
-        }
-        let is_alive = |member| state.status(member) == MemberStatus::Alive;
-        let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
-        if let Some(member) = pick_members(context, stream, 1, is_alive).first() {
-            self.request_full_state(state, context, *member);
-        }
-    }
-
-    fn request_full_state(
-        &self,
-        state: &MemberState,
-        context: &mut impl Context<Self>,
-        of: NodeId,
-    ) {
-        let request = Message::push_pull(MessageKind::PushPullRequest, context.me(), context.now());
-        self.send_full_state(state, context, of, request);
-    }
-
-    fn on_push_pull_request(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-        request: Message,
-    ) {
-        if request.waited_until(sent) > TCP_TIMEOUT {
-            return; // The output of the sender was blocked, and it has given up.
-        }
-        // Answers with the state from before the merge, as memberlist does.
-        let reply = Message::push_pull(MessageKind::PushPullReply, context.me(), sent);
-        self.send_full_state(state, context, from, reply);
-        self.merge_full_state(state, context, request);
-    }
-
-    fn on_push_pull_reply(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        reply: Message,
-    ) {
-        if reply.waited_until(context.now()) <= TCP_TIMEOUT {
-            self.merge_full_state(state, context, reply);
-        }
-    }
-
-    /// Sends all records. Members without a record are alive with incarnation 0.
-    fn send_full_state(
-        &self,
-        state: &MemberState,
-        context: &mut impl Context<Self>,
-        to: NodeId,
-        mut message: Message,
-    ) {
-        let me = context.me();
-        let incarnation = state.incarnation;
-        let status = if context.is_leaving() { MemberStatus::Dead } else { MemberStatus::Alive };
-        let myself = Update::about_self(me, status, incarnation);
-        let others = state.records.iter().map(|(member, record)| Update {
-            member,
-            reported_by: me,
-            status: record.status(),
-            incarnation: record.incarnation,
-        });
-
-        message.has_joined = state.has_joined;
-        // If all members are alive with incarnation 0, there is nothing to list.
-        if state.records.is_empty() && incarnation == 0 && status == MemberStatus::Alive {
-            return context.send(to, message);
-        }
-        let all: Vec<Update> = std::iter::once(myself).chain(others).collect();
-        let payload_id = context.store_payload(&all);
-        context.send(to, message.with_updates(payload_id, all.len()));
-    }
-
-    /// Merges the full state of another member. A member that is dead in it is only suspected here,
-    /// so that it can refute: the state may be old.
-    fn merge_full_state(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        message: Message,
-    ) {
-        let mut updates =
-            message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
-        for &update in &updates {
-            match update.status {
-                MemberStatus::Alive => self.on_alive(state, context, update),
-                // A real full state leaves forgotten members out. Only a restarted member needs
-                // them here, because it begins by taking all members for alive.
-                MemberStatus::Forgotten if state.has_joined => (),
-                MemberStatus::Suspect | MemberStatus::Dead | MemberStatus::Forgotten => {
-                    let suspect = Update {
-                        reported_by: context.me(),
-                        status: MemberStatus::Suspect,
-                        ..update
-                    };
-                    self.on_suspect(state, context, suspect, None);
-                }
-            }
-        }
-
-        // A sender that has just restarted takes all members for alive, so it proves nothing if its
-        // state has no update about a member.
-        if !message.has_joined {
-            return;
-        }
-        state.has_joined = true;
-
-        // The members without an update are alive. That is news only about those that were
-        // forgotten.
-        updates.sort_by_key(|update| update.member);
-        for member in state.members_with(|record| record.status() == MemberStatus::Forgotten) {
-            if updates.binary_search_by_key(&member, |update| update.member).is_err() {
-                let alive = Update::about_self(member, MemberStatus::Alive, 0);
-                self.on_alive(state, context, alive);
-            }
-        }
-    }
-}
-
-/// Contacts dead members again, as Serf does on top of memberlist (hashicorp/serf, `serf/serf.go`).
-///
-/// SWIM sends nothing to a member that has been dead for long. So without this, a long partition
-/// splits a cluster for good.
-impl Swim {
-    /// Tries a random dead member. The living ones share this work, so that each dead one is tried
-    /// about once in an interval.
-    fn reconnect(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        let dead = state.members_with(|record| {
-            matches!(record.status(), MemberStatus::Dead | MemberStatus::Forgotten)
-        });
-        let alive = context.cluster().members - dead.len() as u32;
-        let mut random = context.random_at_this_time(RandomPurpose::Reconnect, context.me());
-        // The probability is dead / alive. With 2 dead and 10 living members, each living one tries
-        // in every fifth interval, which makes 2 attempts per interval in all.
-        if random.below(alive) < dead.len() as u32 {
-            state.connecting_to = Some(dead[random.below(dead.len() as u32) as usize]);
-        }
-        self.connect(state, context, 0);
-    }
-
-    /// Sends the first packet of a handshake to `connecting_to`, or sends it again. If there is
-    /// nobody to connect to, because none was chosen, the member has accepted or the time is over,
-    /// this sets the timer for the next `reconnect` instead.
-    fn connect(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        retransmissions: u8,
-    ) {
-        let waited =
-            (0..retransmissions).map(handshake_timeout).fold(Span::ZERO, |sum, wait| sum + wait);
-        if waited >= TCP_TIMEOUT {
-            state.connecting_to = None;
-        }
-
-        let Some(member) = state.connecting_to else {
-            context.wake_at(context.now() + self.reconnect_interval, Timer::Reconnect);
-            return;
-        };
-        context.send(member, Message::new(MessageKind::Connect, member, NO_PROBE));
-        let wait = handshake_timeout(retransmissions).min(TCP_TIMEOUT - waited);
-        context.wake_at(context.now() + wait, Timer::RetryConnect(retransmissions + 1));
-    }
-
-    fn on_accepted(&self, state: &mut MemberState, context: &mut impl Context<Self>, by: NodeId) {
-        if state.connecting_to == Some(by) {
-            state.connecting_to = None;
-            self.request_full_state(state, context, by);
-        }
-    }
+/// Whether a message of this kind carries a full state, instead of piggybacked updates.
+#[inline]
+fn is_push_pull(kind: MessageKind) -> bool {
+    matches!(kind, MessageKind::PushPullRequest | MessageKind::PushPullReply)
 }
 
 // The keys have the names and defaults of memberlist where it has them.
@@ -1184,16 +1012,17 @@ impl Traffic for Swim {
     }
 
     fn extra_bytes(&self, message: &Message) -> u64 {
-        let updates = match message.kind {
-            // The full state has an entry for each member, including those without a record.
-            MessageKind::PushPullRequest | MessageKind::PushPullReply => u64::from(self.members),
-            _ => u64::from(message.updates()),
+        // The full state has an entry for each member, including those without a record.
+        let updates = if is_push_pull(message.kind) {
+            u64::from(self.members)
+        } else {
+            u64::from(message.updates())
         };
         updates * u64::from(self.entry_bytes)
     }
 
     fn has_own_connection(message: &Message) -> bool {
-        matches!(message.kind, MessageKind::PushPullRequest | MessageKind::PushPullReply)
+        is_push_pull(message.kind)
     }
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
@@ -1204,10 +1033,13 @@ impl Traffic for Swim {
         !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_) | Timer::Reconnect)
     }
 
+    /// This only matters in a pause with `PauseScope::Io`, in which sending blocks but timers go
+    /// on.
     fn waits_for_io(&self, state: &MemberState, timer: &Timer) -> bool {
         match timer {
-            // The time of a probe runs from before its ping is sent. So one probe begins, and its
-            // thread is stuck. When it is free again, the time may be over, and the probe fails.
+            // The time of a probe runs from before its ping is sent. So one probe begins during
+            // the pause, and its thread is stuck in sending. After the pause, the time may be over,
+            // and the probe fails.
             Timer::Probe(_) => state.probe.in_progress,
             // The time of a push-pull also runs from before its request is sent.
             Timer::PushPull => false,

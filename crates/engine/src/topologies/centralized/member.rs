@@ -4,10 +4,18 @@
 //! With `acknowledge`, the monitor replies to each heartbeat, as when a lease is renewed. A member
 //! can then wait for the reply before it plans its next heartbeat (`ack_timeout`), let the monitor
 //! choose that time (`announce`), and give up if replies stay away (`connection_check`).
+//! [`Pacing`] says who sets the timer for the next heartbeat. If the member waits for replies:
+//!
+//! ```text
+//! with a reply   heartbeat ├──────▶ reply ├──── interval ────┤ Timer::Heartbeat: next heartbeat
+//!                          ├─── ack_timeout ───┤ Timer::AckTimeout: outdated, so it is ignored
+//!
+//! without one    heartbeat ├─── ack_timeout ───┤ Timer::AckTimeout: next heartbeat
+//! ```
 //!
 //! With standbys, a member sends its heartbeats only to the active monitor.
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
 use super::packing::{PackedTimer, number_after};
 use super::{Centralized, Message, Timer, heartbeat_timer, send};
@@ -15,6 +23,30 @@ use crate::monitoring::grid_at_or_after;
 use crate::protocol::{Context, NodeId};
 use crate::topologies::DueTime;
 use crate::topologies::shared::monitors::MonitorMessage;
+
+/// When the next heartbeat is due.
+#[derive(Clone, Copy, PartialEq)]
+enum Pacing {
+    /// As the schedule says, whether or not there are replies.
+    Schedule,
+    /// One interval after the reply, or at the timeout if there is no reply.
+    AfterReply { timeout: Span },
+    /// Like `AfterReply`, but the monitor chooses the jitter of that interval.
+    Announced { timeout: Span },
+}
+
+impl Pacing {
+    /// `ack_timeout` is only set with `acknowledge` and a fixed delay, and `Centralized::check`
+    /// rejects `announce` without it.
+    #[inline]
+    fn of(config: &Centralized) -> Pacing {
+        match config.ack_timeout {
+            None => Pacing::Schedule,
+            Some(timeout) if config.announce => Pacing::Announced { timeout },
+            Some(timeout) => Pacing::AfterReply { timeout },
+        }
+    }
+}
 
 #[derive(Debug)]
 pub(crate) struct Member {
@@ -103,7 +135,7 @@ impl Member {
     #[inline]
     pub(super) fn is_outdated(&self, config: &Centralized, timer: Timer) -> bool {
         let Some(acknowledgements) = &self.acknowledgements else { return false };
-        config.ack_timeout.is_some() && timer.packed() != acknowledgements.next_timer
+        Pacing::of(config) != Pacing::Schedule && timer.packed() != acknowledgements.next_timer
     }
 
     #[inline(never)]
@@ -134,11 +166,13 @@ impl Member {
         }
 
         if let Some(acknowledgements) = &mut self.acknowledgements
-            && let Some(timeout) = config.ack_timeout
+            && let Pacing::AfterReply { timeout } | Pacing::Announced { timeout } =
+                Pacing::of(config)
         {
             // The next heartbeat waits for the reply. One exactly at the timeout is still in time.
             let end = (context.now() + timeout).just_after();
-            context.wake_at(end, acknowledgements.expect(Timer::AckTimeout(DueTime(end))));
+            let timer = acknowledgements.replace_next_timer(Timer::AckTimeout(DueTime(end)));
+            context.wake_at(end, timer);
         } else {
             config.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
         }
@@ -156,7 +190,8 @@ fn ask_for_active_monitor(context: &mut impl Context<Centralized>) {
 pub(super) struct Acknowledgements {
     /// The number of the last heartbeat.
     last_number: u32,
-    /// When it was sent, or else when the member started. The fast path does not update this.
+    /// When it was sent, or else when the member started. Only `connection_check` needs this, and
+    /// that key turns the fast path off. So `skip_rounds` need not update it.
     last_sent: Time,
     is_acknowledged: bool,
     /// The timer for the next heartbeat, if heartbeats wait for replies. Timers cannot be
@@ -172,21 +207,21 @@ impl Acknowledgements {
 
     /// Makes this the timer of the next heartbeat, so that all earlier timers are outdated.
     #[inline]
-    pub(super) fn expect(&mut self, timer: Timer) -> PackedTimer {
+    pub(super) fn replace_next_timer(&mut self, timer: Timer) -> PackedTimer {
         self.next_timer = timer.packed();
         self.next_timer
     }
 
     /// A heartbeat is about to be sent. Returns its number.
     pub(super) fn next_number(&mut self, now: Time) -> u32 {
-        self.skip(1);
+        self.last_number = number_after(self.last_number, 1);
         self.last_sent = now;
         self.is_acknowledged = false;
         self.last_number
     }
 
-    /// Advances the number of the last heartbeat by `count`.
-    pub(super) fn skip(&mut self, count: u32) {
+    /// The fast path has skipped `count` heartbeats, whose numbers are now used up.
+    pub(super) fn skip_rounds(&mut self, count: u32) {
         self.last_number = number_after(self.last_number, count);
     }
 
@@ -206,20 +241,25 @@ impl Acknowledgements {
 
         let me = context.me();
         let schedule = &config.heartbeat_schedule;
-        if config.announce {
-            // The monitor has calculated the same time when it sent the reply.
-            let next = context.now() + schedule.draw_interval(context, me, sent);
-            context.wake_at(next, self.expect(Timer::Heartbeat(DueTime(next))));
-        } else if config.ack_timeout.is_some() {
-            schedule.repeat_after_fixed_delay(context, me, |due_time| {
-                self.expect(Timer::Heartbeat(due_time))
-            });
+        match Pacing::of(config) {
+            Pacing::Schedule => (),
+            Pacing::AfterReply { .. } => {
+                schedule.repeat_after_fixed_delay(context, me, |due_time| {
+                    self.replace_next_timer(Timer::Heartbeat(due_time))
+                })
+            }
+            Pacing::Announced { .. } => {
+                // The monitor has calculated the same time when it sent the reply.
+                let next = context.now() + schedule.draw_interval(context, me, sent);
+                let timer = self.replace_next_timer(Timer::Heartbeat(DueTime(next)));
+                context.wake_at(next, timer);
+            }
         }
     }
 
-    /// Whether this member has closed its connection, because it has read no reply for too long.
-    /// The time of its last heartbeat stands for that of the last reply.
-    pub(super) fn has_given_up_by_now(
+    /// For a member that resumes after a pause: whether it has given up, because it has read no
+    /// reply for too long. The last reply is taken to have come when the last heartbeat was sent.
+    pub(super) fn member_finds_connection_closed(
         &self,
         config: &Centralized,
         context: &impl Context<Centralized>,
@@ -231,7 +271,7 @@ impl Acknowledgements {
 /// For a monitor that receives a heartbeat which was sent at `sent`: whether the member has given
 /// up while that heartbeat was on its way. The monitor cannot learn of that sooner, so it works out
 /// the result of the member's checks, and the member needs no timer for them.
-pub(super) fn has_given_up(
+pub(super) fn monitor_finds_connection_closed(
     config: &Centralized,
     context: &impl Context<Centralized>,
     member: NodeId,

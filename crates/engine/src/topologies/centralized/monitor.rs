@@ -109,7 +109,7 @@ impl Monitor {
         self.takeover.on_heartbeat(from);
 
         // With `connection_check`, the member may have closed its connection by now.
-        if member::has_given_up(config, context, from, sent) {
+        if member::monitor_finds_connection_closed(config, context, from, sent) {
             return context.subject_left(from, context.now());
         }
         context.heartbeat_received(from, sent);

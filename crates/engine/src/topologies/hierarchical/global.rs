@@ -170,7 +170,8 @@ impl Global {
         );
 
         if config.silent_region == SilentRegion::Dead {
-            // The silence counts as a report of all members, which the next real report corrects.
+            // The silence counts as a report of all members. The next complete report corrects
+            // that, but the first reports after a takeover or restart can be incomplete.
             let members = Vec::from_iter(config.regions[number as usize].clone().map(NodeId));
             let complete = false;
             for vote in region.reported_deaths.apply_list(context.now(), &members, complete) {

@@ -2,6 +2,7 @@
 
 use hbsim_base::units::{Span, Time};
 
+use super::deaths::Deaths;
 use crate::protocol::{ElectionRole, NodeId};
 use crate::topologies::DueTime;
 
@@ -16,7 +17,7 @@ pub(crate) struct MemberState {
     pub(super) in_pre_vote: bool,
     /// Who voted for it in the current election or pre-vote, including itself.
     pub(super) votes_received: SortedNodes,
-    /// The leader that it follows.
+    /// The leader that it follows. `None` if it knows no leader, or leads itself.
     pub(super) leader: Option<NodeId>,
     /// When the last message of the leader arrived.
     pub(super) leader_received_at: Time,
@@ -28,16 +29,7 @@ pub(crate) struct MemberState {
     pub(super) election_deadline: Time,
     /// When the next timer for the election timeout expires. That can be before the deadline.
     pub(super) next_election_check: Time,
-    /// The nodes that it considers dead.
-    pub(super) dead: SortedNodes,
-    /// Those of them that its own detector declared dead while it was the leader. The others were
-    /// reported, or were its leader.
-    pub(super) detected_dead: SortedNodes,
-    /// Whether the deaths that it declared as leader are still in force. They are until it follows
-    /// another leader.
-    pub(super) verdicts_stand: bool,
-    /// Only for `adopt_dead_nodes`, so that a heartbeat needs no allocation.
-    pub(super) dead_list_buffer: SortedNodes,
+    pub(super) deaths: Deaths,
     /// As leader: the next heartbeat. Other heartbeat timers are outdated.
     pub(super) next_heartbeat: Option<DueTime>,
     /// As leader with `check_quorum`: when the last reply of each member arrived.
@@ -64,10 +56,7 @@ impl MemberState {
             dead_nodes_sent_at: Time::ZERO,
             election_deadline: Time::ZERO,
             next_election_check: Time::NEVER,
-            dead: SortedNodes::default(),
-            detected_dead: SortedNodes::default(),
-            verdicts_stand: false,
-            dead_list_buffer: SortedNodes::default(),
+            deaths: Deaths::default(),
             next_heartbeat: None,
             last_replies: Vec::new(),
             sorted_replies: Vec::new(),
@@ -91,6 +80,12 @@ impl MemberState {
         *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");
     }
 
+    /// Whether this member knows no leader, or is the leader itself.
+    #[inline]
+    pub(super) fn follows_nobody(&self) -> bool {
+        self.leader.is_none()
+    }
+
     /// Whether this member follows the leader and agrees with it, so that a further heartbeat would
     /// only restart its election timeout.
     #[inline]
@@ -100,8 +95,7 @@ impl MemberState {
             && self.leader == Some(leader_id)
             && self.has_voted
             && !self.in_pre_vote
-            && !self.verdicts_stand
-            && self.dead == leader.dead
+            && self.deaths.agrees_with(&leader.deaths)
     }
 
     /// Moves all timeouts by the time for which the process was paused.

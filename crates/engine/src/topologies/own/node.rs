@@ -5,6 +5,7 @@ use std::panic::resume_unwind;
 
 use hbsim_base::units::{Span, Time};
 
+use super::leadership::Leadership;
 use super::{Own, Packet};
 use crate::protocol::{
     Context, ElectionRole, NodeId, Opinion, Random, RandomPurpose, SuspicionReason,
@@ -26,8 +27,8 @@ pub trait Node: Sized + 'static {
     /// Who decides that a node is dead, in a cluster of so many nodes.
     fn detection(settings: &Self::Settings, nodes: u32) -> Detection;
 
-    /// Whether the nodes elect a leader, and [report their roles](Host::set_role). Then only leaders
-    /// are declared dead: each when another node takes its place.
+    /// Whether the nodes elect a leader, and [report their roles](Host::set_role). Then only
+    /// leaders are declared dead: each when another node takes its place.
     fn elects_leader(_settings: &Self::Settings) -> bool {
         false
     }
@@ -83,16 +84,15 @@ pub(super) struct HostState<T> {
     /// The positions in `timers` that are `None`, and can be used again.
     free_timers: Vec<u32>,
     watched: BTreeSet<u32>,
-    role: ElectionRole,
-    /// The former leaders that it has declared dead.
-    verdicts: BTreeSet<NodeId>,
+    pub(super) leadership: Leadership,
     /// The true time of the last event.
     last_event: Time,
     /// What the clock of the node showed then. It can drift.
     clock: Time,
-    /// How many packets the process has sent at the time `last_event`.
-    sent_at_last_event: u32,
-    /// How many packets it has sent since it started.
+    /// How many packets the process has sent at the time `last_event`. Each packet gets this count
+    /// as its position, so that packets sent at the same time are lost and delayed independently.
+    packets_this_instant: u32,
+    /// How many packets it has sent since it started. This count gives each packet its number.
     sent_packets: u32,
     storm_count: StormCount,
 }
@@ -114,6 +114,12 @@ pub fn fail(reason: String) -> ! {
     resume_unwind(Box::new(reason))
 }
 
+/// The reason for an opinion that the protocol reports. Only the protocol knows the real one, so
+/// this is a silence that begins now, for which no earlier message can be blamed.
+pub(super) fn unknown_reason(now: Time) -> SuspicionReason {
+    SuspicionReason::Silence(now)
+}
+
 impl<T> HostState<T> {
     pub(super) fn new(context: &dyn Context<Own>) -> HostState<T> {
         HostState {
@@ -121,11 +127,10 @@ impl<T> HostState<T> {
             timers: Vec::new(),
             free_timers: Vec::new(),
             watched: BTreeSet::new(),
-            role: ElectionRole::Follower,
-            verdicts: BTreeSet::new(),
+            leadership: Leadership::new(),
             last_event: context.now(),
             clock: context.now(),
-            sent_at_last_event: 0,
+            packets_this_instant: 0,
             sent_packets: 0,
             storm_count: StormCount::default(),
         }
@@ -136,7 +141,7 @@ impl<T> HostState<T> {
         if context.now() > self.last_event {
             self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
             self.last_event = context.now();
-            self.sent_at_last_event = 0;
+            self.packets_this_instant = 0;
         }
     }
 
@@ -182,11 +187,11 @@ impl<N: Node> Host<'_, N> {
         let payload_id = self.context.store_payload(packet);
         let number = self.state.sent_packets;
         self.context.send_with_position(
-            self.state.sent_at_last_event,
+            self.state.packets_this_instant,
             to,
             Packet { payload_id, bytes, number },
         );
-        self.state.sent_at_last_event += 1;
+        self.state.packets_this_instant += 1;
         self.state.sent_packets = number.wrapping_add(1);
     }
 
@@ -250,7 +255,7 @@ impl<N: Node> Host<'_, N> {
                 self.own.detection
             ));
         }
-        let reason = self.unknown_reason();
+        let reason = unknown_reason(self.context.now());
         match opinion {
             _ if subject == self.context.me() => (),
             Opinion::Trusted => self.context.trust(subject),
@@ -269,19 +274,7 @@ impl<N: Node> Host<'_, N> {
             fail("it reports a role, but a monitor takes no part in elections".to_owned());
         }
 
-        // Repeating a role changes nothing, except that a candidate begins another election.
-        let previous_role = std::mem::replace(&mut self.state.role, role);
-        if role == previous_role && role != ElectionRole::Candidate {
-            return;
-        }
-
-        if role == ElectionRole::Leader {
-            return self.take_over();
-        }
-        let me = self.context.me();
-        let now = self.context.now();
-        self.context.succession().resign(me, now);
-        self.context.set_election_role(role);
+        self.state.leadership.set_role(self.own, self.context, role);
     }
 
     /// Writes bytes to the disk of this node, in place of the earlier ones. That takes no time.
@@ -305,52 +298,6 @@ impl<N: Node> Host<'_, N> {
     /// need not be formatted. A node must behave the same in both cases.
     pub fn is_traced(&self) -> bool {
         self.context.records_events()
-    }
-
-    /// The reason for an opinion that the protocol reports. Only the protocol knows the real one,
-    /// so this is a silence that begins now, for which no earlier message can be blamed.
-    fn unknown_reason(&self) -> SuspicionReason {
-        SuspicionReason::Silence(self.context.now())
-    }
-
-    /// Begins a term as leader. Declares the predecessor dead unless there was a handover, and
-    /// repeats the verdicts about earlier leaders.
-    fn take_over(&mut self) {
-        let me = self.context.me();
-        let dead_predecessor = self.context.succession().take_over(me);
-        if let Some(node) = dead_predecessor
-            && let Detection::ByProtocol { .. } = self.own.detection
-        {
-            self.context.consider_dead(node, self.unknown_reason());
-        }
-
-        for node in self.context.succession().dead.clone() {
-            if self.state.verdicts.insert(node) {
-                self.context.declare_dead(node);
-            }
-        }
-        self.context.set_election_role(ElectionRole::Leader);
-    }
-
-    /// Applies the changes that packets have made to the succession, which all nodes share. This
-    /// node takes over if it is a former leader that has returned, and it withdraws its verdicts
-    /// about former leaders that are alive again.
-    pub(super) fn follow_succession(&mut self) {
-        let me = self.context.me();
-        if self.context.succession().returning == Some(me) {
-            self.take_over();
-        }
-
-        let succession = self.context.succession();
-        let alive_again: Vec<NodeId> =
-            self.state.verdicts.difference(&succession.dead).copied().collect();
-        for node in alive_again {
-            self.state.verdicts.remove(&node);
-            if let Detection::ByProtocol { .. } = self.own.detection {
-                self.context.trust(node);
-            }
-            self.context.declare_alive(node);
-        }
     }
 
     /// The id of a node. Ends the run if there is no such node; `action` is for that message.

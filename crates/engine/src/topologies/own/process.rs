@@ -86,7 +86,7 @@ impl<N: Node> AnyProcess for Process<N> {
         }
 
         if own.elects_leader {
-            host.follow_succession();
+            host.state.leadership.follow_succession(own, host.context);
         }
     }
 }

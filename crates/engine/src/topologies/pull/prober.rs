@@ -4,6 +4,18 @@
 //! (`complete_probe`), or a timeout or a refused connection does (`fail_probe`). Only the first of
 //! these events counts. For example, a probe at 10 s with a timeout of 1 s fails just after 11 s,
 //! and a reply at 11.2 s cannot complete it any more.
+//!
+//! With `connect_within`, a subject is *connecting* from `send_probe` until its connection opens,
+//! and then *connected* until the next `send_probe`. That decides which timer can fail a probe:
+//!
+//! ```text
+//!                                        ProbeTimeout      ReplyTimeout
+//! connecting, or no `connect_within`     fails its probe   is ignored
+//! connected                              is ignored        fails its probe
+//! ```
+//!
+//! So the timer of an earlier probe sees the phase of the latest one. Usually the earlier probe has
+//! ended by then, and its timer changes nothing in either phase.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -25,7 +37,7 @@ pub(crate) struct Prober {
     pub(super) group: Option<MonitorGroupState>,
     /// When this process started. Replies to probes from before that are ignored.
     pub(super) started_at: Time,
-    /// With `connect_within`: when the last probe of each subject got its connection.
+    /// The subjects that are connected, and since when. Empty without `connect_within`.
     connected_at: BTreeMap<NodeId, Time>,
     /// Whether the periodic timers are set. They continue until the node crashes, even if it
     /// becomes a standby.
@@ -61,14 +73,14 @@ impl Prober {
                 .heartbeat_schedule
                 .start_nth(context, me, phase_index, |due_time| Timer::Probe(monitor, due_time));
         }
-        Prober::new(None, cluster.range(NodeRole::Monitor), context.now())
+        let monitors = cluster.range(NodeRole::Monitor);
+        Prober { has_timers: true, ..Prober::new(None, monitors, context.now()) }
     }
 
     fn new(group: Option<MonitorGroupState>, subjects: Range<u32>, now: Time) -> Prober {
         Prober {
-            // A member has set its timers already. A monitor sets them when it becomes active.
-            has_timers: group.is_none(),
             group,
+            has_timers: false,
             started_at: now,
             connected_at: BTreeMap::new(),
             first_subject: subjects.start,
@@ -137,9 +149,41 @@ impl Prober {
         was_open
     }
 
+    /// The first timeout of a probe has expired. For a connected subject, `on_reply_timeout`
+    /// decides instead.
+    #[inline]
+    pub(super) fn on_probe_timeout(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+        requested_at: Time,
+    ) {
+        let is_connected = self.connected_at.contains_key(&subject);
+        if !is_connected {
+            let end = requested_at + config.first_timeout();
+            self.fail_probe(config, context, subject, requested_at, end);
+        }
+    }
+
+    /// With `connect_within`: a probe has had its connection for `probe_timeout`.
+    #[inline]
+    pub(super) fn on_reply_timeout(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+        requested_at: Time,
+    ) {
+        if let Some(&connected_at) = self.connected_at.get(&subject) {
+            let end = connected_at + config.probe_timeout;
+            self.fail_probe(config, context, subject, requested_at, end);
+        }
+    }
+
     /// The probe that was sent at `requested_at` has failed at `end`, unless it has ended already.
     /// The detector learns of that.
-    pub(super) fn fail_probe(
+    fn fail_probe(
         &mut self,
         config: &Pull,
         context: &mut impl Context<Pull>,
@@ -183,10 +227,13 @@ impl Prober {
                     context.reply_received(peer, sent, now);
                 }
             }
+            // Only a node that watched the peer learns of this, so the peer is a subject. The rate
+            // is fixed, because a scenario with this policy needs `Heartbeats::are_on_demand`.
             ConnectionEvent::Closed(DisconnectPolicy::Probe) => {
                 self.send_probe(config, context, peer)
             }
-            // With a fixed delay, a further probe would start a second series.
+            // A connection is only reopened after a late reply to a probe, so the peer is a
+            // subject. With a fixed delay, a further probe would start a second series.
             ConnectionEvent::Reopened
                 if config.heartbeat_schedule.schedule == IntervalMode::FixedRate
                     && self.is_active() =>
@@ -195,12 +242,6 @@ impl Prober {
             }
             _ => (),
         }
-    }
-
-    /// With `connect_within`: until when the reply is in time, if the connection is open.
-    #[inline]
-    pub(super) fn reply_deadline(&self, config: &Pull, subject: NodeId) -> Option<Time> {
-        Some(*self.connected_at.get(&subject)? + config.probe_timeout)
     }
 
     #[inline]

@@ -1,8 +1,13 @@
 //! Quorums: observers exchange votes, and declare a node dead when enough of them agree.
 //!
-//! An observer votes as soon as its opinion changes, and repeats its vote every interval. A vote
-//! that is not repeated expires after three intervals. So neither a lost message nor a crashed
-//! voter has a lasting effect.
+//! An observer votes as soon as its opinion changes. Votes are counted in one of two ways:
+//!
+//! - `count_expiring_vote` is for the votes of other monitors or peers, which repeat them every
+//!   interval. A vote that is not repeated expires after three intervals. So neither a lost message
+//!   nor a crashed voter has a lasting effect.
+//! - `count_vote` is for an observer's own votes, and for all votes in the hierarchy. These never
+//!   expire here. Instead, `hierarchical/global.rs` notices a silent voter itself, and calls
+//!   `remove_votes_of`.
 //!
 //! Each observer counts the votes for itself. With a quorum of two, the monitor m0 might see:
 //!
@@ -12,7 +17,15 @@
 //! m1 withdraws its vote    votes: m0        m0 declares n5 alive
 //! ```
 //!
-//! If the vote of m1 had merely expired, n5 would have stayed dead: see `VoteChange::Lapsed`.
+//! If the vote of m1 had merely expired, n5 would have stayed dead. But the observer does not
+//! remember why votes are missing. So with a quorum of three or more, even a vote "dead" can end
+//! such a verdict:
+//!
+//! ```text
+//! all vote "n5 is dead"    votes: m0, m1, m2    m0 declares n5 dead
+//! the vote of m2 expires   votes: m0, m1        n5 stays dead
+//! m1 repeats its vote      votes: m0, m1        m0 declares n5 alive
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,19 +60,24 @@ pub(crate) struct Vote {
 /// The votes that one observer knows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct QuorumState {
-    /// One list for each node in `indices`: who considers it dead, and when that vote expires. Each
-    /// list is sorted by voter.
-    votes: Vec<Vec<DeadVote>>,
-    /// The index in `votes` of each node that has ever received a vote, for quick lookups.
-    indices: KeyNumbers,
-    /// The nodes that have votes now, each with the same index, for visiting them in order.
-    subjects: BTreeMap<NodeId, usize>,
+    votes: VotesBySubject,
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
     /// By `[voter, subject]`: when the last withdrawal of that vote was sent.
     withdrawn: BTreeMap<[NodeId; 2], Time>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
     refresh_scheduled: bool,
+}
+
+/// For each subject, the votes that it is dead, sorted by voter. This is one map with two indices:
+/// one for quick lookups, and one for visiting the subjects in order.
+#[derive(Clone, Debug, Default)]
+struct VotesBySubject {
+    lists: Vec<Vec<DeadVote>>,
+    /// The index in `lists` of each node that has ever received a vote.
+    indices: KeyNumbers,
+    /// The same index, but only of the nodes that have votes now.
+    subjects: BTreeMap<NodeId, usize>,
 }
 
 /// A vote that a node is dead.
@@ -70,14 +88,15 @@ struct DeadVote {
 }
 
 /// What happens to the vote of one observer about one subject.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy)]
 enum VoteChange {
     /// The voter considers the subject dead. The vote counts until this time.
     DeadUntil(Time),
     /// The voter no longer considers the subject dead.
     Withdrawn,
-    /// The voter has fallen silent or restarted. That is no sign of life of the subject, so a
-    /// verdict stands as long as this observer considers the subject dead itself.
+    /// The voter has fallen silent or restarted. That is no sign of life of the subject, so the
+    /// lapse itself ends no verdict that this observer agrees with. The next vote or withdrawal
+    /// does, unless the quorum is reached again.
     Lapsed,
 }
 
@@ -152,8 +171,7 @@ impl Quorum {
         // A shortcut for the usual case: the voter repeats its vote, and the quorum is reached
         // already. Then only the expiry changes.
         if vote.dead
-            && let Some(index) = state.indices.get(vote.subject.0.into())
-            && let Some(votes) = state.votes.get_mut(index)
+            && let Some(votes) = state.votes.get_mut(vote.subject)
             && votes.len() >= self.size as usize
             && let Ok(position) = position_of(votes, voter)
         {
@@ -185,10 +203,10 @@ impl Quorum {
             now - *sent < self.repeat_interval.times(WITHDRAWAL_LIFETIME_INTERVALS)
         });
 
-        let mut own = Vec::with_capacity(state.subjects.len());
+        let mut own = Vec::with_capacity(state.votes.subject_count());
         let mut expired = Vec::new();
-        for (&subject, &index) in &state.subjects {
-            for &DeadVote { voter, expires } in &state.votes[index] {
+        for (subject, votes) in state.votes.iter() {
+            for &DeadVote { voter, expires } in votes {
                 if expires < now {
                     expired.push((subject, voter));
                 } else if voter == me {
@@ -217,7 +235,7 @@ impl Quorum {
         }
     }
 
-    /// Stores or removes a vote, and declares the subject dead or alive if that makes or breaks the
+    /// Stores or removes a vote, and then declares the subject dead or alive according to the
     /// quorum.
     #[inline(never)]
     fn record_vote<T: Topology>(
@@ -228,33 +246,22 @@ impl Quorum {
         subject: NodeId,
         change: VoteChange,
     ) {
-        if !matches!(change, VoteChange::DeadUntil(_)) && !state.subjects.contains_key(&subject) {
-            return; // There is no vote to remove.
-        }
+        let Some(votes) = state.votes.apply(subject, voter, change) else { return };
 
-        let index = state.add_subject(subject);
-        let votes = &mut state.votes[index];
-        match (position_of(votes, voter), change) {
-            (Ok(position), VoteChange::DeadUntil(expires)) => votes[position].expires = expires,
-            (Err(position), VoteChange::DeadUntil(expires)) => {
-                votes.insert(position, DeadVote { voter, expires })
+        if votes.len() >= self.size as usize {
+            if state.declared_dead.insert(subject) {
+                context.declare_dead(subject);
             }
-            (Ok(position), _) => _ = votes.remove(position),
-            (Err(_), _) => (),
+            return;
         }
 
-        let quorum_reached = votes.len() >= self.size as usize;
-        // A vote that has only lapsed ends no verdict that this observer agrees with.
-        let verdict_stands =
-            change == VoteChange::Lapsed && position_of(votes, context.me()).is_ok();
-        if votes.is_empty() {
-            votes.shrink_to_fit();
-            state.subjects.remove(&subject);
-        }
-
-        if quorum_reached && state.declared_dead.insert(subject) {
-            context.declare_dead(subject);
-        } else if !quorum_reached && !verdict_stands && state.declared_dead.remove(&subject) {
+        let ends_verdict = match change {
+            // Only if this observer does not consider the subject dead itself.
+            VoteChange::Lapsed => position_of(votes, context.me()).is_err(),
+            // Even a vote "dead" does, after a lapse: see the example at the top of the file.
+            VoteChange::Withdrawn | VoteChange::DeadUntil(_) => true,
+        };
+        if ends_verdict && state.declared_dead.remove(&subject) {
             context.declare_alive(subject);
         }
     }
@@ -267,7 +274,7 @@ impl Quorum {
         context: &mut impl Context<T>,
         timer: T::Timer,
     ) {
-        if !state.refresh_scheduled && !state.subjects.is_empty() {
+        if !state.refresh_scheduled && state.votes.subject_count() > 0 {
             state.refresh_scheduled = true;
             context.wake_at(context.now() + self.repeat_interval, timer);
         }
@@ -281,21 +288,61 @@ fn position_of(votes: &[DeadVote], voter: NodeId) -> Result<usize, usize> {
 }
 
 impl QuorumState {
-    /// Returns the index of the votes about this node.
-    fn add_subject(&mut self, subject: NodeId) -> usize {
-        let (index, is_new) = self.indices.number(subject.0.into());
-        if is_new {
-            self.votes.push(Vec::new());
-        }
-        self.subjects.insert(subject, index);
-        index
-    }
-
     /// The nodes that `voter` considers dead.
     pub(crate) fn considered_dead_by(&self, voter: NodeId) -> impl Iterator<Item = NodeId> {
-        self.subjects
+        self.votes
             .iter()
-            .filter(move |(_, index)| position_of(&self.votes[**index], voter).is_ok())
-            .map(|(subject, _)| *subject)
+            .filter(move |(_, votes)| position_of(votes, voter).is_ok())
+            .map(|(subject, _)| subject)
+    }
+}
+
+impl VotesBySubject {
+    /// How many nodes have votes.
+    #[inline]
+    fn subject_count(&self) -> usize {
+        self.subjects.len()
+    }
+
+    /// The nodes that have votes, in the order of their ids.
+    #[inline]
+    fn iter(&self) -> impl Iterator<Item = (NodeId, &[DeadVote])> {
+        self.subjects.iter().map(|(subject, index)| (*subject, self.lists[*index].as_slice()))
+    }
+
+    #[inline]
+    fn get_mut(&mut self, subject: NodeId) -> Option<&mut Vec<DeadVote>> {
+        self.lists.get_mut(self.indices.get(subject.0.into())?)
+    }
+
+    /// Stores or removes a vote, and returns all votes about the subject. Returns `None` for a
+    /// removal if the subject had no votes.
+    #[inline]
+    fn apply(&mut self, subject: NodeId, voter: NodeId, change: VoteChange) -> Option<&[DeadVote]> {
+        if !matches!(change, VoteChange::DeadUntil(_)) && !self.subjects.contains_key(&subject) {
+            return None;
+        }
+
+        let (index, is_new) = self.indices.number(subject.0.into());
+        if is_new {
+            self.lists.push(Vec::new());
+        }
+        self.subjects.insert(subject, index);
+
+        let votes = &mut self.lists[index];
+        match (position_of(votes, voter), change) {
+            (Ok(position), VoteChange::DeadUntil(expires)) => votes[position].expires = expires,
+            (Err(position), VoteChange::DeadUntil(expires)) => {
+                votes.insert(position, DeadVote { voter, expires })
+            }
+            (Ok(position), _) => _ = votes.remove(position),
+            (Err(_), _) => (),
+        }
+
+        if votes.is_empty() {
+            votes.shrink_to_fit();
+            self.subjects.remove(&subject);
+        }
+        Some(votes)
     }
 }

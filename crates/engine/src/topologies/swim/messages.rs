@@ -13,7 +13,7 @@ pub(crate) struct Message {
     pub(super) kind: MessageKind,
     /// In a push-pull: whether the sender knows all members. Only then can the receiver conclude
     /// that a member without an update is alive.
-    pub(super) has_joined: bool,
+    pub(super) knows_cluster: bool,
     /// How many updates the payload contains. Without updates there is no payload.
     updates: u16,
     /// The member that the message is about, if it is neither sender nor receiver.
@@ -121,7 +121,7 @@ impl Message {
     pub(super) fn new(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
         Message {
             kind,
-            has_joined: true,
+            knows_cluster: true,
             updates: 0,
             subject,
             probe_number,

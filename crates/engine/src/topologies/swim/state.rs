@@ -33,7 +33,7 @@ pub(crate) struct MemberState {
     /// it.
     pub(super) remembered_members: u32,
     /// False from a restart until a push-pull has told it which members there are.
-    pub(super) has_joined: bool,
+    pub(super) knows_cluster: bool,
     /// The dead member to which it is opening a connection.
     pub(super) connecting_to: Option<NodeId>,
     pub(super) broadcasts: BroadcastQueue,

@@ -574,7 +574,7 @@ fn having_forgotten(config: Swim) -> TestNode {
 #[test]
 fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
     let sender = update(N1, MemberStatus::Alive, 0, N1);
-    for (case, about_it, has_joined, returns) in [
+    for (case, about_it, knows_cluster, returns) in [
         ("it has no record", None, true, true),
         ("its incarnation is lower than before", Some(MemberStatus::Alive), true, true),
         ("it is dead there", Some(MemberStatus::Dead), true, false),
@@ -587,7 +587,7 @@ fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
         let payload_id = node.recorder.payload_id(&updates);
         let mut reply = Message::push_pull(MessageKind::PushPullReply, N1, time(40_000))
             .with_updates(payload_id, updates.len());
-        reply.has_joined = has_joined;
+        reply.knows_cluster = knows_cluster;
         let expected = if returns { ("trust n2", 3) } else { ("", 2) };
         assert_eq!(
             (&*node.receive(40_000, N1, reply), node.state.remembered_members),

@@ -100,7 +100,7 @@ fn the_opinion_of_the_leader_counts_more_than_received_heartbeats() {
     let mut node = follower(all_send());
     node.receive_dead_nodes(2_000, N0, 1, &[N2]);
     assert_eq!(node.receive(2_100, N2, Message::MemberHeartbeat(1)), "to n2: HeartbeatReply(1)");
-    assert!(node.state.dead.contains(N2));
+    assert!(node.state.deaths.contains(N2));
     // Without a leader, received messages count.
     node.timer(5_000, Timer::ElectionTimeout);
     let output = node.receive(5_100, N2, Message::HeartbeatReply(1));
