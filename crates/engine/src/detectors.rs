@@ -2,7 +2,7 @@
 //!
 //! To add a detector:
 //!
-//! 1. Create a file beside this one with its keys, its [`Detector`] and its [`DetectorFacts`].
+//! 1. Create a file in `detectors/` with its keys, its [`Detector`] and its [`DetectorFacts`].
 //!    `detectors/timeout.rs` is the shortest example.
 //! 2. Add a line to the list below. This also declares the module.
 //!

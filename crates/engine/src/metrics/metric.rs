@@ -1,7 +1,7 @@
 //! The list of all metrics, which are the columns of the results.
 //!
 //! In a line of the list, a variant of [`MetricFormula`] says how the runs are combined, and the
-//! function around it says where the metric has a meaning. For example, `with_leader(Total(…))` is
+//! function around it says where the metric has a meaning. For example, `with_leader(Sum(…))` is
 //! a sum over all runs, and stays empty unless the topology elects a leader. These functions are
 //! defined below the list.
 

@@ -133,5 +133,6 @@ pub(super) enum FailureKind {
 #[derive(Clone, Copy)]
 pub(super) struct Detection {
     pub watched_since: Time,
+    /// `None` for an observer that should detect the crash, but does not consider the node dead.
     pub at: Option<Time>,
 }

@@ -13,29 +13,41 @@
 //!          next_in_order     the event loop takes the heartbeat, and what waited behind it
 //! ```
 //!
-//! If a message is stuck for `reconnect_after`, the client *gives up*: it closes the connection,
-//! and opens a new one.
+//! An acknowledgement can be lost or blocked, but takes no time. So a retransmission timer is only
+//! set when something is lost.
 //!
-//! An acknowledgement can be lost or blocked, but takes no time. So a timer is only set when
-//! something is lost.
+//! # The phases of a connection
 //!
-//! # Late replies
+//! A connection begins as `Open`. If a message is stuck for `reconnect_after`, the client *gives
+//! up*: it closes the connection, and opens a new one. Some clients also give up on a late reply.
+//! Only these reach the phases `Greeting` and `Abandoned`: see [`late_replies`].
 //!
-//! Some clients give up on a late reply, and must then connect again:
+//! | from        | when                              | to          | in                   |
+//! |-------------|-----------------------------------|-------------|----------------------|
+//! | `Open`      | a message is stuck for too long   | `Closed`    | `give_up`            |
+//! | `Open`      | a reply is late                   | `Abandoned` | `give_up`            |
+//! | `Closed`    | the `reconnect_delay` is over     | `Handshake` | `reconnect`          |
+//! | `Handshake` | it is complete                    | `Open`      | `continue_handshake` |
+//! | `Handshake` | the same, after a late reply      | `Greeting`  | `continue_handshake` |
+//! | `Handshake` | it takes too long                 | `Closed`    | `give_up`            |
+//! | `Greeting`  | it is complete                    | `Open`      | `continue_handshake` |
+//! | `Greeting`  | it takes too long                 | `Closed`    | `give_up`            |
+//! | any         | a request needs a new connection  | `Handshake` | `open_for_request`   |
+//! | any         | the same, if probes only connect  | `Open`      | `open_for_request`   |
 //!
-//! ```text
-//! heartbeat ──▶ no reply in time ──▶ reconnect_delay ──▶ handshake ──▶ greeting ──▶ heartbeat
-//!                      ▲                                                  │
-//!                      └─────────────── the same deadline ────────────────┘
-//! ```
+//! A new message only leaves on an `Open` connection. The kernels *have connected* in `Greeting`,
+//! `Open` and `Abandoned`, so lost packets get the usual retransmission timeout there, and not the
+//! one for handshakes. An `Abandoned` connection only finishes what it has begun, while a successor
+//! takes its place as `Closed`.
 //!
-//! The *greeting* is one round trip between the applications. It has the same deadline as a reply,
-//! so no heartbeat gets through while a round trip takes longer than that.
-//!
-//! A monitor that takes over can have another address. A client only looks that up when it gives
-//! up. If it has not heard of the successor by then, it tries the old address once more.
+//! `open_for_request` and each step to `Closed` *renew* the connection: it gets a new
+//! [`ConnectionId`], so the packets and timers of the old id do nothing any more. In any phase, the
+//! event loop deletes a connection that has nothing left to deliver or to wait for.
 
+mod added_delay;
 mod closing;
+mod discovery;
+mod late_replies;
 
 use hbsim_base::units::{MinMax, Span, Time};
 
@@ -54,6 +66,7 @@ use crate::node_order::NodeIndex;
 use crate::protocol::{
     ConnectionEvent, Detector, FullTopology, MessageRole, NodeId, RandomPurpose, Topology,
 };
+use late_replies::Awaited;
 
 /// A message that is sent by TCP.
 #[derive(Clone, Copy, Debug)]
@@ -123,7 +136,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
                 return self.discard(id, &[TcpMessage { position, in_flight }]);
             }
             if role == MessageRole::Request {
-                self.await_reply(id);
+                late_replies::await_reply(self, id);
             }
         }
 
@@ -154,6 +167,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
                 self.packet_arrived(id, direction, packet, loses_acknowledgement);
                 return Some(direction);
             }
+            // Any timer ends a connection of which one process has crashed.
             _ if self.has_crashed(client) || self.has_crashed(server) => self.discard_all(id),
             // The kernel does this even while the process is paused.
             TcpEvent::Retransmit(direction) => self.retransmit(id, direction),
@@ -186,6 +200,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let connection = self.connections.get(id);
         if let Some(message) = connection.stream(direction).next_in_order()?.message {
             if direction == Direction::ToClient {
+                // The reply that the client may have awaited has come.
                 connection.unanswered_since = None;
             }
             return Some(Delivered::Message(connection.key.channel, message.in_flight));
@@ -237,41 +252,22 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             return;
         }
 
-        let [from, to] = self.indices_of(id, direction);
-        let ends = self.nodes_of(id, direction);
-        if self.state.partitions().blocks_channel(channel, ends[0], ends[1]) {
+        let [from, to] = self.nodes_of(id, direction);
+        if self.state.partitions().blocks_channel(channel, from, to) {
             return self.packet_lost(id, direction, packet, MissingReason::Blocked);
         }
 
-        // The first segment selects the random numbers of the packet. A packet without any segment
-        // is the retransmission after a lost acknowledgement, so it counts as a second attempt.
-        let previous_attempts = first.map_or(1, |segment| segment.attempts);
-        let (kind, position, bytes) = match first.and_then(|segment| segment.message) {
-            Some(TcpMessage { position, in_flight: InFlight { message, .. } }) => {
-                // A later attempt only repeats the packet that is missing.
-                let bytes = if previous_attempts == 0 {
-                    self.state.bytes_on_link(&message)
-                } else {
-                    SendAttempt::ONE_PACKET
-                };
-                (T::message_kind(&message), position, bytes)
-            }
-            None => (CONTROL_KIND, direction as u32, SendAttempt::ONE_PACKET),
-        };
-
-        let link = self.state.link(from, to);
-        let attempt = SendAttempt { ends, link, channel, previous_attempts, bytes };
-        let message_key = MessageKey { time: self.state.now, kind, position };
+        let (attempt, message_key) = self.describe_packet(id, direction, first);
         let Delivery::Arrives(latency) = self.state.network.attempt(attempt, message_key) else {
             return self.packet_lost(id, direction, packet, MissingReason::Lost);
         };
 
-        if previous_attempts > 0 {
+        if attempt.previous_attempts > 0 {
             self.log_packet(id, direction, packet, MessageStep::SentAgain);
         }
         let loses_acknowledgement = self.state.network.loses_acknowledgement(attempt, message_key);
         let departure = if self.state.network.is_degraded(channel) {
-            self.departure(id, direction, latency)
+            added_delay::departure(self, id, direction, latency)
         } else {
             self.state.now
         };
@@ -280,6 +276,47 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             id,
             TcpEvent::Arrival { direction, packet, loses_acknowledgement },
         );
+    }
+
+    /// What the network needs to know of a packet to draw its loss and its latency. All of that
+    /// follows from the `first` segment in the packet.
+    #[inline(always)]
+    fn describe_packet(
+        &mut self,
+        id: ConnectionId,
+        direction: Direction,
+        first: Option<Segment<TcpMessage<T::Message>>>,
+    ) -> (SendAttempt, MessageKey) {
+        let previous_attempts = match first {
+            Some(segment) => segment.attempts,
+            // The packet repeats one that has arrived, but whose acknowledgement was lost. It
+            // always counts as the second attempt.
+            None => 1,
+        };
+
+        // Packets without a message have a kind of their own, and are told apart by their direction
+        // instead of a position. The fast path uses the same keys for a handshake.
+        let mut message_key =
+            MessageKey { time: self.state.now, kind: CONTROL_KIND, position: direction as u32 };
+        let mut bytes = SendAttempt::ONE_PACKET;
+        if let Some(Segment { message: Some(TcpMessage { position, in_flight }), .. }) = first {
+            message_key.kind = T::message_kind(&in_flight.message);
+            message_key.position = position;
+            // A long message needs several packets. A later attempt only repeats the missing one.
+            if previous_attempts == 0 {
+                bytes = self.state.bytes_on_link(&in_flight.message);
+            }
+        }
+
+        let [from, to] = self.indices_of(id, direction);
+        let attempt = SendAttempt {
+            ends: self.nodes_of(id, direction),
+            link: self.state.link(from, to),
+            channel: self.connections.get(id).key.channel,
+            previous_attempts,
+            bytes,
+        };
+        (attempt, message_key)
     }
 
     /// Schedules an event that can lead to messages in both directions.
@@ -424,8 +461,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
         let key = self.connections.get(id).key;
         let [sender, receiver] = direction.order(key.ends);
-        let is_misdirected =
-            direction == Direction::ToServer && has_old_address(self.connections, self.state, key);
+        let is_misdirected = direction == Direction::ToServer
+            && discovery::has_old_address(self.connections, self.state, key);
         let has_process = self.state.generation_if_up(receiver.node) == Some(receiver.generation);
         if !has_process || is_misdirected {
             return self.packet_reached_no_process(id, direction, packet);
@@ -437,7 +474,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
         // The acknowledgement travels back. If it reaches the sender, it ends a stall.
         if self.has_crashed(sender) {
-            self.give_up_if_stalled(id, direction);
+            self.end_if_stalled(id, direction);
         } else if self.state.partitions().blocks_channel(channel, to, from) {
             self.miss_acknowledgement(id, direction, MissingReason::Blocked);
         } else if loses_acknowledgement {
@@ -447,11 +484,13 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
     }
 
-    /// A sender that has crashed sends nothing again. Its connection ends after what has arrived is
-    /// delivered.
-    fn give_up_if_stalled(&mut self, id: ConnectionId, direction: Direction) {
+    /// A sender that has crashed sends nothing again, so a stalled stream cannot recover. Its
+    /// connection ends, but only after the event loop has delivered what has arrived.
+    fn end_if_stalled(&mut self, id: ConnectionId, direction: Direction) {
         if self.connections.get(id).stream(direction).stall.is_some() {
-            self.state.schedule(self.state.now, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
+            // After a crash, `handle_event` discards the connection on any timer.
+            let any_timer = TcpEvent::GiveUp;
+            self.state.schedule(self.state.now, ScheduledEvent::Tcp(id, any_timer));
         }
     }
 
@@ -460,17 +499,18 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let [_, receiver] = self.indices_of(id, direction);
         let refuses = self.state.node_states[receiver].has(NodeFlag::RefusesConnections);
         if refuses {
-            self.note_refusal(id);
+            late_replies::stop_waiting_after_refusal(self, id);
         }
 
         let connection = self.connections.get(id);
-        let channel = connection.key.channel;
-        let phase = connection.phase;
-        if phase != ConnectionPhase::Open && connection.unanswered_since.is_some() {
+        if Awaited::on(connection) == Awaited::Reconnection {
             // The client keeps trying to connect until its own deadline.
             return self.packet_lost(id, direction, packet, MissingReason::Lost);
         }
 
+        // An open connection only loses the messages of this direction. Any other loses all.
+        let is_open = connection.phase == ConnectionPhase::Open;
+        let channel = connection.key.channel;
         for TcpMessage { in_flight, .. } in connection.stream(direction).reset() {
             self.state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
             self.state.lose_message(&in_flight);
@@ -478,7 +518,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
                 send_refusal(self.state, in_flight);
             }
         }
-        if phase != ConnectionPhase::Open {
+        if !is_open {
             self.discard_all(id);
         }
     }
@@ -488,10 +528,11 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     /// A new request ends the connection of the previous one.
     fn open_for_request(&mut self, previous: ConnectionId) -> ConnectionId {
         self.discard_all(previous);
-        let id = self.connections.renew(previous, ConnectionPhase::Open);
-        if requests_need_handshake(self.state) {
-            self.begin_round_trip(id, ConnectionPhase::Handshake);
+        if !requests_need_handshake(self.state) {
+            return self.connections.renew(previous, ConnectionPhase::Open);
         }
+        let id = self.connections.renew(previous, ConnectionPhase::Handshake);
+        self.send_handshake(id, Direction::ToServer);
         id
     }
 
@@ -530,10 +571,10 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let connection = self.connections.get(id);
         // A client that has given up on a late reply exchanges a greeting after the handshake.
         let has_greeted = connection.phase == ConnectionPhase::Greeting;
-        let must_greet = connection.unanswered_since.is_some() && !has_greeted;
+        let must_greet = Awaited::on(connection) != Awaited::Nothing && !has_greeted;
         connection.establish(self.state.now);
         if must_greet {
-            self.await_reply(id);
+            late_replies::await_reply(self, id);
             self.begin_round_trip(id, ConnectionPhase::Greeting);
             return None;
         }
@@ -544,7 +585,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         Some(if has_greeted { ConnectionEvent::Reopened } else { ConnectionEvent::Opened })
     }
 
-    /// Sets the timer of the client for the oldest message, unless it is set.
+    /// Sets the timer of the client for the awaited reply, or else for the oldest message, unless
+    /// the timer is set. A client does not give up twice, so an abandoned connection gets none.
     fn plan_to_give_up(&mut self, id: ConnectionId) {
         let connection = self.connections.get(id);
         if connection.give_up_at.is_none()
@@ -575,19 +617,37 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         if connection.phase == ConnectionPhase::Handshake
             || connection.stuck_since().is_some_and(is_overdue)
         {
-            self.close_and_reconnect_later(id);
+            self.give_up(id);
         } else {
             self.plan_to_give_up(id);
         }
     }
 
-    /// Closes a connection. The newest message in each direction is sent again on the next one.
-    fn close_and_reconnect_later(&mut self, mut stuck: ConnectionId) {
-        if self.connections.get(stuck).unanswered_since.is_some() {
-            stuck = self.give_up_on_reply(stuck);
+    /// The client closes a connection that is stuck.
+    fn give_up(&mut self, id: ConnectionId) {
+        let connection = self.connections.get(id);
+        let key = connection.key;
+        let awaited = Awaited::on(connection);
+        if awaited != Awaited::Nothing {
+            discovery::redirect_after_timeout(self.connections, self.state, key);
         }
 
-        let id = self.connections.renew(stuck, ConnectionPhase::Closed);
+        if awaited == Awaited::Reply {
+            // The replies are lost. The requests stay on the abandoned connection, with its packets
+            // and retransmission timers, and can still arrive. The successor begins empty.
+            let replies = self.connections.get(id).stream(Direction::ToClient).reset();
+            self.discard(id, &replies);
+            let successor = self.connections.abandon(id);
+            self.reconnect_later(successor);
+        } else {
+            self.reconnect_later(id);
+        }
+    }
+
+    /// Renews a connection as `Closed`, which ends its packets and timers. The newest message in
+    /// each direction waits for the next handshake, and the others are lost.
+    fn reconnect_later(&mut self, previous: ConnectionId) {
+        let id = self.connections.renew(previous, ConnectionPhase::Closed);
         for direction in Direction::BOTH {
             let stream = self.connections.get(id).stream(direction);
             let mut messages = stream.reset();
@@ -622,85 +682,8 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
     }
 
-    // Clients that give up on a late reply.
-
-    /// The client sends a request. Its deadline counts from the first that has got no reply.
-    fn await_reply(&mut self, id: ConnectionId) {
-        self.connections.get(id).unanswered_since.get_or_insert(self.state.now);
-        self.plan_to_give_up(id);
-    }
-
-    /// The deadline has passed. Returns the connection that the client will open next.
-    fn give_up_on_reply(&mut self, id: ConnectionId) -> ConnectionId {
-        let key = self.connections.get(id).key;
-        if discovered_at(self.state, key).is_some_and(|time| time <= self.state.now) {
-            self.connections.redirected.insert(key.ends);
-        }
-        if self.connections.get(id).phase != ConnectionPhase::Open {
-            return id;
-        }
-
-        let replies = self.connections.get(id).stream(Direction::ToClient).reset();
-        self.discard(id, &replies);
-        self.connections.abandon(id)
-    }
-
-    /// A client that is refused waits for no deadline. It turns to a successor as soon as it hears
-    /// of one.
-    fn note_refusal(&mut self, id: ConnectionId) {
-        let connection = self.connections.get(id);
-        let key = connection.key;
-        let was_waiting = connection.unanswered_since.take().is_some();
-        if was_waiting && discovered_at(self.state, key).is_some() {
-            self.connections.redirected.insert(key.ends);
-        }
-    }
-
-    // Latency that faults add.
-
-    /// When a packet leaves that is ready now, and will travel for `latency`.
-    ///
-    /// TCP mistakes a sudden delay for a loss. The retransmission timeout follows the round trip.
-    /// If that jumps, the timeout expires before the first acknowledgement is back, and the sender
-    /// sends nothing new until it is. From then on it knows the longer round trip.
-    ///
-    /// For example, a fault adds 1 s in each direction, and `rto` is 0.2 s. A packet that leaves at
-    /// 10 s times out at 10.2 s, and is acknowledged at about 12 s. Packets that are ready between
-    /// these two times, in the *silence*, leave at its end.
-    #[cold]
-    fn departure(&mut self, id: ConnectionId, direction: Direction, latency: Span) -> Time {
-        let now = self.state.now;
-        let ends = self.nodes_of(id, direction);
-        let key = self.connections.get(id).key;
-        let [there, back] = self.state.network.added_latencies(ends, key.channel);
-        let Transport::Tcp { rto } = self.state.network.transport(ends, key.channel) else {
-            return now;
-        };
-        let is_new_connection =
-            self.state.setup.network.connections.is_per_request && key.carries_heartbeats;
-        if is_new_connection || (there + back).is_zero() {
-            return now;
-        }
-
-        let is_handshake = !self.connections.get(id).phase.has_connected();
-        let delay = &mut self.connections.delays.entry(key).or_default()[direction as usize];
-        if is_handshake {
-            // The handshake measures the round trip, so the delay is no surprise.
-            delay.silence = now..now;
-        } else if now < delay.silence.end {
-            // An earlier packet has met the delay. Packets only wait once that one has timed out.
-            return if now < delay.silence.start { now } else { delay.silence.end };
-        } else if there + back > delay.expected + rto {
-            // The acknowledgement has the same basic latency, plus what is added on the way back.
-            let acknowledged = now + latency + (latency - there) + back;
-            let timed_out = now + delay.expected + rto;
-            delay.silence = timed_out..acknowledged;
-        }
-        delay.expected = there + back;
-        now
-    }
-
-    /// A fault has ended. A connection that is fast again can be surprised by the next one.
+    /// A fault has ended. A connection that is fast again can be surprised by the next one: see
+    /// [`added_delay`].
     pub(super) fn forget_ended_delays(&mut self) {
         self.connections.delays.retain(|key, _| {
             let ends = key.ends.map(|end| self.state.node_order.node_at(end.node));
@@ -752,48 +735,6 @@ fn reconnect_delay<T: FullTopology>(
     min + (max - min).fraction(random.fraction())
 }
 
-/// Whether a client sends to the predecessor of its server. It does until it has heard of the
-/// successor, and has also been redirected by a timeout or a refusal.
-fn has_old_address<T: FullTopology>(
-    connections: &Connections<T>,
-    state: &SimulationState<'_, T, impl Detector>,
-    key: ConnectionKey,
-) -> bool {
-    discovered_at(state, key)
-        .is_some_and(|time| state.now < time || !connections.redirected.contains(&key.ends))
-}
-
-/// When a client hears of the present process of its server. `None` if it has always known where
-/// that is.
-fn discovered_at<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
-    key: ConnectionKey,
-) -> Option<Time> {
-    let mean = state.properties.process.discovery_takes?;
-    if !key.carries_heartbeats || !state.setup.network.connections.gives_up_on_late_reply {
-        return None;
-    }
-
-    let [client, server] = key.ends;
-    if !state.node_states[server.node].is_up() {
-        return Some(Time::NEVER);
-    }
-
-    // A client that has started after its server knows the right address.
-    let scorer = &state.detectors[0].observers.scorer;
-    let takeover = scorer.last_started(state.node_order.node_at(server.node));
-    if takeover <= scorer.last_started(state.node_order.node_at(client.node)) {
-        return None;
-    }
-
-    // A client asks one server after the other, and each attempt can hit the old one. So the time
-    // is about exponential.
-    let streams = state.setup.random_streams.of(RandomPurpose::Discovery);
-    let mut random =
-        streams.at(state.link(client.node, server.node).stream_id(), server.generation.into());
-    Some(takeover + mean.scaled(-libm::log1p(-random.fraction())))
-}
-
 /// Whether a client waits for no reply, and its next request will reach a server that runs.
 pub(super) fn is_ready_for_request<T: FullTopology>(
     connections: &Connections<T>,
@@ -805,5 +746,5 @@ pub(super) fn is_ready_for_request<T: FullTopology>(
     let key = ConnectionKey { ends, channel: 0, carries_heartbeats: true };
     state.node_states[server].is_up()
         && connections.is_idle(key)
-        && !has_old_address(connections, state, key)
+        && !discovery::has_old_address(connections, state, key)
 }

@@ -6,6 +6,10 @@
 //!
 //! An *entry* is the position of a subject in the table. A deadline is *pending* until a check
 //! finds it overdue and clears it.
+//!
+//! The detectors of a sweep can share the messages that they remember. Each then has a *view* of
+//! them, a [`LastMessages`], but only the first view, the *writer*, stores a message. For the other
+//! views, the methods that end in `_if_writer` do nothing.
 
 use hbsim_base::units::Time;
 
@@ -16,7 +20,10 @@ use crate::monitoring::MonitoringPolicy;
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, EntrySet, HeartbeatArrival};
 
-/// The deadlines of all tables. Methods get the detector as it works with the observer's clock.
+/// The deadlines of one detector, for the tables of all observers.
+///
+/// The methods take the `detector` as an argument, because it differs between observers: the caller
+/// has adjusted it to the clock of `observer`, which may drift.
 pub(super) enum Deadlines<H> {
     /// For a fixed timeout that counts from the arrival.
     ByMessage(LastMessages),
@@ -39,7 +46,9 @@ impl<H> Deadlines<H> {
 
     pub(super) fn new<D: Detector>(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
         if policy.has_fixed_timeout_from_arrival() {
-            return Deadlines::ByMessage(LastMessages::shared_by(1, observers).remove(0));
+            // `Tables::share_messages` may replace this view by a shared one.
+            let only_view = LastMessages::shared_by(1, observers).remove(0);
+            return Deadlines::ByMessage(only_view);
         }
         let empty_row = |_| Row { histories: Vec::new(), deadlines: Vec::new() };
         Deadlines::BySubject((0..observers).map(empty_row).collect())
@@ -111,8 +120,9 @@ impl<H> Deadlines<H> {
     /// Finds the subjects whose deadline has passed, and returns the earliest deadline that has
     /// not.
     ///
-    /// `found` is called for each group of subjects with the same silence, and gets the words of
-    /// their [`EntrySet`].
+    /// `found` is called for each group of subjects with the same silence. It gets the group as the
+    /// words of an [`EntrySet`], in which bit `n % 64` of word `n / 64` stands for entry `n`.
+    /// `afterwards` says whether the overdue deadlines are cleared, or stay pending.
     #[inline]
     pub(super) fn find_overdue<D: Detector<History = H>>(
         &mut self,
@@ -138,10 +148,8 @@ impl<H> Deadlines<H> {
                     }
 
                     let since = detector.silent_since(&histories[entry]);
-                    found(
-                        EntrySet::of(histories.len(), [entry]).words(),
-                        Silence { since, deadline },
-                    );
+                    let group_of_one = EntrySet::of(histories.len(), [entry]);
+                    found(group_of_one.words(), Silence { since, deadline });
                     if let Overdue::Clear = afterwards {
                         deadlines[entry] = Time::NEVER;
                     }

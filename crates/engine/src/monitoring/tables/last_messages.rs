@@ -40,8 +40,7 @@ use crate::protocol::prefetch::prefetch;
 /// Outdated messages are removed after this many new ones.
 const MESSAGES_BETWEEN_CLEANUPS: usize = 16;
 /// Roughly how many messages a cleanup leaves. This is no limit, and only serves to estimate
-/// memory. For example, if each message has news of a random fifth of 250 subjects, the last 25
-/// messages cover all but 250 × 0.8²⁵ ≈ 1 of them.
+/// memory.
 const USUAL_MESSAGES_AFTER_CLEANUP: usize = 25;
 /// The memory for each subject: one bit in each message that is stored just before a cleanup.
 pub(super) const BYTES_PER_ENTRY: usize =

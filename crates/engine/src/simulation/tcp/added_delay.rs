@@ -1,0 +1,69 @@
+//! How TCP reacts when a fault suddenly adds latency: it mistakes the delay for a loss.
+//!
+//! The retransmission timeout follows the round trip. If that jumps, the timeout expires before the
+//! first acknowledgement is back, and the sender sends nothing new until it is. That period is the
+//! *silence*. From then on, the sender *expects* the longer round trip.
+//!
+//! For example, a fault adds 1 s in each direction, and `rto` is 0.2 s:
+//!
+//! ```text
+//! 10.0 s   a packet leaves, and is the first to meet the delay; further packets leave at once
+//! 10.2 s   its timeout expires, and the silence begins; further packets wait
+//! 12.0 s   its acknowledgement is back; the packets that have waited leave
+//! ```
+
+use hbsim_base::units::{Span, Time};
+
+use super::Tcp;
+use crate::network::Transport;
+use crate::network::tcp::{ConnectionId, Direction};
+use crate::protocol::{Detector, FullTopology};
+
+/// When a packet leaves that is ready now, and will travel for `latency`. Also updates what its
+/// sender knows of the delay.
+#[cold]
+pub(super) fn departure(
+    tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>,
+    id: ConnectionId,
+    direction: Direction,
+    latency: Span,
+) -> Time {
+    let now = tcp.state.now;
+    let ends = tcp.nodes_of(id, direction);
+    let key = tcp.connections.get(id).key;
+    let [added_there, added_back] = tcp.state.network.added_latencies(ends, key.channel);
+    let added_round_trip = added_there + added_back;
+    let Transport::Tcp { rto } = tcp.state.network.transport(ends, key.channel) else {
+        return now;
+    };
+    let is_new_connection =
+        tcp.state.setup.network.connections.is_per_request && key.carries_heartbeats;
+    if is_new_connection || added_round_trip.is_zero() {
+        return now;
+    }
+
+    let is_handshake = !tcp.connections.get(id).phase.has_connected();
+    let delay = &mut tcp.connections.delays.entry(key).or_default()[direction as usize];
+    if is_handshake {
+        // The handshake measures the round trip, so the delay is no surprise.
+        delay.silence = now..now;
+        delay.expected = added_round_trip;
+        return now;
+    }
+
+    // Until the late acknowledgement is back, the sender learns nothing from further packets.
+    let awaits_late_acknowledgement = now < delay.silence.end;
+    if awaits_late_acknowledgement {
+        return if delay.silence.contains(&now) { delay.silence.end } else { now };
+    }
+
+    let timeout = delay.expected + rto;
+    if added_round_trip > timeout {
+        // The acknowledgement is taken to have the same latency as the packet, but for the fault.
+        let latency_without_fault = latency - added_there;
+        let acknowledged = now + latency + latency_without_fault + added_back;
+        delay.silence = now + timeout..acknowledged;
+    }
+    delay.expected = added_round_trip;
+    now
+}
