@@ -1,8 +1,9 @@
 //! What results say: one [`Report`](hbsim_report::Report) for each command, and the files of
 //! `--out`.
 //!
-//! The commands that simulate have a module of their name. For example, the first sentences of
-//! `hbsim run` are in `run/headline.rs`. The other modules are parts that several answers share.
+//! `run`, `sweep`, `compare`, `why` and `explain` each have a module of their name. For example,
+//! the first sentences of `hbsim run` are in `run/headline.rs`. The answer of `tune` is in
+//! `advice`. Most other modules are parts that several answers share.
 //! [`hbsim_report`] writes any report as text, HTML, JSON or CSV.
 //!
 //! It uses the results of `analysis` and [`hbsim_sim`], but never simulates. So stored results

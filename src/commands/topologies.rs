@@ -144,8 +144,11 @@ impl TopologiesCommand {
             // Calibrating this variant can take a while. So first simulate one run of each cheaper
             // variant, which gives the user something to look at.
             let cheaper = Plan::of_scenarios(scenarios.clone());
-            let preview =
-                Runner { preview: Some(1), marks_too_large: true, ..Runner::new(&cheaper) };
+            let preview = Runner {
+                preview: Some(1),
+                tolerates_oversized_messages: true,
+                ..Runner::new(&cheaper)
+            };
             workspace.finish_runs(preview, &mut [])?;
 
             // `unfinished` is only set for a report on a job that is not finished. Such a report
@@ -202,7 +205,12 @@ fn with_short_runs<T: Serialize + DeserializeOwned>(
             let preview = Some(short.replications);
             let plan = Plan::of_scenarios(vec![short]);
             let mut journal = Journal::in_memory();
-            let runner = Runner { threads, preview, marks_too_large: true, ..Runner::new(&plan) };
+            let runner = Runner {
+                threads,
+                preview,
+                tolerates_oversized_messages: true,
+                ..Runner::new(&plan)
+            };
             runner.run(&mut journal, control, &mut [])?;
             Ok(Estimates::of(&CellResult::read(&plan, 0, &mut journal)?.records))
         })

@@ -25,19 +25,16 @@ pub(crate) struct ChartData {
 /// The maximum number of bins.
 const MAX_BINS: u64 = 60;
 
-/// The possible lengths of a bin up to a day, in milliseconds. Longer bins are whole days.
-const BIN_WIDTHS_MS: [u64; 26] = [
-    1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 15_000, 30_000, 60_000,
-    120_000, 300_000, 600_000, 900_000, 1_800_000, 3_600_000, 7_200_000, 14_400_000, 28_800_000,
-    86_400_000,
-];
+/// The possible lengths of a bin up to a day, in seconds. Longer bins are whole days. Messages are
+/// counted per second, so a bin cannot be shorter.
+const BIN_WIDTHS_S: [u64; 17] =
+    [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 14_400, 28_800, 86_400];
 
 impl ChartData {
     /// An empty data set for the runs of a scenario.
     pub(crate) fn of(scenario: &Scenario) -> ChartData {
         let duration = scenario.duration;
-        // Messages are counted per second, so a bin cannot be shorter.
-        let bin_width = round_bin_width(duration, MAX_BINS).max(Span::SECOND);
+        let bin_width = round_bin_width(duration);
         let bins = (duration.nanos() / bin_width.nanos() + 1) as usize;
         ChartData {
             bin_width,
@@ -93,13 +90,13 @@ impl RunSink for ChartData {
 
 pub(super) const DAY: Span = Span::from_secs(86_400);
 
-/// The shortest round bin width that divides `duration` into at most `max_bins` bins.
-fn round_bin_width(duration: Span, max_bins: u64) -> Span {
-    let min_nanos = duration.nanos().div_ceil(max_bins);
+/// The shortest round bin width that divides `duration` into at most [`MAX_BINS`] bins.
+fn round_bin_width(duration: Span) -> Span {
+    let min_nanos = duration.nanos().div_ceil(MAX_BINS);
     let whole_days = DAY.times(min_nanos.div_ceil(DAY.nanos()));
-    BIN_WIDTHS_MS
+    BIN_WIDTHS_S
         .into_iter()
-        .map(Span::from_millis)
+        .map(Span::from_secs)
         .find(|width| width.nanos() >= min_nanos)
         .unwrap_or(whole_days)
 }
@@ -111,13 +108,13 @@ mod tests {
     #[test]
     fn bin_widths_are_round() {
         for (duration, width) in [
-            (Span::from_secs(1), Span::from_nanos(20_000_000)),
+            (Span::from_secs(1), Span::SECOND),
             (Span::from_secs(60), Span::SECOND),
             (Span::from_secs(1800), Span::from_secs(30)),
             (Span::from_secs(72_000), Span::from_secs(1800)),
             (DAY.times(3650), DAY.times(61)),
         ] {
-            assert_eq!(round_bin_width(duration, MAX_BINS), width, "{duration}");
+            assert_eq!(round_bin_width(duration), width, "{duration}");
         }
     }
 }

@@ -6,7 +6,21 @@
 //!
 //! A *sink* receives each record with its *details*, the bulky parts that a table of results does
 //! not need. Sinks get the runs in order: if run 2 finishes before run 1, it waits in
-//! `undelivered`. The journal only keeps the details if there are sinks and it is on disk.
+//! `undelivered`. The journal only keeps the details if there are sinks and it is on disk:
+//!
+//! | sinks | journal   | the journal gets a record                   | with details |
+//! |-------|-----------|---------------------------------------------|--------------|
+//! | none  | any       | at once, in `store`                         | no           |
+//! | some  | on disk   | at once, in `store`                         | yes          |
+//! | some  | in memory | after the sinks have seen it, in `deliver`  | no           |
+//!
+//! An error takes one of two routes:
+//!
+//! - If a protocol fails, the run reports that to the [`RunControl`]. Only the later runs stop,
+//!   because an earlier one may still fail, too. The error of the earliest is returned, so it is
+//!   the same with any number of threads.
+//! - Any other error, such as a full disk or an interruption, stops all runs at once. It is kept in
+//!   `fatal_error`, and takes precedence.
 
 use std::collections::BTreeMap;
 use std::iter::Enumerate;
@@ -32,9 +46,9 @@ pub struct Runner<'a> {
     pub threads: usize,
     /// Replaces the detectors of the scenarios.
     pub detector: Option<AnyDetector<'a>>,
-    /// Whether a message beyond UDP's limit only leaves its cell without a result. Otherwise it is
-    /// an error.
-    pub marks_too_large: bool,
+    /// What happens if a run has a message that is too large for UDP. If true, the run is stored
+    /// with `traffic.too_large`, and only its cell has no result. If false, the whole plan fails.
+    pub tolerates_oversized_messages: bool,
     /// If set, only this many runs of each cell are simulated, as a preview before the main work is
     /// planned. These runs do not count as progress, because the progress would go backwards when
     /// the main work is added.
@@ -56,8 +70,8 @@ struct SharedState<'a, 's> {
     delivered: u32,
     /// Finished runs that the sinks have not received yet.
     undelivered: BTreeMap<u32, RunRecord>,
-    /// The first error of any thread, unless the control holds it as that of a failed run.
-    error: Option<Error>,
+    /// The first error that has stopped all runs. The control has the failures of protocols.
+    fatal_error: Option<Error>,
 }
 
 impl Runner<'_> {
@@ -68,13 +82,12 @@ impl Runner<'_> {
             shard: Shard::ALL,
             threads: 1,
             detector: None,
-            marks_too_large: plan.cells() > 1,
+            tolerates_oversized_messages: plan.cells() > 1,
             preview: None,
         }
     }
 
-    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the
-    /// journal then contains the details, too.
+    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks.
     pub fn run(
         &self,
         journal: &mut Journal,
@@ -96,11 +109,14 @@ impl Runner<'_> {
 
         let state = Mutex::new(state);
         on_threads(self.threads, || self.simulate_units(&state, control));
-        match lock(&state).error.take() {
-            Some(error) => Err(error),
-            None if control.failed_run().is_some() => Err(control.reason_to_stop()),
-            None => Ok(()),
+
+        if let Some(error) = lock(&state).fatal_error.take() {
+            return Err(error);
         }
+        if control.failed_run().is_some() {
+            return Err(control.reason_to_stop());
+        }
+        Ok(())
     }
 
     /// Passes the finished runs to the sinks, without simulating any.
@@ -125,7 +141,7 @@ impl Runner<'_> {
             units: units.into_iter().enumerate(),
             delivered: 0,
             undelivered: BTreeMap::new(),
-            error: None,
+            fatal_error: None,
         }
     }
 
@@ -153,16 +169,16 @@ impl Runner<'_> {
         loop {
             let Some((position, (unit, scenarios))) = lock(state).units.next() else { return };
             let simulated = self.simulate_unit(unit, position, &scenarios, control);
-            if simulated.is_err() && control.failed_run().is_some() {
-                // A protocol has failed. The control stops the later runs, and lets the earlier
-                // ones finish.
+            let has_protocol_failed = simulated.is_err() && control.failed_run().is_some();
+            if has_protocol_failed {
+                // The other threads finish the earlier runs.
                 return;
             }
 
             let mut state = lock(state);
             if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
                 // Keep the first error; later ones follow from it.
-                state.error.get_or_insert(error);
+                state.fatal_error.get_or_insert(error);
                 control.stop();
                 return;
             }
@@ -190,28 +206,35 @@ impl Runner<'_> {
         let records = records.ok_or_else(|| control.reason_to_stop())?;
         // All records of a unit have the same traffic.
         match records[0].traffic.too_large {
-            Some(bytes) if !self.marks_too_large => Err(scenarios[0].too_large_error(bytes)),
+            Some(bytes) if !self.tolerates_oversized_messages => {
+                Err(scenarios[0].too_large_error(bytes))
+            }
             _ => Ok(records),
         }
     }
 }
 
 impl SharedState<'_, '_> {
+    /// Whether the journal only gets a record after the sinks have seen its details.
+    fn adds_after_delivery(&self) -> bool {
+        !self.sinks.is_empty() && !self.journal.is_on_disk()
+    }
+
     /// Stores the runs of a unit.
     fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), Error> {
+        let has_sinks = !self.sinks.is_empty();
         for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
-            let id = self.plan.run_id(*cell, unit.run);
-            let is_new = !self.journal.contains(id);
-            if self.sinks.is_empty() {
+            if !has_sinks {
                 record.drop_details();
-                if is_new {
-                    self.journal.add(id, &record)?;
-                }
-            } else {
-                // A journal in memory gets the record later, when the sinks have seen its details.
-                if is_new && self.journal.is_on_disk() {
-                    self.journal.add(id, &record)?;
-                }
+            }
+
+            // A unit is simulated if any of its cells lacks the run, so the others may have it.
+            let id = self.plan.run_id(*cell, unit.run);
+            if !self.journal.contains(id) && !self.adds_after_delivery() {
+                self.journal.add(id, &record)?;
+            }
+
+            if has_sinks {
                 self.undelivered.insert(unit.run, record);
             }
         }
@@ -230,6 +253,7 @@ impl SharedState<'_, '_> {
             let id = self.plan.run_id(0, self.delivered);
             let mut record = match self.undelivered.remove(&self.delivered) {
                 Some(record) => record,
+                // The run was finished before this runner started.
                 None if self.journal.contains(id) => {
                     self.journal.record(id, &self.plan.scenario(0)?)?
                 }
@@ -239,8 +263,7 @@ impl SharedState<'_, '_> {
             for sink in self.sinks.iter_mut() {
                 sink.add(&record)?;
             }
-            if !self.journal.is_on_disk() {
-                // Only files keep the details.
+            if self.adds_after_delivery() {
                 record.drop_details();
                 self.journal.add(id, &record)?;
             }

@@ -10,32 +10,46 @@
 //! - [`resolve`] turns `--set session.timeout.ms=6000` into a `detector.timeout` of 6 s. It also
 //!   calculates the keys in `sets` again, and refuses values that a [`Rule`] forbids.
 //!
-//! The value of a parameter is always a number. If the parameter takes `words`, that number is the
-//! position of the word in the list.
+//! The value of a parameter is always an `f64`, whose meaning depends on the declaration:
+//!
+//! | the parameter has | the value is                        | in formulas it is  |
+//! |-------------------|-------------------------------------|--------------------|
+//! | `words`           | a position in that list, from 0     | the word's `means` |
+//! | a `unit`          | a multiple of that unit             | a duration         |
+//! | neither           | a plain number, such as a count     | that number        |
+//!
+//! If the scenario lacks the keys of a parameter, the parameter has no value. The exception is one
+//! whose `default` is 0: the system has it switched off by default, so its value is then 0.
 
+mod resolving;
 #[cfg(test)]
 mod tests;
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use hbsim_base::config;
 use hbsim_base::config::formula::{Formula, FormulaValue, PathLookup};
 use hbsim_base::config::{
-    Document, Keyword, Table, TableReader, Value, ValueKind, closest_match, optional, parse_path,
-    read_document, required,
+    Document, Keyword, Table, TableReader, Value, ValueKind, optional, required,
 };
-use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation, printable};
+use hbsim_base::error::Diagnostics;
 use hbsim_base::units::{Span, precise_number};
 use serde::{Deserialize, Serialize};
 
-use super::{Description, NODES_KEY, NotSimulated, Scenario};
+use super::{Description, Scenario};
+pub(crate) use resolving::resolve;
 
 /// A duration with a unit can have three decimals.
 const FINEST_STEP: f64 = 0.001;
 /// In a formula, this is the size of the cluster.
 const NODES: &str = "nodes";
 
+// In `table!`, each field with `=` is a key of the TOML table, and users see its doc comment.
+//
+// - `required("45000")` has no default. Its argument is an example for error messages and the help,
+//   as is the argument of `such_as`.
+// - `.or("always")` only tells the manual what a missing key means. The field is then `None`.
+// - `=> name.0` converts the value that was read. `=> None` without a key is an initial value.
 hbsim_base::table! {
     /// A setting of a real system.
     pub struct Parameter {
@@ -178,7 +192,7 @@ impl PathLookup for ParameterValues {
 impl Parameter {
     /// A value as the system writes it: `20s`, `20000`.
     pub fn format(&self, value: f64) -> String {
-        match self.words.get(value as usize) {
+        match self.words_for(value) {
             Some(words) => Vec::from_iter(words.names.iter().map(|name| &*name.0)).join(" or "),
             None => precise_number(value) + self.written_unit(),
         }
@@ -187,6 +201,21 @@ impl Parameter {
     /// Its name and its value: `session.timeout.ms=45000`.
     pub fn assignment(&self) -> Option<String> {
         Some(format!("{}={}", self.name, self.format(self.value?)))
+    }
+
+    /// The words that a value stands for; `None` if the parameter takes numbers.
+    fn words_for(&self, value: f64) -> Option<&Words> {
+        self.words.get(value as usize)
+    }
+
+    /// All valid values are multiples of this.
+    ///
+    /// The `line` shows how the system reads the value. With `timeout.ms={}`, it reads a bare
+    /// number, which must be a multiple of `step`. With `timeout: {}s`, it reads a unit, and so
+    /// also understands `500ms` and `1.5s`.
+    fn valid_step(&self) -> f64 {
+        let system_reads_units = !self.written_unit().is_empty();
+        if system_reads_units { self.step.min(FINEST_STEP) } else { self.step }
     }
 
     /// The unit after the number in its line: `s` for `timeout: {}s`. Empty if there is none.
@@ -240,7 +269,7 @@ impl Parameter {
     /// What a value of this parameter means: with a `unit` of 1 ms, 6000 is a duration of 6 s. With
     /// `words`, it is the text that the word at this position stands for.
     fn to_formula_value(&self, number: f64) -> FormulaValue {
-        if let Some(words) = self.words.get(number as usize) {
+        if let Some(words) = self.words_for(number) {
             return FormulaValue::Text(words.means.clone());
         }
         match self.unit {
@@ -263,10 +292,11 @@ impl Parameter {
 
     /// Its value according to the keys of a document.
     fn value_in(&self, document: &Document) -> Option<f64> {
+        let is_off_without_keys = self.default == 0.0;
         match self.equals.evaluate(document.root()).ok()? {
             Some(value) => self.number_of(&value),
-            // The scenario lacks the keys. A default of 0 says that this means "switched off".
-            None => (self.default == 0.0).then_some(0.0),
+            None if is_off_without_keys => Some(0.0),
+            None => None,
         }
     }
 
@@ -283,9 +313,7 @@ impl Parameter {
             .lookup(&[])
             .and_then(|value| self.number_of(&value))
             .filter(|number| number.is_finite());
-        // A system that reads units also reads `500ms` and `1.5s`.
-        let step =
-            if self.written_unit().is_empty() { self.step } else { self.step.min(FINEST_STEP) };
+        let step = self.valid_step();
         let min = self.min.unwrap_or(step);
         let max = self.max.unwrap_or(f64::INFINITY);
 
@@ -367,166 +395,6 @@ fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagno
 
 fn names(parameters: &[Parameter]) -> String {
     parameters.iter().map(|parameter| parameter.name.as_str()).collect::<Vec<_>>().join(", ")
-}
-
-/// Replaces the parameters that a document sets by the keys that depend on them.
-pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
-    if original.at("parameters").is_none() {
-        return Ok(Cow::Borrowed(original));
-    }
-
-    // Errors in these tables are reported when the whole scenario is read.
-    let tables = read_document(original, "", &Diagnostics::default(), |table| {
-        table.ignore_unknown_keys();
-        Some((read_tables(table, original), NotSimulated::read_all(table)))
-    });
-    let ((mut parameters, rules), not_simulated) = tables.unwrap_or_default();
-
-    // Take the parameters that the user has set out of the document, because they are not keys of a
-    // scenario. `origins` remembers which these are, and where errors about them should point.
-    let mut document = original.clone();
-    let diagnostics = Diagnostics::default();
-    let mut origins = Origins::new();
-    for parameter in &mut parameters {
-        let Some(entry) = document.remove(&parameter.name) else { continue };
-        match parameter.read_number(&entry.value) {
-            Ok(number) => {
-                parameter.value = Some(number);
-                origins.insert(parameter.name_in_formulas(), entry.value.origin);
-            }
-            Err(reason) => {
-                let help = format!("its default is {}", parameter.format(parameter.default));
-                diagnostics.add(&entry.value.origin, reason, Some(help));
-            }
-        }
-    }
-    for name in not_simulated.iter().flat_map(NotSimulated::names) {
-        document.remove(name);
-    }
-    report_misspelt(&document, &parameters, &diagnostics);
-
-    // Formulas can use the size of the cluster like a parameter that was set.
-    let mut values = ParameterValues::of(&parameters);
-    if let Some(nodes) = original.at(NODES_KEY) {
-        if let Some(number) = nodes.lookup(&[]) {
-            values.0.insert(NODES.to_owned(), number);
-        }
-        origins.insert(NODES.to_owned(), nodes.origin.clone());
-    }
-
-    // Set the key that each of these parameters equals, and the keys that are calculated from them.
-    let mut set = |key: &str, value, origin: &SourceLocation| {
-        // A key on the command line takes precedence.
-        if let Some(Value { origin: SourceLocation::Argument(_), .. }) = original.at(key) {
-            return;
-        }
-        if let Err(reason) = insert_value(&mut document, key, value, origin) {
-            diagnostics.add(origin, format!("{}: {reason}", printable(key)), None);
-        }
-    };
-    for parameter in &parameters {
-        let name = parameter.name_in_formulas();
-        if let Some(key) = parameter.equals.as_path()
-            && let Some(origin) = origins.get(&name)
-        {
-            set(&key, values.0[&name].clone(), origin);
-        }
-
-        for dependent in &parameter.sets {
-            if !values.satisfy(dependent.when.as_ref()) {
-                continue;
-            }
-            // A key is only calculated again if the user has set something in its formulas.
-            let origin = dependent.formulas().find_map(|formula| first_origin(formula, &origins));
-            let Some(origin) = origin else { continue };
-            if let Ok(Some(value)) = dependent.to.evaluate(&values) {
-                set(&dependent.key, value, origin);
-            } else {
-                let reason = format!("{} cannot be calculated", printable(&dependent.key));
-                diagnostics.add(origin, reason, None);
-            }
-        }
-    }
-
-    // The new keys can change the parameters that were not set.
-    for parameter in &mut parameters {
-        if !origins.contains_key(&parameter.name_in_formulas()) {
-            parameter.value = parameter.value_in(&document);
-        }
-    }
-
-    // Refuse what the real system would refuse.
-    let values = ParameterValues::of(&parameters);
-    for rule in &rules {
-        if values.satisfy(Some(&rule.when))
-            && let Some(error) = &rule.error
-            && let Some(origin) = first_origin(&rule.when, &origins)
-        {
-            let misfit = Misfit { path: "rules".to_owned(), cause: MisfitCause::Conflict };
-            diagnostics.add_misfit(origin, &error.0, "change one of these parameters", misfit);
-        }
-    }
-
-    if diagnostics.count() == 0 {
-        Ok(Cow::Owned(document))
-    } else {
-        Err(original.error(diagnostics))
-    }
-}
-
-/// Where the user has set parameters, by their names in formulas.
-type Origins = BTreeMap<String, SourceLocation>;
-
-/// Where the user has set a parameter of this formula; `None` if none of them was set.
-fn first_origin<'a>(formula: &Formula, origins: &'a Origins) -> Option<&'a SourceLocation> {
-    formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")))
-}
-
-fn insert_value(
-    document: &mut Document,
-    key: &str,
-    value: FormulaValue,
-    origin: &SourceLocation,
-) -> Result<(), String> {
-    document.insert(
-        &parse_path(key)?,
-        Value { kind: value.into_toml()?, origin: origin.clone() },
-        origin,
-    )
-}
-
-/// Reports names on the command line that are neither parameters nor similar to a key of the
-/// scenario.
-fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &Diagnostics) {
-    let ValueKind::Table(entries) = &document.root().kind else { return };
-    for (key, entry) in entries {
-        let SourceLocation::Argument(_) = entry.key else { continue };
-        if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some()
-        {
-            continue;
-        }
-
-        // A name with dots has become nested tables, so put it together again.
-        let mut name = key.clone();
-        let mut value = &entry.value;
-        while let ValueKind::Table(inner) = &value.kind
-            && let Some((step, next)) = inner.first_key_value()
-        {
-            name = format!("{name}.{step}");
-            value = &next.value;
-        }
-
-        let parameter_names = parameters.iter().map(|parameter| parameter.name.as_str());
-        let help = match closest_match(&name, parameter_names) {
-            Some(meant) => format!("did you mean `{meant}`?"),
-            None => format!("use {}, or a path such as topology.interval", names(parameters)),
-        };
-        diagnostics.add(
-            &entry.key,
-            format!("`{}` is not a parameter of this system", printable(&name)),
-            Some(help),
-        );
-    }
 }
 
 /// The names and the new values of the parameters that follow these changed ones.

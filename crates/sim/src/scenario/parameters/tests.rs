@@ -3,7 +3,7 @@
 use hbsim_base::config::Document;
 use hbsim_test_support::built_in;
 
-use crate::scenario::{Scenario, full_path};
+use crate::scenario::{NotSimulated, Scenario, full_path};
 
 /// A system with these arguments of `--set`, separated by spaces. Names can have any of their
 /// spellings.
@@ -112,7 +112,7 @@ fn a_setting_that_is_not_simulated_gets_a_note_and_changes_nothing() {
     for system in built_in::systems() {
         let unchanged = read(system.path, "").expect(system.path);
         assert_eq!(unchanged.notes_on_ignored_settings().next(), None);
-        for name in unchanged.not_simulated.iter().flat_map(super::NotSimulated::names) {
+        for name in unchanged.not_simulated.iter().flat_map(NotSimulated::names) {
             let scenario = read(system.path, &format!("{}=7", name.replace(' ', "_"))).expect(name);
             assert_eq!(scenario.to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             let note = format!("{name} is not simulated: ");

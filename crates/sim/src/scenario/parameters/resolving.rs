@@ -1,0 +1,206 @@
+//! Turns the parameters that the user has set into keys of the scenario.
+//!
+//! There are two documents. The `original` is what the user wrote, with entries such as
+//! `session.timeout.ms = 6000`, and never changes. The `resolved` one begins as its copy, loses
+//! these entries, and gets the keys that follow from them.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use hbsim_base::config::formula::{Formula, FormulaValue, PathLookup};
+use hbsim_base::config::{Document, Value, ValueKind, closest_match, parse_path, read_document};
+use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation, printable};
+
+use super::{NODES, Parameter, ParameterValues, Rule, names, read_tables};
+use crate::scenario::{NODES_KEY, NotSimulated, Scenario};
+
+/// The parameters that the user has set, by their names in formulas. Each has its *origin*: the
+/// place where it was set, at which errors about it point.
+type SetByUser = BTreeMap<String, SourceLocation>;
+
+/// Replaces the parameters that a document sets by the keys that depend on them.
+pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
+    if original.at("parameters").is_none() {
+        return Ok(Cow::Borrowed(original));
+    }
+
+    // Errors in these tables are reported when the whole scenario is read.
+    let tables = read_document(original, "", &Diagnostics::default(), |table| {
+        table.ignore_unknown_keys();
+        Some((read_tables(table, original), NotSimulated::read_all(table)))
+    });
+    let ((mut parameters, rules), not_simulated) = tables.unwrap_or_default();
+
+    // Remove the settings of the real system, because they are not keys of a scenario.
+    let mut resolved = original.clone();
+    let diagnostics = Diagnostics::default();
+    let mut set_by_user = take_parameters(&mut resolved, &mut parameters, &diagnostics);
+    for name in not_simulated.iter().flat_map(NotSimulated::names) {
+        resolved.remove(name);
+    }
+    report_misspelt(&resolved, &parameters, &diagnostics);
+
+    // Formulas can use the size of the cluster like a parameter that was set.
+    let mut values = ParameterValues::of(&parameters);
+    if let Some(nodes) = original.at(NODES_KEY) {
+        if let Some(number) = nodes.lookup(&[]) {
+            values.0.insert(NODES.to_owned(), number);
+        }
+        set_by_user.insert(NODES.to_owned(), nodes.origin.clone());
+    }
+    set_keys(&mut resolved, original, &parameters, &values, &set_by_user, &diagnostics);
+
+    // The new keys can change the parameters that were not set, and the rules must see that.
+    for parameter in &mut parameters {
+        if !set_by_user.contains_key(&parameter.name_in_formulas()) {
+            parameter.value = parameter.value_in(&resolved);
+        }
+    }
+    report_refused(&rules, &parameters, &set_by_user, &diagnostics);
+
+    if diagnostics.count() == 0 {
+        Ok(Cow::Owned(resolved))
+    } else {
+        Err(original.error(diagnostics))
+    }
+}
+
+/// Moves the values that the user has given to parameters from the document into `parameters`.
+fn take_parameters(
+    resolved: &mut Document,
+    parameters: &mut [Parameter],
+    diagnostics: &Diagnostics,
+) -> SetByUser {
+    let mut set_by_user = SetByUser::new();
+    for parameter in parameters {
+        let Some(entry) = resolved.remove(&parameter.name) else { continue };
+        match parameter.read_number(&entry.value) {
+            Ok(number) => {
+                parameter.value = Some(number);
+                set_by_user.insert(parameter.name_in_formulas(), entry.value.origin);
+            }
+            Err(reason) => {
+                let help = format!("its default is {}", parameter.format(parameter.default));
+                diagnostics.add(&entry.value.origin, reason, Some(help));
+            }
+        }
+    }
+    set_by_user
+}
+
+/// Sets the key that each of the user's parameters `equals`, and the keys in `sets` that are
+/// calculated from these parameters.
+fn set_keys(
+    resolved: &mut Document,
+    original: &Document,
+    parameters: &[Parameter],
+    values: &ParameterValues,
+    set_by_user: &SetByUser,
+    diagnostics: &Diagnostics,
+) {
+    let mut set = |key: &str, value, origin: &SourceLocation| {
+        // A key on the command line takes precedence.
+        if let Some(Value { origin: SourceLocation::Argument(_), .. }) = original.at(key) {
+            return;
+        }
+        if let Err(reason) = insert_value(resolved, key, value, origin) {
+            diagnostics.add(origin, format!("{}: {reason}", printable(key)), None);
+        }
+    };
+
+    for parameter in parameters {
+        let name = parameter.name_in_formulas();
+        if let Some(key) = parameter.equals.as_path()
+            && let Some(origin) = set_by_user.get(&name)
+        {
+            set(&key, values.0[&name].clone(), origin);
+        }
+
+        for dependent in &parameter.sets {
+            if !values.satisfy(dependent.when.as_ref()) {
+                continue;
+            }
+            // A key is only calculated again if the user has set something in its formulas.
+            let origin =
+                dependent.formulas().find_map(|formula| first_origin(formula, set_by_user));
+            let Some(origin) = origin else { continue };
+            if let Ok(Some(value)) = dependent.to.evaluate(values) {
+                set(&dependent.key, value, origin);
+            } else {
+                let reason = format!("{} cannot be calculated", printable(&dependent.key));
+                diagnostics.add(origin, reason, None);
+            }
+        }
+    }
+}
+
+/// Reports the values that the real system would refuse, if the user has set one of them.
+fn report_refused(
+    rules: &[Rule],
+    parameters: &[Parameter],
+    set_by_user: &SetByUser,
+    diagnostics: &Diagnostics,
+) {
+    let values = ParameterValues::of(parameters);
+    for rule in rules {
+        if values.satisfy(Some(&rule.when))
+            && let Some(error) = &rule.error
+            && let Some(origin) = first_origin(&rule.when, set_by_user)
+        {
+            let misfit = Misfit { path: "rules".to_owned(), cause: MisfitCause::Conflict };
+            diagnostics.add_misfit(origin, &error.0, "change one of these parameters", misfit);
+        }
+    }
+}
+
+/// Where the user has set a parameter of this formula; `None` if none of them was set.
+fn first_origin<'a>(formula: &Formula, set_by_user: &'a SetByUser) -> Option<&'a SourceLocation> {
+    formula.paths.iter().find_map(|path| set_by_user.get(&path.steps.join(".")))
+}
+
+fn insert_value(
+    document: &mut Document,
+    key: &str,
+    value: FormulaValue,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    document.insert(
+        &parse_path(key)?,
+        Value { kind: value.into_toml()?, origin: origin.clone() },
+        origin,
+    )
+}
+
+/// Reports names on the command line that are neither parameters nor similar to a key of the
+/// scenario.
+fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &Diagnostics) {
+    let ValueKind::Table(entries) = &document.root().kind else { return };
+    for (key, entry) in entries {
+        let SourceLocation::Argument(_) = entry.key else { continue };
+        if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some()
+        {
+            continue;
+        }
+
+        // A name with dots has become nested tables, so put it together again.
+        let mut name = key.clone();
+        let mut value = &entry.value;
+        while let ValueKind::Table(inner) = &value.kind
+            && let Some((step, next)) = inner.first_key_value()
+        {
+            name = format!("{name}.{step}");
+            value = &next.value;
+        }
+
+        let parameter_names = parameters.iter().map(|parameter| parameter.name.as_str());
+        let help = match closest_match(&name, parameter_names) {
+            Some(meant) => format!("did you mean `{meant}`?"),
+            None => format!("use {}, or a path such as topology.interval", names(parameters)),
+        };
+        diagnostics.add(
+            &entry.key,
+            format!("`{}` is not a parameter of this system", printable(&name)),
+            Some(help),
+        );
+    }
+}
