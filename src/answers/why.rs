@@ -701,7 +701,11 @@ fn format_duration(span: Span) -> String {
     hbsim_base::units::format_seconds(span.seconds())
 }
 
-/// `1 heartbeat`, `3 heartbeats`.
+/// `1 heartbeat`, `3 heartbeats`, `2 replies`.
 fn count_text(number: u32, what: &str) -> String {
-    if number == 1 { format!("1 {what}") } else { format!("{number} {what}s") }
+    match (number, what) {
+        (1, _) => format!("1 {what}"),
+        (_, "reply") => format!("{number} replies"),
+        _ => format!("{number} {what}s"),
+    }
 }

@@ -203,6 +203,16 @@ fn the_suggested_timeout_leaves_out_the_time_of_the_confirmation() {
     }
 }
 
+#[test]
+fn several_replies_are_spelled_correctly() {
+    let scenario = "duration = '60s'\ncluster.nodes = 1\n\
+        topology = { kind = 'pull', interval = '1s' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\n\
+        faults = [{ kind = 'partition', isolate = 'n0', direction = 'out', at = '10s' }]";
+    let output = hbsim_with_input(scenario, &["why", "-"]).stdout;
+    assert!(output.replace('\n', " ").contains(" replies before the timeout"), "{output}");
+}
+
 /// The application stalls from 12.5 s on. The earlier partition has already blocked two heartbeats
 /// by then, while the later one plays no part.
 #[test]
