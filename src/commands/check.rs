@@ -10,6 +10,7 @@ use hbsim_report::{Block, DataTable, Report, ReportTable};
 use hbsim_sim::model::{Cluster, FaultConfig};
 use hbsim_sim::repeatability::check_repeatable;
 use hbsim_sim::runner::{Plan, Row};
+use hbsim_sim::scenario::Parameter;
 
 use super::stopwatch::{Clock, seconds_of};
 use super::{ScenarioInput, Session};
@@ -93,11 +94,10 @@ pub(crate) fn check(
     if let Some(text) = predicted_detection(&scenario) {
         lines.push(("predicted detection", text));
     }
-    for (index, parameter) in scenario.parameters.iter().enumerate() {
-        if let Some(value) = parameter.value {
-            let label = if index == 0 { "settings for --set" } else { "" };
-            lines.push((label, format!("{}={}", parameter.name, parameter.format(value))));
-        }
+    let assignments = scenario.parameters.iter().filter_map(Parameter::assignment);
+    for (index, assignment) in assignments.enumerate() {
+        let label = if index == 0 { "settings for --set" } else { "" };
+        lines.push((label, assignment));
     }
 
     let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
