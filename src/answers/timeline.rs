@@ -275,12 +275,16 @@ impl<'a> Timeline<'a> {
 
         // A term is a period in which one node leads. The `value` of a term is that node.
         let terms = &self.histories.leadership;
-        let old_term = terms.iter().rfind(|term| term.from <= fault.from)?;
-        let new_term =
-            terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
-        if old_term.value != fault.value.node {
+        let leader = terms.iter().rfind(|term| term.from <= fault.from)?.value;
+        if leader != fault.value.node {
             return None;
         }
+        // The leader can win further elections before another node does.
+        let new_term = terms.iter().find(|term| {
+            term.value != leader && term.from > fault.from && term.from < fault.until
+        })?;
+        let old_term =
+            terms.iter().rfind(|term| term.value == leader && term.from < new_term.from)?;
 
         let start = fault.from.seconds();
         let old_end = old_term.until.seconds();

@@ -126,6 +126,30 @@ fn timeline_limits_observers() {
     assert_eq!(observers.len(), MAX_OBSERVERS);
 }
 
+/// With this seed, n1 leads when the fault begins, and wins two more elections before n0 wins one.
+#[test]
+fn a_leader_does_not_take_over_from_itself() {
+    let scenario = scenario(
+        r#"
+        duration = "60s"
+        seed = 4
+        cluster.nodes = 2
+        detector = { kind = "timeout", timeout = "1s" }
+        faults = [{ kind = "degrade", nodes = "leader", at = "10s", for = "40s", loss = 0.7 }]
+        [topology]
+        kind = "leader"
+        interval = "100ms"
+        election_timeout = ["1s", "2s"]
+        check_quorum = true
+        "#,
+    );
+    let timeline = crate::commands::timeline(&scenario, &[], &RunControl::default())
+        .expect("it is repeatable")
+        .expect("a timeline");
+    let title = timeline.leaders_chart().title;
+    assert!(title.starts_with("n0 takes over") && title.contains("after n1 is"), "{title}");
+}
+
 #[test]
 fn filtered_log_has_the_same_opinions() {
     let scenario = scenario(
