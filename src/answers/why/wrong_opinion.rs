@@ -263,22 +263,22 @@ impl Investigation<'_> {
         is_silenced.then(|| format!("the application of {} stalled", self.subject))
     }
 
-    /// Says how the subject was silenced: by a stall that made it leave, by a stall that stopped
-    /// its messages, or by a pause of its process.
+    /// Says how that stall silenced the subject: by making it leave, or stopping its messages.
+    fn stall_reason(&self) -> Option<String> {
+        let (stall, effect) = match self.stall_beyond_limit() {
+            Some((stall, limit)) => (stall, format!("So the node left after {limit}.")),
+            None => (self.silencing_stall()?, "It also sends the messages.".to_owned()),
+        };
+        let duration = duration_text(Some(stall));
+        Some(format!("The application of {} stalled{duration}. {effect}", self.subject))
+    }
+
+    /// Says how the subject was silenced: by a stall, or else by a pause of its process.
     fn pause_reason(&self) -> String {
-        let subject = self.subject;
-        if let Some((stall, limit)) = self.stall_beyond_limit() {
-            let duration = duration_text(Some(stall));
-            format!(
-                "The application of {subject} stalled{duration}. So the node left after {limit}."
-            )
-        } else if let Some(stall) = self.silencing_stall() {
-            let duration = duration_text(Some(stall));
-            format!("The application of {subject} stalled{duration}. It also sends the messages.")
-        } else {
+        self.stall_reason().unwrap_or_else(|| {
             let duration = duration_text(self.last_pause(self.context.subject));
-            format!("{subject} could not send, because it was paused{duration}.")
-        }
+            format!("{} could not send, because it was paused{duration}.", self.subject)
+        })
     }
 
     fn diagnose_observer_pause(&self) -> Diagnosis {
@@ -426,7 +426,11 @@ impl Investigation<'_> {
             return Diagnosis::new(summary, reason);
         }
 
-        Diagnosis::new(self.stall_summary().as_deref().unwrap_or(summary), self.latency_reason())
+        let mut reason = self.latency_reason();
+        if let Some(stall) = self.stall_reason() {
+            reason = format!("{stall} {reason}");
+        }
+        Diagnosis::new(self.stall_summary().as_deref().unwrap_or(summary), reason)
             .with_advice(self.end_of_silence())
     }
 

@@ -233,6 +233,22 @@ fn the_answer_names_a_stall_only_if_the_explanation_is_about_it() {
     }
 }
 
+/// The stall begins just after a heartbeat, and has stopped none when the timeout expires. So the
+/// recorded cause is latency.
+#[test]
+fn a_stall_during_late_heartbeats_is_in_the_answer_and_in_the_explanation() {
+    let scenario = "duration = '60s'\n\
+        cluster = { nodes = 1, heartbeats_by = 'application' }\n\
+        topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\n\
+        faults = [{ kind = 'degrade', nodes = 'n0', at = '10.5s', added_latency = '5s' },\n\
+        { kind = 'pause', scope = 'application', nodes = 'n0', at = '13.0005s', for = '6s' }]";
+    let output = hbsim_with_input(scenario, &["why", "-"]).stdout.replace('\n', " ");
+    for words in ["because the application of n0", "The application of n0 stalled", "took 5"] {
+        assert!(output.contains(words), "{output}");
+    }
+}
+
 #[test]
 fn a_real_system_gets_advice_in_its_own_names() {
     for (arguments, advice, line) in [
