@@ -52,4 +52,4 @@ pub use summary::Summary;
 pub(crate) use sweep::{CellColumns, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
-pub(crate) use why::{Case, Evidence, Incident, IncidentKind};
+pub(crate) use why::{Case, Evidence, Incident, IncidentKind, Outcomes};

@@ -2,8 +2,16 @@
 //!
 //! Each node has a *lane*, a horizontal strip along the time axis. The lane shows two kinds of
 //! periods: the *states* of the node, such as crashed, paused or leader, and the *opinions* that
-//! observers have of it. An opinion is drawn as `dead` if it is the verdict of the cluster, and
-//! otherwise as a suspicion. A *close-up* shows only the time around one fault.
+//! observers have of it. A *close-up* shows only the time around one fault.
+//!
+//! The charts of a run only draw a verdict of the cluster as `dead`, and any other opinion as a
+//! suspicion. What a verdict is depends on the [`Authority`] of the topology:
+//!
+//! | authority | verdicts come from | one observer's opinion "dead" has the weight |
+//! |---|---|---|
+//! | `FirstObserver` | the opinions themselves | [`Weight::Verdict`] |
+//! | `Majority` | the [`History`] of the run | [`Weight::DeadForObserver`] |
+//! | `Protocol` | the events `DeclaredDead` | [`Weight::DeadForObserver`] |
 //!
 //! [`Timeline::choose_nodes`] says which events to record, [`Timeline::new`] turns these into
 //! periods, and [`Timeline::blocks`] draws them. Times of type `f64` are in seconds.
@@ -38,6 +46,24 @@ const MAX_NAMES: usize = 4;
 
 /// The name that stands in for an observer where most nodes must agree.
 const MAJORITY: &str = "majority";
+
+/// A period in which a node is not trusted.
+struct Distrust {
+    /// `None` for the majority.
+    observer: Option<NodeId>,
+    period: TimeRange,
+    weight: Weight,
+}
+
+/// How far the distrust goes.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+enum Weight {
+    Suspected,
+    /// The observer considers the node dead, but does not decide for the cluster.
+    DeadForObserver,
+    /// The node is dead for the cluster.
+    Verdict,
+}
 
 /// What happened to some nodes in one run.
 pub(crate) struct Timeline<'a> {
@@ -107,11 +133,8 @@ impl<'a> Timeline<'a> {
             .into_iter()
             .find(|state| state.condition == NodeCondition::Crashed)?
             .from;
-        let verdicts = self
-            .opinions(*node, later)
-            .into_iter()
-            .filter(|opinion| opinion.dead && opinion.from >= crash);
-        let verdict = verdicts.map(|opinion| opinion.from).reduce(f64::min)?;
+        let starts = self.verdicts(*node, later).map(|verdict| verdict.period.from);
+        let verdict = starts.filter(|start| *start >= crash).reduce(f64::min)?;
 
         let margin = (verdict - first) / 10.0;
         let window = TimeRange { from: first - margin, until: (verdict + margin).min(self.end) };
@@ -127,55 +150,54 @@ impl<'a> Timeline<'a> {
 
     /// A lane for each node, with only the opinions of these nodes and of the majority.
     pub(super) fn lanes_among_nodes(&self, window: TimeRange) -> Vec<Lane> {
-        let mut lanes = self.lanes(window);
-        let names = Vec::from_iter(lanes.iter().map(|lane| lane.name.clone()));
-        for (lane, node) in lanes.iter_mut().zip(&self.nodes) {
-            lane.opinions = self.opinions(*node, window);
-            lane.opinions.retain(|one| one.observer == MAJORITY || names.contains(&one.observer));
+        let mut lanes = Vec::new();
+        for &node in &self.nodes {
+            let mut distrust = self.distrust(node, window);
+            distrust.retain(|one| one.observer.is_none_or(|other| self.nodes.contains(&other)));
+
             // The text of `why` says "declares dead" even of a single observer. To match it, such
             // an opinion is drawn as dead here, and not as a suspicion.
-            for opinion in &mut lane.opinions {
-                opinion.dead |= self.is_opinion_dead(*node, opinion);
-            }
-            // Verdicts come last, so that they are drawn over the suspicions.
+            let mut lane = self.lane_with(node, window, &distrust, Weight::DeadForObserver);
+            // What is drawn as dead comes last, so that it covers the suspicions.
             lane.opinions.sort_by_key(|one| one.dead);
+            lanes.push(lane);
         }
         lanes
     }
 
-    /// Whether the observer of this period considers `subject` dead, and does not only suspect it.
-    fn is_opinion_dead(&self, subject: NodeId, period: &OpinionPeriod) -> bool {
-        self.histories.opinions.iter().any(|one| {
-            one.value.opinion == Opinion::Dead
-                && one.from.seconds() == period.from
-                && one.value.pair.subject == subject
-                && self.scenario.node_name(one.value.pair.observer) == period.observer
-        })
-    }
-
-    /// The charts of the leaders or the first partition, of a crash, and of the whole run if more
-    /// has happened in it.
+    /// The main chart, which is about the leaders or the first partition. If the run has more
+    /// periods than that chart shows, its first crash and the whole run get charts, too.
     pub(super) fn blocks(&self) -> Vec<Block> {
-        let close_up = if self.scenario.topology_properties().elects_leader {
+        let main_chart = if self.scenario.topology_properties().elects_leader {
             Some(self.leaders_chart())
         } else {
             self.first_partition_chart()
         };
 
-        // The whole run and its first crash only get charts if the run has more periods than the
-        // close-up shows.
-        let window = TimeRange { from: 0.0, until: self.end };
-        let lanes = self.lanes(window);
         let period_count =
             |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
-        let periods_in_close_up: usize = match close_up.as_ref().map(|chart| &chart.drawing) {
+        let shown_periods: usize = match main_chart.as_ref().map(|chart| &chart.drawing) {
             Some(Drawing::Lanes { lanes, .. }) => period_count(lanes),
             _ => 0,
         };
-        if period_count(&lanes) <= periods_in_close_up {
-            return Vec::from_iter(close_up.map(Block::Chart));
+        let lanes_of_run = self.lanes(self.whole_run());
+        if period_count(&lanes_of_run) <= shown_periods {
+            return Vec::from_iter(main_chart.map(Block::Chart));
         }
 
+        let charts = [main_chart, self.crash_close_up(), Some(self.whole_run_chart(lanes_of_run))];
+        let note = format!(
+            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a verdict, \
+             and hbsim run --trace lists all events."
+        );
+        charts.into_iter().flatten().map(Block::Chart).chain([Block::Note(note)]).collect()
+    }
+
+    fn whole_run(&self) -> TimeRange {
+        TimeRange { from: 0.0, until: self.end }
+    }
+
+    fn whole_run_chart(&self, lanes: Vec<Lane>) -> Chart {
         let lanes_with = |is: fn(&OpinionPeriod) -> bool| {
             lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count()
         };
@@ -183,14 +205,7 @@ impl<'a> Timeline<'a> {
         let wrong = lanes_with(|opinion| opinion.dead && opinion.wrong);
         let title =
             format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
-        let note = format!(
-            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a verdict, \
-             and hbsim run --trace lists all events."
-        );
-        let mut charts = Vec::from_iter(close_up);
-        charts.extend(self.crash_close_up());
-        charts.push(self.chart("timeline", title, lanes, window, 0.0));
-        charts.into_iter().map(Block::Chart).chain([Block::Note(note)]).collect()
+        self.chart("timeline", title, lanes, self.whole_run(), 0.0)
     }
 
     /// Who declares whom dead during the first partition.
@@ -218,8 +233,8 @@ impl<'a> Timeline<'a> {
         // Nodes that the same observers declare dead share a clause of the title.
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
-            let verdicts = self.opinions(*node, period).into_iter().filter(|opinion| opinion.dead);
-            let observers: BTreeSet<String> = verdicts.map(|opinion| opinion.observer).collect();
+            let verdicts = self.verdicts(*node, period);
+            let observers = BTreeSet::from_iter(verdicts.map(|one| self.observer_name(&one)));
             if !observers.is_empty() {
                 subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
             }
@@ -259,7 +274,7 @@ impl<'a> Timeline<'a> {
         }
         let elections = counted(self.histories.leadership.len() as f64, "election");
         let title = format!("These nodes win {elections} in one run");
-        self.chart_without_opinions(title, TimeRange { from: 0.0, until: self.end }, 0.0)
+        self.chart_without_opinions(title, self.whole_run(), 0.0)
     }
 
     /// The time around the first crash or partition, or else the first other fault, if that hits
@@ -372,24 +387,54 @@ impl<'a> Timeline<'a> {
         self.nodes.iter().map(|node| self.lane(*node, window)).collect()
     }
 
+    /// A lane with the opinions of the first few observers, sorted by their start.
     fn lane(&self, node: NodeId, window: TimeRange) -> Lane {
-        // Keep the opinions of the first few observers.
-        let mut opinions = self.opinions(node, window);
+        let mut distrust = self.distrust(node, window);
         let mut observers = BTreeSet::new();
-        for opinion in &opinions {
+        for one in &distrust {
             if observers.len() < MAX_OBSERVERS {
-                observers.insert(opinion.observer.clone());
+                observers.insert(one.observer);
             }
         }
-        opinions.retain(|opinion| observers.contains(&opinion.observer));
-        sort_by_number(&mut opinions, |opinion| opinion.from);
+        distrust.retain(|one| observers.contains(&one.observer));
+        sort_by_number(&mut distrust, |one| one.period.from);
+        self.lane_with(node, window, &distrust, Weight::Verdict)
+    }
 
+    /// A lane with these opinions. Those that weigh at least `drawn_as_dead` are drawn as dead.
+    fn lane_with(
+        &self,
+        node: NodeId,
+        window: TimeRange,
+        distrust: &[Distrust],
+        drawn_as_dead: Weight,
+    ) -> Lane {
+        // An opinion can begin before the window, so earlier faults matter, too.
+        let mut absences = self.states(node, TimeRange { from: 0.0, ..window });
+        absences.retain(is_absence);
+
+        let opinions = distrust.iter().map(|one| OpinionPeriod {
+            observer: self.observer_name(one),
+            from: one.period.from,
+            until: one.period.until,
+            dead: one.weight >= drawn_as_dead,
+            wrong: !is_gone_at(&absences, one.period.from),
+        });
         Lane {
             name: self.scenario.node_name(node),
             states: self.states(node, window),
-            opinions,
+            opinions: opinions.collect(),
             ..Lane::default()
         }
+    }
+
+    /// The opinions of all observers of a node. Only verdicts count as dead.
+    fn opinions(&self, node: NodeId, window: TimeRange) -> Vec<OpinionPeriod> {
+        self.lane_with(node, window, &self.distrust(node, window), Weight::Verdict).opinions
+    }
+
+    fn observer_name(&self, distrust: &Distrust) -> String {
+        distrust.observer.map_or(MAJORITY.to_owned(), |node| self.scenario.node_name(node))
     }
 
     /// The faults of a node, and its terms as the leader.
@@ -416,47 +461,43 @@ impl<'a> Timeline<'a> {
         states
     }
 
-    /// What observers think of a node. Where a protocol or the majority decides, the opinion of one
-    /// observer is only a suspicion.
-    fn opinions(&self, node: NodeId, window: TimeRange) -> Vec<OpinionPeriod> {
-        // An opinion can begin before the window, so earlier faults matter, too.
-        let mut absences = self.states(node, TimeRange { from: 0.0, ..window });
-        absences.retain(is_absence);
+    fn verdicts(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = Distrust> {
+        self.distrust(node, window).into_iter().filter(|one| one.weight == Weight::Verdict)
+    }
 
-        let mut periods = Vec::new();
-        // Adds a period if it overlaps the window. `dead` tells a verdict from a suspicion.
-        let mut add = |observer, TimeRange { from, until }, dead| {
-            if from < window.until && until > window.from {
-                let wrong = !is_gone_at(&absences, from);
-                periods.push(OpinionPeriod { observer, from, until, dead, wrong });
-            }
-        };
+    /// The verdicts and opinions about a node that overlap the window, as the table at the top of
+    /// this file describes them.
+    fn distrust(&self, node: NodeId, window: TimeRange) -> Vec<Distrust> {
+        let mut all = Vec::new();
+        let mut add = |observer, period, weight| all.push(Distrust { observer, period, weight });
 
         if let Some(history) = &self.majority {
             for period in history.marked_down(node) {
                 let from = period.start.seconds();
                 let until = period.end.seconds().min(self.end);
-                add(MAJORITY.to_owned(), TimeRange { from, until }, true);
+                add(None, TimeRange { from, until }, Weight::Verdict);
             }
         }
 
-        // If each observer decides for the cluster, its opinions already are the verdicts.
-        // Otherwise, the verdicts are separate events.
-        let each_decides = self.scenario.topology_properties().authority.counts_opinions()
+        let opinions_are_verdicts = self.scenario.topology_properties().authority.counts_opinions()
             && self.majority.is_none();
         for verdict in &self.histories.verdicts {
-            if verdict.value.subject == node && !each_decides {
-                add(self.scenario.node_name(verdict.value.observer), verdict.seconds(), true);
+            if verdict.value.subject == node && !opinions_are_verdicts {
+                add(Some(verdict.value.observer), verdict.seconds(), Weight::Verdict);
             }
         }
-        for change in &self.histories.opinions {
-            let pair = change.value.pair;
-            if pair.subject == node {
-                let dead = each_decides && change.value.opinion == Opinion::Dead;
-                add(self.scenario.node_name(pair.observer), change.seconds(), dead);
-            }
+
+        for change in self.histories.opinions.iter().filter(|one| one.value.pair.subject == node) {
+            let weight = match change.value.opinion {
+                Opinion::Dead if opinions_are_verdicts => Weight::Verdict,
+                Opinion::Dead => Weight::DeadForObserver,
+                _ => Weight::Suspected,
+            };
+            add(Some(change.value.pair.observer), change.seconds(), weight);
         }
-        periods
+
+        all.retain(|one| one.period.from < window.until && one.period.until > window.from);
+        all
     }
 }
 
@@ -473,7 +514,8 @@ fn is_gone_at(states: &[ConditionPeriod], verdict: f64) -> bool {
     })
 }
 
-/// The subject of the recorded heartbeats, and when the first of its observers counted them.
+/// The subject of the recorded heartbeats, and when the first of its observers counted them. These
+/// are the last ones of the node that crashed first: [`shown_nodes::event_filter`] selects no more.
 fn last_heartbeats(log: &RecordedEvents) -> Option<(NodeId, Vec<f64>)> {
     let heartbeats = log.events.iter().filter_map(|logged| match logged.event {
         Event::DeadlineSet { pair, .. } => Some((pair, logged.at.seconds())),

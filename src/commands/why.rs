@@ -3,6 +3,16 @@
 //! The run is simulated twice: to find the incident, and to record the events around it.
 //! There are two kinds of answer. Where hbsim knows the causes of wrong opinions, [`diagnose`]
 //! names the cause, and tries remedies in further runs. Otherwise [`show_evidence`] lists events.
+//!
+//! The [`Topic`] says what the answer is about:
+//!
+//! | topic | diagnosis | evidence |
+//! |---|---|---|
+//! | a numbered incident | that incident | that incident |
+//! | first false positive | the wrong opinion behind it; without one, evidence | that verdict |
+//! | first two leaders | never | that moment |
+//! | any | the longest wrong opinion that the majority shared | two leaders, or a false positive |
+//! | any, if the run has none of these | [`IncidentId::first`] | [`IncidentId::first`] |
 
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;
@@ -19,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use super::command_line::command_about;
 use super::{ScenarioInput, Session};
 use crate::analysis::settings::{Setting, Settings};
-use crate::answers::{Case, Evidence, Incident, IncidentKind};
+use crate::answers::{Case, Evidence, Incident, IncidentKind, Outcomes};
 
 /// A failure of the cluster whose first case [`Request::Why`](super::Request::Why) can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,14 +42,20 @@ pub enum FirstFailure {
     TwoLeaders,
 }
 
-/// What to explain. Numbers start at 1.
+/// What the user wants to have explained.
 #[derive(Clone, Copy)]
 pub(super) enum Topic {
-    WrongOpinion(usize),
-    Crash(usize),
+    Incident(IncidentId),
     First(FirstFailure),
     /// The user has left the choice to hbsim.
     Any,
+}
+
+/// A wrong opinion or a crash, by its number in the run. Numbers start at 1.
+#[derive(Clone, Copy)]
+pub(super) enum IncidentId {
+    WrongOpinion(usize),
+    Crash(usize),
 }
 
 pub(super) fn why(
@@ -108,8 +124,8 @@ fn show_evidence(
     Ok(report.to_report())
 }
 
-/// Names the cause, and tries what would have helped. `None` for a false positive behind which no
-/// wrong opinion is listed, such as one from the warm-up.
+/// Names the cause, and tries what would have helped. `None` if the run has no false positive to
+/// explain, or one behind which no wrong opinion is listed, such as one from the warm-up.
 fn diagnose(
     input: &ScenarioInput,
     scenario: &Scenario,
@@ -127,59 +143,25 @@ fn diagnose(
     let outcome = &output.outcome;
     let history = if is_by_majority { output.history.as_ref() } else { None };
 
-    // The first false positive is explained by the wrong opinion that led to it.
-    let topic = if let Topic::First(_) = topic {
-        let Some((number, _)) = opinion_behind_false_positive(outcome) else { return Ok(None) };
-        Topic::WrongOpinion(number)
-    } else {
-        topic.preferring_verdicts(outcome, history)
-    };
-    let (number, kind) = topic.find(outcome, run)?;
+    let Some(id) = topic.find_incident(outcome, history, run)? else { return Ok(None) };
+    let (number, kind) = id.find(outcome, run)?;
     let incident = Incident { scenario, run, number, kind, outcome, history };
     let events = simulate(Some(incident.event_filter()))?.event_log;
-
-    // A suggestion is tried until the incident is over, however long the run is.
-    let until = match kind {
-        IncidentKind::WrongOpinion(opinion) => {
-            opinion.end.just_after().since_start().min(scenario.duration)
-        }
-        IncidentKind::Crash(_) => scenario.duration,
-    };
-    let mut settings = Settings::of(input.document()?, input.input_files())?;
-    settings.allows_warnings = true;
-    let outcome_with = |changes: &[String]| {
-        let mut changed = settings.with(changes).ok()?;
-        // A change could just delay the harm, so simulate one more timeout.
-        let wait = Span::from_seconds(changed.time_scale().longest_timeout);
-        changed.duration = changed.duration.min(until + wait);
-        Some(run_in_detail(&changed, run, None, control)?.outcome)
-    };
+    let reruns = Reruns::new(input, incident, control)?;
 
     // Users of a real system can only change its parameters.
     let has_parameters =
         scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
     // A student is to find the cure without help.
     let may_advise = !scenario.is_exercise();
-    // The explanation suggests a change of one of hbsim's keys only if a trial shows that it helps.
-    let helps = |setting: &str, is_better: &dyn Fn(&Outcome, &Outcome) -> bool| {
-        may_advise
-            && !has_parameters
-            && outcome_with(&[setting.to_owned()])
-                .zip(outcome_with(&[]))
-                .is_some_and(|(after, before)| is_better(&before, &after))
-    };
-    let mut explanation = incident.explain(&events, &helps);
+    let may_suggest_keys = may_advise && !has_parameters;
+    let mut explanation = incident.explain(&events, &|setting| {
+        if may_suggest_keys { reruns.try_setting(setting) } else { None }
+    });
 
-    // For a wrong opinion, also look for the smallest longer timeout that prevents it.
     match kind {
         IncidentKind::WrongOpinion(opinion) if may_advise => {
-            let prevents = |setting: &Setting| {
-                outcome_with(&setting.assignments)
-                    .is_some_and(|other| incident.is_prevented_in(&other))
-            };
-            let remedy =
-                settings.first_that_helps((opinion.end - opinion.start).seconds(), prevents)?;
-            explanation.add_remedy(scenario, remedy.as_ref());
+            explanation.add_remedy(scenario, reruns.longer_timeout_against(opinion)?.as_ref());
         }
         IncidentKind::Crash(_) if has_parameters => explanation.add_names_of_timing(scenario),
         _ => (),
@@ -189,6 +171,58 @@ fn diagnose(
         Err(control.reason_to_stop())
     } else {
         Ok(Some(explanation.to_report()))
+    }
+}
+
+/// Repeats the run of an incident with other settings, to see what would have helped.
+struct Reruns<'a> {
+    incident: Incident<'a>,
+    settings: Settings,
+    control: &'a RunControl,
+}
+
+impl<'a> Reruns<'a> {
+    fn new(
+        input: &ScenarioInput,
+        incident: Incident<'a>,
+        control: &'a RunControl,
+    ) -> Result<Reruns<'a>, Error> {
+        let mut settings = Settings::of(input.document()?, input.input_files())?;
+        settings.allows_warnings = true;
+        Ok(Reruns { incident, settings, control })
+    }
+
+    /// `None` if the changes are invalid, or the run was stopped.
+    fn outcome_with(&self, changes: &[String]) -> Option<Outcome> {
+        let Incident { scenario, run, kind, .. } = self.incident;
+        let mut changed = self.settings.with(changes).ok()?;
+
+        // However long the run is, it can end with the incident. But a change could just delay the
+        // harm, so simulate one more timeout.
+        let end_of_incident = match kind {
+            IncidentKind::WrongOpinion(opinion) => {
+                opinion.end.just_after().since_start().min(scenario.duration)
+            }
+            IncidentKind::Crash(_) => scenario.duration,
+        };
+        let timeout = Span::from_seconds(changed.time_scale().longest_timeout);
+        changed.duration = changed.duration.min(end_of_incident + timeout);
+        Some(run_in_detail(&changed, run, None, self.control)?.outcome)
+    }
+
+    fn try_setting(&self, setting: &str) -> Option<Outcomes> {
+        let after = self.outcome_with(&[setting.to_owned()]);
+        let before = self.outcome_with(&[]);
+        Some(Outcomes { before: before?, after: after? })
+    }
+
+    /// The smallest longer timeout that prevents the wrong opinion of the incident.
+    fn longer_timeout_against(&self, opinion: &WrongOpinion) -> Result<Option<Setting>, Error> {
+        let prevents = |setting: &Setting| {
+            self.outcome_with(&setting.assignments)
+                .is_some_and(|outcome| self.incident.is_prevented_in(&outcome))
+        };
+        self.settings.first_that_helps((opinion.end - opinion.start).seconds(), prevents)
     }
 }
 
@@ -224,8 +258,10 @@ impl Topic {
         first: Option<FirstFailure>,
     ) -> Result<Topic, Error> {
         match (wrong_opinion, crash, first) {
-            (Some(number), None, None) => Ok(Topic::WrongOpinion(number as usize)),
-            (None, Some(number), None) => Ok(Topic::Crash(number as usize)),
+            (Some(number), None, None) => {
+                Ok(Topic::Incident(IncidentId::WrongOpinion(number as usize)))
+            }
+            (None, Some(number), None) => Ok(Topic::Incident(IncidentId::Crash(number as usize))),
             (None, None, Some(failure)) => Ok(Topic::First(failure)),
             (None, None, None) => Ok(Topic::Any),
             _ => Err(Error::invalid("only one event can be explained at a time")
@@ -233,71 +269,116 @@ impl Topic {
         }
     }
 
+    /// The incident to diagnose, if there is one. `history` is only given if the majority decides.
+    fn find_incident(
+        self,
+        outcome: &Outcome,
+        history: Option<&History>,
+        run: u32,
+    ) -> Result<Option<IncidentId>, Error> {
+        Ok(match self {
+            Topic::Incident(id) => Some(id),
+            Topic::First(FirstFailure::FalsePositive) => opinion_behind_false_positive(outcome)
+                .map(|(number, _)| IncidentId::WrongOpinion(number)),
+            Topic::First(FirstFailure::TwoLeaders) => None,
+            Topic::Any => match history.and_then(|all| longest_shared_opinion(outcome, all)) {
+                Some(id) => Some(id),
+                None => Some(IncidentId::first(outcome, run)?),
+            },
+        })
+    }
+
     /// The case whose events to list. Without a choice, that is the first one of the gravest kind:
     /// two leaders, a false positive, a wrong opinion, or else a crash.
     fn find_case(self, outcome: &Outcome, run: u32) -> Result<Case<'_>, Error> {
-        if let Topic::Any | Topic::First(FirstFailure::TwoLeaders) = self
-            && let Some((at, leaders)) = outcome.leadership.and_then(|all| all.first_two_leaders)
-        {
-            return Ok(Case::TwoLeaders { at, leaders });
-        }
-        if let Topic::Any | Topic::First(FirstFailure::FalsePositive) = self
-            && let Some((at, node)) = outcome.first_false_positive
-        {
-            let observer = opinion_behind_false_positive(outcome).map(|(_, one)| one.pair.observer);
-            return Ok(Case::FalsePositive { at, node, observer });
-        }
-
-        match self.find(outcome, run)? {
+        let id = match self {
+            Topic::Incident(id) => id,
+            Topic::First(failure) => {
+                return first_case(outcome, failure).ok_or_else(|| no_such_failure(failure, run));
+            }
+            Topic::Any => {
+                for failure in [FirstFailure::TwoLeaders, FirstFailure::FalsePositive] {
+                    if let Some(case) = first_case(outcome, failure) {
+                        return Ok(case);
+                    }
+                }
+                IncidentId::first(outcome, run)?
+            }
+        };
+        match id.find(outcome, run)? {
             (_, IncidentKind::WrongOpinion(opinion)) => Ok(Case::WrongOpinion(opinion)),
             (_, IncidentKind::Crash(crash)) => Ok(Case::Crash(crash)),
         }
     }
+}
 
-    /// Most wrong opinions of single nodes do no harm, so one that the majority shared comes first.
-    /// The longest is taken, because a short one may only have coincided with the verdict.
-    fn preferring_verdicts(self, outcome: &Outcome, history: Option<&History>) -> Topic {
-        let (Topic::Any, Some(history)) = (self, history) else { return self };
-        let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
-            opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
-        });
-        let longest = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start);
-        longest.map_or(self, |(_, number)| Topic::WrongOpinion(number))
+impl IncidentId {
+    /// The first wrong opinion, or else the first crash.
+    fn first(outcome: &Outcome, run: u32) -> Result<IncidentId, Error> {
+        if !outcome.wrong_opinions.is_empty() {
+            return Ok(IncidentId::WrongOpinion(1));
+        }
+        if !outcome.crashes.is_empty() {
+            return Ok(IncidentId::Crash(1));
+        }
+        let help = "try a longer run with --set duration=1d; with --out, hbsim run lists the runs \
+            that have any in runs.csv";
+        Err(Error::invalid(format!("run {run} has no wrong opinions and no crashes"))
+            .with_help(help))
     }
 
-    /// The incident and its number. A [`Topic::First`] only gets here if the run has no such
-    /// failure, and so is always an error.
+    /// The number, and the incident that has it.
     fn find(self, outcome: &Outcome, run: u32) -> Result<(usize, IncidentKind<'_>), Error> {
         let Outcome { wrong_opinions, crashes, .. } = outcome;
-        let wrong_opinion = |number: usize| {
-            Some((number, IncidentKind::WrongOpinion(wrong_opinions.get(number.checked_sub(1)?)?)))
-        };
-        let crash = |number: usize| {
-            Some((number, IncidentKind::Crash(crashes.get(number.checked_sub(1)?)?)))
-        };
         match self {
-            Topic::WrongOpinion(number) => {
-                wrong_opinion(number).ok_or_else(|| no_such_wrong_opinion(outcome, number, run))
-            }
-            Topic::Crash(number) => crash(number)
-                .ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run)),
-            Topic::First(failure) => {
-                let reason = match failure {
-                    FirstFailure::FalsePositive => format!("run {run} has no false positives"),
-                    FirstFailure::TwoLeaders => format!("run {run} never has two leaders"),
-                };
-                Err(Error::invalid(reason).with_help(
-                    "choose another run with --run; a missed goal in [[expect]] names one",
-                ))
-            }
-            Topic::Any => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
-                let help = "try a longer run with --set duration=1d; with --out, hbsim run lists \
-                    the runs that have any in runs.csv";
-                Error::invalid(format!("run {run} has no wrong opinions and no crashes"))
-                    .with_help(help)
-            }),
+            IncidentId::WrongOpinion(number) => match numbered(wrong_opinions, number) {
+                Some(opinion) => Ok((number, IncidentKind::WrongOpinion(opinion))),
+                None => Err(no_such_wrong_opinion(outcome, number, run)),
+            },
+            IncidentId::Crash(number) => match numbered(crashes, number) {
+                Some(crash) => Ok((number, IncidentKind::Crash(crash))),
+                None => Err(no_such_incident(crashes.len() as u64, "crash", number, run)),
+            },
         }
     }
+}
+
+/// The item with this number, counted from 1.
+fn numbered<T>(items: &[T], number: usize) -> Option<&T> {
+    items.get(number.checked_sub(1)?)
+}
+
+fn first_case(outcome: &Outcome, failure: FirstFailure) -> Option<Case<'_>> {
+    match failure {
+        FirstFailure::TwoLeaders => {
+            let (at, leaders) = outcome.leadership?.first_two_leaders?;
+            Some(Case::TwoLeaders { at, leaders })
+        }
+        FirstFailure::FalsePositive => {
+            let (at, node) = outcome.first_false_positive?;
+            let observer = opinion_behind_false_positive(outcome).map(|(_, one)| one.pair.observer);
+            Some(Case::FalsePositive { at, node, observer })
+        }
+    }
+}
+
+/// Most wrong opinions of single nodes do no harm, unlike one that the majority shared. The longest
+/// is taken, because a short one may only have coincided with the verdict.
+fn longest_shared_opinion(outcome: &Outcome, history: &History) -> Option<IncidentId> {
+    let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
+        opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
+    });
+    let (_, number) = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start)?;
+    Some(IncidentId::WrongOpinion(number))
+}
+
+fn no_such_failure(failure: FirstFailure, run: u32) -> Error {
+    let reason = match failure {
+        FirstFailure::FalsePositive => format!("run {run} has no false positives"),
+        FirstFailure::TwoLeaders => format!("run {run} never has two leaders"),
+    };
+    Error::invalid(reason)
+        .with_help("choose another run with --run; a missed goal in [[expect]] names one")
 }
 
 fn no_such_wrong_opinion(outcome: &Outcome, requested: usize, run: u32) -> Error {

@@ -76,11 +76,33 @@ struct Line {
     position: usize,
     at: Time,
     text: String,
-    /// The nodes of its event, with `None` for those that are not involved. A packet from the
-    /// involved `n1` to a third node has `[Some(n1), None]`.
-    nodes: Vec<Option<NodeId>>,
+    /// The nodes of its event: two for a packet or an opinion, and otherwise at most one.
+    parties: Vec<Party>,
     /// Whether it is something that the protocol has printed.
     is_printed: bool,
+}
+
+/// A node of an event. Those that are not involved are not told apart.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Party {
+    Involved(NodeId),
+    Other,
+}
+
+/// Decides which lines are kept: those with the lowest ranks. The fields count in their order.
+///
+/// Binary packets are all different, so each is the last of its kind. The two fields in the middle
+/// keep them from pushing out faults, roles, and what the nodes involved tell each other.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// How many later lines are of the same kind.
+    later_of_same_kind: usize,
+    /// Whether the line has two nodes, and not both are involved.
+    is_with_third_node: bool,
+    /// Faults and roles have at most one node, and so come before packets.
+    node_count: usize,
+    /// In a tie, the later line wins.
+    recency: Reverse<usize>,
 }
 
 impl<'a> Evidence<'a> {
@@ -144,27 +166,21 @@ impl<'a> Evidence<'a> {
         trace_command: &str,
     ) -> IncidentReport {
         let events = Vec::from_iter(event_log.all().filter(|one| one.at <= self.window.until));
-        let mut packets = packets_in(events.iter().copied());
+        let packets = packets_in(events.iter().copied());
 
-        let lines = self.lines(&events, &packets);
-        let total = lines.len();
-        let lines = last_of_each_kind(limit_printed_lines(lines));
-
-        // The diagram draws the packets that are listed. It ends a little later than the list, so
-        // it may know what became of a packet that was still on its way.
-        packets.retain(|packet| lines.iter().any(|line| line.position == packet.position));
-        let mut drawn = packets_in(event_log.events.iter());
-        drawn.retain(|packet| packets.iter().any(|listed| listed.message == packet.message));
+        let all_lines = self.lines(&events, &packets);
+        let total = all_lines.len();
+        let lines = last_of_each_kind(limit_printed_lines(all_lines));
 
         let names = Vec::from_iter(self.nodes.iter().map(|node| self.scenario.node_name(*node)));
-        let mut title = format!(
+        let mut description = format!(
             "These are the packets from and to {} between {} and {}, and the events around them.",
             list_text(&names),
             format_time(self.window.from),
             format_time(self.window.until),
         );
         if lines.len() < total {
-            title += &format!(
+            description += &format!(
                 " Only {} of {total} events are shown: the last of each kind.",
                 lines.len()
             );
@@ -175,14 +191,17 @@ impl<'a> Evidence<'a> {
             scenario: self.scenario,
             run: self.run,
             nodes: &self.nodes,
-            packets: &drawn,
+            packets: &packets_to_draw(packets, &lines, event_log),
             event_log,
             history,
             window: TimeRange { until: self.end_of_diagram(), ..self.window },
             origin: self.at,
         };
         let mut chart = diagram.chart(&answer);
-        chart.subtitle.clone_from(&title);
+        chart.subtitle.clone_from(&description);
+
+        // Only the list has lines from before the window.
+        let mut title = description;
         if lines.first().is_some_and(|line| line.at < self.window.from) {
             title += " Earlier lines say what was already in effect.";
         }
@@ -220,12 +239,15 @@ impl<'a> Evidence<'a> {
                 packet_texts.remove(&position).or_else(|| self.event_text(logged, &partners));
             let Some(text) = text else { continue };
 
-            let nodes =
-                logged.event.nodes().map(|(_, node)| self.nodes.contains(&node).then_some(node));
+            let parties = logged.event.nodes().map(|(_, node)| self.party(node)).collect();
             let is_printed = matches!(logged.event, Event::Printed { .. });
-            lines.push(Line { position, at: logged.at, text, nodes: nodes.collect(), is_printed });
+            lines.push(Line { position, at: logged.at, text, parties, is_printed });
         }
         lines
+    }
+
+    fn party(&self, node: NodeId) -> Party {
+        if self.nodes.contains(&node) { Party::Involved(node) } else { Party::Other }
     }
 
     /// The first sentence, which says what has gone wrong.
@@ -342,6 +364,21 @@ impl<'a> Evidence<'a> {
     }
 }
 
+/// The diagram draws those of `packets` that have a line. It ends a little later than the list, so
+/// they are read again from the whole log, which may know what became of a packet on its way.
+fn packets_to_draw(
+    packets: Vec<Packet>,
+    lines: &[Line],
+    event_log: &RecordedEvents,
+) -> Vec<Packet> {
+    let mut listed = packets;
+    listed.retain(|packet| lines.iter().any(|line| line.position == packet.position));
+
+    let mut drawn = packets_in(event_log.events.iter());
+    drawn.retain(|packet| listed.iter().any(|one| one.message == packet.message));
+    drawn
+}
+
 fn has_crash_event(events: &[&TimedEvent], crash: &CrashRecord) -> bool {
     events.iter().any(|TimedEvent { at, event }| {
         *at == crash.at && event.is_crash() && event.nodes().any(|(_, node)| node == crash.node)
@@ -357,7 +394,7 @@ fn limit_printed_lines(lines: Vec<Line>) -> Vec<Line> {
 
     // The lines of the nodes involved move to the end, from which lines are taken. The sort is
     // stable, so later lines are taken before earlier ones. A printed line has exactly one node.
-    printed.sort_by_key(|line| line.nodes[0].is_some());
+    printed.sort_by_key(|line| line.parties[0] != Party::Other);
     kept.extend(printed.into_iter().rev().take(room));
     kept.sort_by_key(|line| line.position);
     kept
@@ -371,14 +408,14 @@ fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
     let mut counts = BTreeMap::new();
     let mut ranked = Vec::new();
     for line in lines.into_iter().rev() {
-        let kind = (line.nodes.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
+        let kind = (line.parties.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
         let later_ones: &mut usize = counts.entry(kind).or_default();
-
-        // The lowest ranks are kept. Binary packets are all different, so each is the last of its
-        // kind. They must not push out faults and roles, which have at most one node, or what the
-        // nodes involved tell each other. In a tie, the later line wins.
-        let is_with_third_node = line.nodes.len() > 1 && line.nodes.contains(&None);
-        let rank = (*later_ones, is_with_third_node, line.nodes.len(), Reverse(line.position));
+        let rank = Rank {
+            later_of_same_kind: *later_ones,
+            is_with_third_node: line.parties.len() > 1 && line.parties.contains(&Party::Other),
+            node_count: line.parties.len(),
+            recency: Reverse(line.position),
+        };
         ranked.push((rank, line));
         *later_ones += 1;
     }

@@ -1,12 +1,12 @@
 //! Remedies for partitions and overload, which a longer timeout would only hide.
 //!
-//! Each function proposes a setting, and lets `helps` repeat the run with it. The result is `None`
-//! if the setting does not apply to the scenario, or does not help.
+//! Each function proposes a setting, and lets `try_setting` repeat the run with it. The result is
+//! `None` if the setting does not apply to the scenario, or does not help.
 
 use hbsim_sim::model::{DetectionModel, rounded_up};
 use hbsim_sim::results::Outcome;
 
-use super::{Incident, SettingTest};
+use super::{Incident, Outcomes, TrySetting};
 
 /// A setting that helps in this run.
 pub(super) struct Remedy {
@@ -17,7 +17,7 @@ pub(super) struct Remedy {
 }
 
 /// A quorum that keeps the smaller side of a partition from acting.
-pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
+pub(super) fn quorum(incident: &Incident<'_>, try_setting: TrySetting<'_>) -> Option<Remedy> {
     match incident.scenario.topology_model().detection {
         DetectionModel::Observers { observers, quorum, .. } if quorum <= observers / 2 => {
             let majority = observers / 2 + 1;
@@ -27,10 +27,9 @@ pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<
                  still marked down."
             );
             let setting = format!("topology.quorum={majority}");
-            helps(&setting, &|before, after| {
-                after.false_downtime_nanos < before.false_downtime_nanos
-            })
-            .then_some(Remedy { text, setting })
+            let Outcomes { before, after } = try_setting(&setting)?;
+            let helps = after.false_downtime_nanos < before.false_downtime_nanos;
+            helps.then_some(Remedy { text, setting })
         }
         DetectionModel::ElectionTimeout { .. } => {
             let text = "With a quorum check, a leader steps down when it cannot reach a majority. \
@@ -38,15 +37,19 @@ pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<
                 .to_owned();
             let setting = "topology.check_quorum=true".to_owned();
             let two_leaders = |run: &Outcome| run.leadership.unwrap_or_default().two_leaders_nanos;
-            helps(&setting, &|before, after| two_leaders(after) < two_leaders(before))
-                .then_some(Remedy { text, setting })
+            let Outcomes { before, after } = try_setting(&setting)?;
+            let helps = two_leaders(&after) < two_leaders(&before);
+            helps.then_some(Remedy { text, setting })
         }
         _ => None,
     }
 }
 
 /// Heartbeats that do not wait behind requests.
-pub(super) fn separate_thread(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
+pub(super) fn separate_thread(
+    incident: &Incident<'_>,
+    try_setting: TrySetting<'_>,
+) -> Option<Remedy> {
     // Without a load, there are no requests to wait behind.
     incident.scenario.load()?;
 
@@ -55,13 +58,12 @@ pub(super) fn separate_thread(incident: &Incident<'_>, helps: SettingTest<'_>) -
         application that hangs."
             .to_owned();
     let setting = "cluster.heartbeats_by=process".to_owned();
-    helps(&setting, &|_, outcome| incident.is_prevented_in(outcome))
-        .then_some(Remedy { text, setting })
+    incident.is_prevented_by(&setting, try_setting).then_some(Remedy { text, setting })
 }
 
 /// A faster observer: one with spare capacity or, if messages come in bursts, up to eight times as
 /// fast as that.
-pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
+pub(super) fn capacity(incident: &Incident<'_>, try_setting: TrySetting<'_>) -> Option<Remedy> {
     const TARGET_UTILISATION: f64 = 0.8;
     let scenario = incident.scenario;
     let current = scenario.topology_properties().process.capacity?.per_message;
@@ -76,7 +78,7 @@ pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Optio
     for share in [1.0, 0.5, 0.25, 0.125] {
         let time = rounded_up(sufficient.fraction(share));
         let setting = format!("cluster.capacity.per_message={time}");
-        if time < current && helps(&setting, &|_, outcome| incident.is_prevented_in(outcome)) {
+        if time < current && incident.is_prevented_by(&setting, try_setting) {
             let text = format!(
                 "More capacity would have prevented it: {time} per message instead of {current}."
             );

@@ -33,7 +33,7 @@ use super::event_lines::{announces_other_monitor, kind_text};
 use super::remedies::Remedy;
 use super::repetitions::collapse;
 use super::{
-    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text,
+    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, Suggestion, TrySetting, count_text,
     event_lines, format_duration, format_time, is_crash, remedies,
 };
 
@@ -42,13 +42,13 @@ pub(super) fn explain_wrong_opinion(
     incident: &Incident<'_>,
     wrong_opinion: &WrongOpinion,
     context: &IncidentContext<'_>,
-    helps: SettingTest<'_>,
+    try_setting: TrySetting<'_>,
 ) -> IncidentReport {
     let WrongOpinion { pair, start, end, ending, .. } = *wrong_opinion;
     let observer = &context.name(pair.observer);
     let subject = &context.name(pair.subject);
     let investigation =
-        Investigation { incident, wrong_opinion, context, observer, subject, helps };
+        Investigation { incident, wrong_opinion, context, observer, subject, try_setting };
     let Diagnosis { summary, reason, advice, setting } = investigation.diagnose();
 
     let is_false_positive = investigation.is_false_positive();
@@ -88,7 +88,7 @@ pub(super) fn explain_wrong_opinion(
     IncidentReport {
         answer,
         explanation,
-        settings: Vec::from_iter(setting),
+        settings: Vec::from_iter(setting.map(|setting| Suggestion(vec![setting]))),
         title,
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
         reference: investigation.silent_since().map(|since| ("silence", since)),
@@ -130,7 +130,7 @@ struct Investigation<'a> {
     /// The names of the two nodes.
     observer: &'a str,
     subject: &'a str,
-    helps: SettingTest<'a>,
+    try_setting: TrySetting<'a>,
 }
 
 // The diagnosis and its sentences.
@@ -244,7 +244,7 @@ impl Investigation<'_> {
         );
         let diagnosis = Diagnosis::new("a partition separated them", reason);
 
-        match remedies::quorum(self.incident, self.helps) {
+        match remedies::quorum(self.incident, self.try_setting) {
             Some(remedy) => diagnosis.with_remedy(remedy),
             None if self.is_false_positive() => diagnosis.with_advice(format!(
                 "A partition looks like a crash. A quorum helps only if most observers can still \
@@ -310,7 +310,7 @@ impl Investigation<'_> {
         let length = pause.until - pause.from;
         let guard = in_one_unit(rounded_up(length.fraction(0.5)));
         let setting = format!("verdict.local_pause_guard={guard}");
-        if !(self.helps)(&setting, &|_, outcome| self.incident.is_prevented_in(outcome)) {
+        if !self.incident.is_prevented_by(&setting, self.try_setting) {
             return None;
         }
 
@@ -325,8 +325,8 @@ impl Investigation<'_> {
     fn diagnose_overload(&self) -> Diagnosis {
         let summary = "messages arrived faster than they were handled";
         let diagnosis = Diagnosis::new(summary, self.overload_reason());
-        let remedy = remedies::capacity(self.incident, self.helps)
-            .or_else(|| remedies::separate_thread(self.incident, self.helps));
+        let remedy = remedies::capacity(self.incident, self.try_setting)
+            .or_else(|| remedies::separate_thread(self.incident, self.try_setting));
         match remedy {
             Some(remedy) => diagnosis.with_remedy(remedy),
             None => diagnosis.with_advice(self.end_of_silence()),

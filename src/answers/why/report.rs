@@ -1,0 +1,186 @@
+//! The answer of `why`: its parts, and their order in the text.
+
+use hbsim_base::units::Time;
+use hbsim_report::chart::Chart;
+use hbsim_report::{Block, Report, ReportTable, Section};
+use hbsim_sim::scenario::{Parameter, ParameterRole, Scenario};
+use serde::{Serialize, Serializer};
+
+use super::format_time;
+use crate::analysis::settings::Setting;
+use crate::answers::setup::list_text;
+
+/// The explanation of an incident. Its fields are also the JSON of `why`.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct IncidentReport {
+    /// What happened and why, in one or two sentences.
+    pub answer: String,
+    /// Why a protocol has failed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub error: String,
+    /// Paragraphs with the details, and with what would have helped.
+    pub explanation: Vec<String>,
+    /// Settings that would have helped. Each is an alternative to the others.
+    pub settings: Vec<Suggestion>,
+    /// The lines that make such a change in the configuration of a real system.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lines_to_paste: Vec<String>,
+    /// Names the run and the incident.
+    pub title: String,
+    /// The events.
+    pub events: Vec<IncidentEvent>,
+    /// The command that writes all events of that time.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub trace_command: String,
+    #[serde(skip)]
+    pub diagram: Option<Chart>,
+    /// The name and the time of the moment from which the table counts, such as the `crash`.
+    #[serde(skip)]
+    pub reference: Option<(&'static str, Time)>,
+}
+
+impl IncidentReport {
+    /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.
+    pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
+        let Some(Setting { scenario: changed, assignments, .. }) = remedy else {
+            if self.settings.is_empty() {
+                let none = "No single longer timeout that was tried would have prevented it.";
+                self.explanation.push(none.to_owned());
+            }
+            return;
+        };
+
+        // Name the parameters of the real system if any have changed, and otherwise hbsim's keys.
+        let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
+        let mut values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
+        if values.is_empty() {
+            values.clone_from(assignments);
+        }
+        let names = list_text(&values);
+        self.explanation.push(format!(
+            "{names} would have prevented it in this run. For other runs, ask hbsim tune."
+        ));
+
+        if scenario.has_slow_nodes() {
+            self.explanation.push(
+                "A longer wait may only outlast this fault. For a node that stays slow, give tune \
+                 a goal such as --survive \"slow 3s\"."
+                    .to_owned(),
+            );
+        }
+
+        let quoted_for_shell = |value: &String| {
+            if value.contains([' ', '"']) { format!("'{value}'") } else { value.clone() }
+        };
+        self.settings.push(Suggestion(values.iter().map(quoted_for_shell).collect()));
+        self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
+        self.lines_to_paste = changed.lines_of(parameters());
+    }
+
+    /// Names the parameters that the explanation of a crash calls the interval and the timeout.
+    pub(crate) fn add_names_of_timing(&mut self, scenario: &Scenario) {
+        let mut texts = Vec::new();
+        for parameter in &scenario.parameters {
+            if let Some(role) = parameter.role
+                && let Some(assignment) = parameter.assignment()
+            {
+                let role = if role == ParameterRole::Interval { "interval" } else { "timeout" };
+                texts.push(format!("{assignment} sets the {role}"));
+            }
+        }
+        self.explanation.push(format!("In this system, {}.", texts.join(", and ")));
+    }
+
+    /// The report.
+    pub(crate) fn to_report(&self) -> Report {
+        let mut blocks: Vec<Block> =
+            self.explanation.iter().cloned().map(Block::Paragraph).collect();
+        if !self.error.is_empty() {
+            blocks.push(Block::Lines(self.error.clone()));
+        }
+        if !self.settings.is_empty() {
+            let line_break = " \\\n     ";
+            let options = Vec::from_iter(self.settings.iter().map(|one| one.text(line_break)));
+            blocks.push(Block::Lines(format!("Try: --set {}", options.join("\n or: --set "))));
+        }
+        if !self.lines_to_paste.is_empty() {
+            blocks.push(Block::Lines(self.lines_to_paste.join("\n")));
+        }
+        blocks.push(Block::Paragraph(self.title.clone()));
+        if !self.events.is_empty() {
+            blocks.push(Block::Table(self.events_table()));
+        }
+        if !self.trace_command.is_empty() {
+            blocks.push(Block::Lines(format!("All events of that time:\n{}", self.trace_command)));
+        }
+
+        let details =
+            vec![Section::new("Sequence diagram", self.diagram.clone().map(Block::Chart))];
+        let question = "What happened, and why?".to_owned();
+        Report { question, answer: self.answer.clone(), details, ..Report::of_blocks(blocks) }
+            .with_object(self)
+    }
+
+    /// The events with their times. The column of relative times only exists with a `reference`.
+    fn events_table(&self) -> ReportTable {
+        let row = |[time, relative]: [String; 2], text: &str| match self.reference {
+            Some(_) => vec![time, relative, text.to_owned()],
+            None => vec![time, text.to_owned()],
+        };
+        // A `#` marks a column of numbers.
+        let headings =
+            ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
+        let rows = self.events.iter().map(|event| row(self.time_cells(event.at), &event.text));
+        ReportTable {
+            ends_in_sentences: true,
+            ..ReportTable::new(&row(headings, ""), rows.collect())
+        }
+    }
+
+    /// The time of an event, and the time relative to the reference.
+    fn time_cells(&self, at: Option<Time>) -> [String; 2] {
+        let Some(at) = at else { return ["…".to_owned(), String::new()] };
+        let relative = self.reference.map(|(_, reference)| {
+            // Adding zero turns -0.000 into +0.000.
+            let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
+            format!("{:+.3} s", milliseconds / 1e3)
+        });
+        [format_time(at), relative.unwrap_or_default()]
+    }
+}
+
+/// An event, or a summary of several events.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct IncidentEvent {
+    /// The time; `None` for a summary.
+    #[serde(rename = "time_s")]
+    pub at: Option<Time>,
+    /// The description.
+    pub text: String,
+}
+
+/// Changes that help together. Each is the argument of one `--set`, as it is typed in a shell.
+#[derive(Clone, Debug)]
+pub(crate) struct Suggestion(pub Vec<String>);
+
+impl Suggestion {
+    /// What follows the first `--set`, such as `a=1 --set 'b = "x"'`. A further option with a
+    /// quoted argument follows after `gap_before_quoted`, and any other after a space.
+    fn text(&self, gap_before_quoted: &str) -> String {
+        let mut text = String::new();
+        for argument in &self.0 {
+            if !text.is_empty() {
+                text += if argument.starts_with('\'') { gap_before_quoted } else { " " };
+                text += "--set ";
+            }
+            text += argument;
+        }
+        text
+    }
+}
+
+impl Serialize for Suggestion {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.text(" "))
+    }
+}
