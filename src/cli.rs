@@ -23,6 +23,7 @@ mod printing;
 mod progress;
 mod protocol;
 mod report;
+mod report_file;
 mod run;
 mod session;
 mod shard;

@@ -288,7 +288,8 @@ const FURTHER_COLUMNS: &[ResultColumn] = &[
 ];
 
 /// All result columns, each with the rule for when it is written. Those of `--all-columns` come
-/// last, so that the option moves no other column.
+/// last, so that the option moves none of the usual columns. A column of `--show` can be among
+/// these last ones, and then does move.
 static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|| {
     let mut others = Vec::new();
     for metric in Metric::ALL.iter().copied() {

@@ -3,16 +3,14 @@
 
 #![allow(clippy::disallowed_types, reason = "the manifest says how long a command took")]
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
-use hbsim_base::error::{Error, ErrorKind, printable};
+use hbsim_base::error::{Error, ErrorKind};
 use hbsim_base::files::{OutputFile, Replaces, shown};
 use hbsim_base::units::counted;
-use hbsim_report::{
-    Block, DataColumn, DataFormat, HTML_SIGNATURE, Presence, Report, SVG_SIGNATURE,
-};
+use hbsim_report::{Block, DataColumn, DataFormat, Presence, Report};
 use hbsim_sim::results::Metric;
 use hbsim_sim::runner::{Journal, Shard};
 
@@ -22,104 +20,11 @@ use super::printing::{
     stdout,
 };
 use super::progress::clock;
+use super::report_file::{ChartChoice, ReportFile, create_report};
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
 use crate::cli::storage::Store;
-use crate::commands::{AnswerSoFar, CHART_NAMES, Detail, Job, Request, Session, Workspace};
-
-/// What to use instead of a file that cannot be replaced.
-pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
-
-/// What a file of `--report` contains. Its name decides that.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum ReportFormat {
-    Page,
-    Chart,
-}
-
-impl ReportFormat {
-    pub(super) fn of(path: &Path) -> Result<ReportFormat, Error> {
-        let ending = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
-        match ending.as_str() {
-            "svg" => Ok(ReportFormat::Chart),
-            "png" | "pdf" | "jpg" | "jpeg" | "eps" => {
-                Err(Error::invalid(format!("{}: hbsim cannot write .{ending} files", shown(path)))
-                    .with_help(
-                        "use a name that ends in .html, or in .svg for the chart alone; \
-                         rsvg-convert turns that into PNG or PDF",
-                    ))
-            }
-            _ => Ok(ReportFormat::Page),
-        }
-    }
-
-    pub(super) fn signature(self) -> &'static str {
-        match self {
-            ReportFormat::Page => HTML_SIGNATURE,
-            ReportFormat::Chart => SVG_SIGNATURE,
-        }
-    }
-}
-
-/// Prepares a file of `--report`.
-pub(super) fn create_report(path: &Path) -> Result<(OutputFile, ReportFormat), Error> {
-    if path == Path::new("-") {
-        return Err(Error::invalid("--report -: standard output already contains the result")
-            .with_help("name a file, or use hbsim report RESULTS -o -"));
-    }
-    let format = ReportFormat::of(path)?;
-    Ok((OutputFile::create(path, Replaces::Signed(format.signature()), REPORT_HELP)?, format))
-}
-
-/// What a picture shows.
-#[derive(Clone, Debug, Args)]
-pub(super) struct ChartChoice {
-    /// The chart for a file that ends in .svg, such as heat-map; the HTML report has the name below
-    /// each chart [default: the first]
-    #[arg(long, value_name = "NAME")]
-    chart: Option<String>,
-    /// Your own title for that chart
-    #[arg(long, value_name = "TEXT")]
-    title: Option<String>,
-}
-
-impl ChartChoice {
-    /// Finds the mistakes that need no simulation.
-    pub(super) fn check(&self, files: &[PathBuf], metrics: &[Metric]) -> Result<(), Error> {
-        // An unsupported ending such as .png counts as a picture here. It gets its own error later.
-        let has_picture = files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
-        if !has_picture && (self.chart.is_some() || self.title.is_some()) {
-            return Err(Error::invalid("--chart and --title need a file that ends in .svg")
-                .with_help("add --report chart.svg, or -o chart.svg for hbsim report"));
-        }
-
-        let mut names = CHART_NAMES.to_vec();
-        names.extend(metrics.iter().map(|metric| metric.name()));
-        if let Some(name) = self.chart.as_deref()
-            && !names.contains(&name)
-        {
-            let reason = format!("there is no chart `{}`", printable(name));
-            let help =
-                format!("the names are {}; --show METRIC draws any other metric", names.join(", "));
-            return Err(Error::invalid(reason).with_help(help));
-        }
-        Ok(())
-    }
-
-    /// The content of a file of `--report`.
-    pub(super) fn text_of(&self, report: &Report, format: ReportFormat) -> Result<String, Error> {
-        if format == ReportFormat::Page {
-            return Ok(report.to_html());
-        }
-        let name = self.chart.as_deref();
-        report.picture(name, self.title.as_deref()).ok_or_else(|| {
-            let names = Vec::from_iter(report.charts().map(|chart| chart.name.as_str()));
-            let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
-            Error::invalid(format!("this result has no chart `{}`", name.unwrap_or_default()))
-                .with_help(format!("it has {names}"))
-        })
-    }
-}
+use crate::commands::{AnswerSoFar, Detail, Job, Request, Session, Workspace};
 
 /// How to execute an experiment, and where the results go.
 #[derive(Debug, Args)]
@@ -191,6 +96,34 @@ impl ShownMetrics {
     }
 }
 
+/// Where `--out` puts the runs and the tables. Both are `None` without that option.
+struct Outputs<'a> {
+    store: Option<Store<'a>>,
+    /// Set if `--out` names a CSV file. The store then only keeps the journal.
+    csv_file: Option<OutputFile>,
+}
+
+impl Outputs<'_> {
+    fn finish(self, job: &Job, report: &Report, workspace: &mut Workspace) -> Result<(), Error> {
+        if let Some(csv_file) = self.csv_file {
+            job.write_data(report, workspace, workspace.csv, csv_file.content()?)?;
+            csv_file.finish()?;
+        }
+        if let Some(store) = self.store {
+            store.finish(workspace)?;
+        }
+        Ok(())
+    }
+}
+
+/// A job that is simulated and stored, but not shown yet.
+struct FinishedJob {
+    report: Report,
+    /// Nothing has been written to them yet.
+    report_files: Vec<ReportFile>,
+    workspace: Workspace,
+}
+
 impl ExperimentOptions {
     /// Prints what a job would cost.
     pub(super) fn dry_run(&self, job: &Job, session: &Session) -> Result<Status, Error> {
@@ -216,61 +149,71 @@ impl ExperimentOptions {
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
-        let detail = if self.output.all { Detail::Sections } else { Detail::Overview };
-        let so_far = |journal: &Journal| AnswerSoFar::of(job, journal, &metrics, detail, session);
-        // This becomes a view of the journal that outlives the workspace, so that the finished runs
-        // can still be shown after Ctrl-C.
-        let mut finished_runs = Journal::in_memory();
+        let FinishedJob { report, report_files, mut workspace } =
+            self.simulate(job, session, &metrics, &inputs, add_runs)?;
+
+        // The result is printed even if a report could not be written.
+        let written = self.output.write_report_files(report_files, &report);
+        let printed = self.output.print(job, &report, &mut workspace);
+        written.and(printed)
+    }
+
+    /// Simulates a job and stores its results. After Ctrl-C, it prints the answer so far, and
+    /// returns the error.
+    fn simulate(
+        &self,
+        job: &Job,
+        session: &Session,
+        metrics: &[Metric],
+        inputs: &[PathBuf],
+        add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
+    ) -> Result<FinishedJob, Error> {
+        let detail_so_far = if self.output.all { Detail::Sections } else { Detail::Overview };
+        let so_far =
+            |journal: &Journal| AnswerSoFar::of(job, journal, metrics, detail_so_far, session);
+        // Set when the simulation begins. This view of the journal outlives the workspace, so that
+        // the finished runs can still be shown after Ctrl-C.
+        let mut finished_runs = None;
 
         // `with_progress` also catches Ctrl-C. All files are created inside it, so that an
         // interruption leaves no half-written file behind.
         let limited = self.resources.apply_to(session);
-        let result = with_progress(limited, self.output.quiet, |session, display| {
-            let store = self.store(job);
-            let mut workspace = self.workspace(session)?;
+        let result = with_progress(limited, self.output.quiet, |watched_session, display| {
+            let mut workspace = self.workspace(watched_session)?;
 
-            // All outputs are opened first, so that a wrong path is found before the long wait.
-            let mut report_files = Vec::new();
-            for path in &self.output.report {
-                report_files.push(self.output.create_report(path)?);
-            }
-            let csv_file = self.output.create_csv_file(job, &inputs)?;
-            if let Some(store) = &store {
-                store.open(&mut workspace, &inputs)?;
-            }
-
+            // All files are opened first, so that a wrong path is found before the long wait.
+            let report_files = self.output.create_report_files()?;
+            let outputs = self.open_outputs(job, inputs, &mut workspace)?;
             add_runs(&mut workspace)?;
-            finished_runs = workspace.journal.reader();
-            let report =
-                display.with_table(|| so_far(&finished_runs), || job.execute(&mut workspace))?;
 
-            if let Some(csv_file) = csv_file {
-                let format = workspace.csv;
-                job.write_data(&report, &mut workspace, format, csv_file.content()?)?;
-                csv_file.finish()?;
-            }
-            if let Some(store) = &store {
-                store.finish(&mut workspace)?;
-            }
-            Ok::<_, Error>((report, report_files, workspace))
+            let journal: &Journal = finished_runs.insert(workspace.journal.reader());
+            let report = display.with_table(|| so_far(journal), || job.execute(&mut workspace))?;
+            outputs.finish(job, &report, &mut workspace)?;
+            Ok::<_, Error>(FinishedJob { report, report_files, workspace })
         });
 
         if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Interrupted)
-            && let Some(answer) = so_far(&finished_runs)
+            && let Some(journal) = &finished_runs
+            && let Some(answer) = so_far(journal)
         {
             // The terminal may be gone, and that must not change the exit code.
             _ = self.output.print_interrupted(answer);
         }
-        let (report, report_files, mut workspace) = result?;
+        result
+    }
 
-        // The result is printed even if a report could not be written.
-        let written = report_files.into_iter().try_for_each(|(file, format)| {
-            file.write(&self.output.chart.text_of(&report, format)?)?;
-            Ok::<_, Error>(())
-        });
-        let printed = self.output.print(job, &report, &mut workspace);
-        written?;
-        printed
+    fn open_outputs<'a>(
+        &'a self,
+        job: &'a Job,
+        inputs: &[PathBuf],
+        workspace: &mut Workspace,
+    ) -> Result<Outputs<'a>, Error> {
+        let store = self.store(job);
+        let csv_file = self.output.create_csv_file(job, inputs)?;
+        if let Some(store) = &store {
+            store.open(workspace, inputs)?;
+        }
+        Ok(Outputs { store, csv_file })
     }
 
     /// Only simulates one shard of a sweep, and stores its runs.
@@ -322,6 +265,7 @@ impl ExperimentOptions {
 }
 
 impl OutputOptions {
+    /// How much the final report needs.
     fn detail(&self) -> Detail {
         match self.format {
             _ if !self.report.is_empty() => Detail::Charts,
@@ -331,16 +275,27 @@ impl OutputOptions {
         }
     }
 
-    /// Prepares a file of `--report`, unless the folder of `--out` would replace it.
-    fn create_report(&self, path: &Path) -> Result<(OutputFile, ReportFormat), Error> {
-        if self.out.as_ref().is_some_and(|folder| path.starts_with(folder)) {
-            let reason = format!(
-                "--report {} is inside the folder of --out, which is replaced as a whole",
-                shown(path)
-            );
-            return Err(Error::invalid(reason).with_help("put the report beside the folder"));
+    /// Prepares the files of `--report`, unless the folder of `--out` would replace one.
+    fn create_report_files(&self) -> Result<Vec<ReportFile>, Error> {
+        let mut files = Vec::new();
+        for path in &self.report {
+            if self.out.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+                let reason = format!(
+                    "--report {} is inside the folder of --out, which is replaced as a whole",
+                    shown(path)
+                );
+                return Err(Error::invalid(reason).with_help("put the report beside the folder"));
+            }
+            files.push(create_report(path)?);
         }
-        create_report(path)
+        Ok(files)
+    }
+
+    fn write_report_files(&self, files: Vec<ReportFile>, report: &Report) -> Result<(), Error> {
+        for (file, format) in files {
+            file.write(&self.chart.text_of(report, format)?)?;
+        }
+        Ok(())
     }
 
     /// Prepares the file of `--out`, if that names no folder.

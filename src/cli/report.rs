@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use hbsim_base::error::Error;
 
-use super::experiment::{ChartChoice, REPORT_HELP, ReportFormat, ShownMetrics};
+use super::experiment::ShownMetrics;
 use super::printing::{Status, output_target};
+use super::report_file::{ChartChoice, REPORT_HELP, ReportFormat};
 use super::session::with_progress;
 use crate::cli::storage::StoredResults;
 use crate::commands::Session;

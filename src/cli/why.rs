@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use hbsim_base::error::Error;
 
-use super::experiment::{ReportFormat, create_report};
 use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
+use super::report_file::{ReportFormat, create_report};
 use super::session::with_progress;
 use crate::commands::{FirstFailure, Request, Session};
 

@@ -47,7 +47,7 @@ pub(super) fn describe(
     axes: &[Assignment],
     session: &Session,
 ) -> Result<Report, Error> {
-    let mut document = input.base_document()?;
+    let mut document = input.document_before_kind_changes()?;
     let faults = match document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind) {
         Some(ValueKind::List(faults)) => faults.len(),
         _ => 0,

@@ -2,7 +2,7 @@
 //! reference. It also finds metrics, selectors and built-in scenarios.
 
 use hbsim_base::config::{
-    DefaultValue, KeyDeclaration, TableDeclaration, closest_match, without_item_numbers,
+    DefaultValue, Document, KeyDeclaration, TableDeclaration, closest_match, without_item_numbers,
 };
 use hbsim_base::error::{Error, printable};
 use hbsim_report::{Block, Report, Section};
@@ -17,7 +17,16 @@ use crate::built_in::{self, BuiltIn, SYSTEMS};
 const METRICS_PAGE: &str = include_str!("../../docs/reference/metrics.md");
 const FAULTS_PAGE: &str = include_str!("../../docs/reference/scenario/faults.md");
 
-/// Explains all that has this name, or else the keys that have it as one of their words.
+/// Explains all that a name can mean. Each step adds what it finds:
+///
+/// | step | finds | example |
+/// |---|---|---|
+/// | 1 | keys and kinds of this name | `successes`, `phi.threshold`, `pause` |
+/// | 2 | if nothing was found: keys with this word | `guard` for `verdict.local_pause_guard` |
+/// | 3 | the metric of this name | `flaps` |
+/// | 4 | if nothing was found: metrics with these words | `downtime` for `false_downtime_s` |
+/// | 5 | selectors | `random` |
+/// | 6 | built-in scenarios with this name or word | `rolling` for `rolling-restart` |
 pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
     let name = &without_item_numbers(name.trim_matches(['[', ']']).trim_end_matches(".kind"));
 
@@ -33,8 +42,14 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
         let has_word = |key: &DeclaredKey| key.declaration.name.split('_').any(|word| word == name);
         sections = key_sections(&nearest_keys(has_word));
     }
-    let matches_words = sections.is_empty();
-    sections.extend(metrics_section(name, matches_words));
+
+    let metrics = match Metric::from_short_name(name) {
+        Ok(metric) => vec![metric],
+        Err(_) if name == "metrics" => Metric::ALL.to_vec(),
+        Err(_) if sections.is_empty() => metrics_with_words(name),
+        Err(_) => Vec::new(),
+    };
+    sections.extend(metrics_section(&metrics));
     sections.extend(selectors_section(name));
     sections.extend(scenarios_section(name)?);
 
@@ -44,20 +59,15 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
     Ok(Report { details: sections, ..Report::default() })
 }
 
-/// The metric of this name, or all of them for `metrics`. If no metric has the name and
-/// `matches_words` is set, `downtime` also finds metrics such as `false_downtime_s`.
-fn metrics_section(name: &str, matches_words: bool) -> Option<Section> {
+fn metrics_with_words(words: &str) -> Vec<Metric> {
     // With an underscore at both ends, only whole words of a name match.
-    let words = format!("_{}_", name.replace(['.', '-', ' '], "_"));
-    let meant = Metric::from_short_name(name).ok();
-    let is_meant = |metric: &&Metric| match meant {
-        Some(meant) => **metric == meant,
-        None => {
-            name == "metrics" || matches_words && format!("_{}_", metric.name()).contains(&words)
-        }
-    };
-    let metrics = Vec::from_iter(Metric::ALL.iter().filter(is_meant));
+    let padded = |name: &str| format!("_{name}_");
+    let words = padded(&words.replace(['.', '-', ' '], "_"));
+    Metric::ALL.iter().copied().filter(|metric| padded(metric.name()).contains(&words)).collect()
+}
 
+/// The rows of the reference that explain these metrics.
+fn metrics_section(metrics: &[Metric]) -> Option<Section> {
     let mut rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
     rows.retain(|(names, _)| metrics.iter().any(|metric| lists_metric(names, metric.name())));
     let usage = "--show NAME puts a metric into the table, and [[expect]] sets a goal for it.";
@@ -65,13 +75,14 @@ fn metrics_section(name: &str, matches_words: bool) -> Option<Section> {
         .then(|| Section::new("Metrics", [Block::Facts(rows), Block::Note(usage.to_owned())]))
 }
 
-/// Whether a list of names has this metric. A name that begins with `_` shares its stem with the
-/// first name, so `detection_s_p50, _p90` also lists `detection_s_p90`.
+/// Whether a list of names has this metric. A name that begins with `_` replaces the last word of
+/// the first name, so `detection_s_p50, _p90` also lists `detection_s_p90`.
 fn lists_metric(names: &str, metric: &str) -> bool {
-    names.split(", ").any(|name| match metric.strip_suffix(name) {
-        Some(stem) => stem.is_empty() || name.starts_with('_') && names.starts_with(stem),
-        None => false,
-    })
+    let first = names.split(", ").next().unwrap_or(names);
+    let stem = first.rsplit_once('_').map_or(first, |(stem, _)| stem);
+    let full_name =
+        |name: &str| if name.starts_with('_') { format!("{stem}{name}") } else { name.to_owned() };
+    names.split(", ").any(|name| full_name(name) == metric)
 }
 
 /// The selector that begins with this name, or all of them for `selectors`.
@@ -204,12 +215,9 @@ fn contents(table: &TableDeclaration) -> Vec<Block> {
 fn unknown_name(name: &str) -> Error {
     let last_step = name.rsplit('.').next().unwrap_or(name);
     let names = ALL_KEYS.iter().flat_map(|key| key.kind.into_iter().chain([key.declaration.name]));
-    // A preset declares a setting in an array of tables, whose heading ends in `]]`. The next line
-    // is, for example, `name = "session.timeout.ms"`.
-    let has_setting = |system: &&BuiltIn| system.text.contains(&format!("]]\nname = \"{name}\""));
     let metrics = Metric::ALL.iter().map(|metric| metric.name());
 
-    let help = if let Some(system) = SYSTEMS.iter().find(has_setting) {
+    let help = if let Some(system) = SYSTEMS.iter().find(|system| has_parameter(system, name)) {
         format!("it is a setting of a real system; see hbsim show {}", system.name())
     } else if let Some(meant) = closest_match(last_step, names.chain(metrics)) {
         format!("did you mean `{meant}`?")
@@ -221,6 +229,13 @@ fn unknown_name(name: &str) -> Error {
     };
     let reason = format!("`{}` is no command, key, metric, selector or scenario", printable(name));
     Error::invalid(reason).with_help(help)
+}
+
+/// Whether one of the tables `[[parameters]]` of a preset has this name.
+fn has_parameter(preset: &BuiltIn, name: &str) -> bool {
+    let document = Document::parse(preset.path, preset.text).expect("presets are valid");
+    let mut names = (0..).map_while(|index| document.text_at(&format!("parameters.{index}.name")));
+    names.any(|known| known == name)
 }
 
 #[cfg(test)]

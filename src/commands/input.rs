@@ -81,17 +81,21 @@ impl ScenarioInput {
         self.set.push(change);
     }
 
-    /// Parses the text and applies all changes.
+    /// Parses the text and applies all changes. If these choose another kind of topology or
+    /// detector, the other keys are made to fit it: `--set topology=gossip` drops the file's
+    /// `topology.monitors`, because gossip has no monitors.
     pub(super) fn document(&self) -> Result<Document, Error> {
-        Ok(change_kinds(self.base_document()?, &self.input_files(), &TriedKinds::default())?
-            .document)
+        let document = self.document_before_kind_changes()?;
+        Ok(change_kinds(document, &self.input_files(), &TriedKinds::default())?.document)
     }
 
-    /// Like [`Self::document`], for commands that set further values. If a kind was changed, the
-    /// other keys are not adapted to it yet.
-    pub(super) fn base_document(&self) -> Result<Document, Error> {
+    /// Like [`Self::document`], but the other keys are not made to fit yet, so the example there
+    /// has the kind `gossip` and still `topology.monitors`. Use it where further values follow, as
+    /// in a sweep, because only then is it known which kinds the keys must fit.
+    pub(super) fn document_before_kind_changes(&self) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.text)
             .map_err(|error| foreign_file(&self.name).unwrap_or(error))?;
+        // The user's own protocols are further values for `topology.kind`.
         document.added_kinds.clone_from(&self.protocols.0);
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?, &self.set)?;
@@ -137,9 +141,12 @@ impl ScenarioInput {
 
     /// Reads the scenario, or the first cell of a sweep.
     pub(crate) fn read_first_cell(&self) -> Result<Scenario, Error> {
-        let mut document = self.base_document()?;
+        let mut document = self.document_before_kind_changes()?;
         let sweep = Sweep::extract(&mut document, &[], &[])?;
         let files = self.input_files();
+
+        // `check` refuses a sweep without a valid cell. It consumes the cells, so they are made
+        // again.
         sweep.cells(&document, &files).check()?;
         let first = sweep.cells(&document, &files).next();
         let (_, scenario) = first.expect("a sweep has a cell, or an error")?;

@@ -125,17 +125,25 @@ fn misses_as_timeout(scenario: &Scenario) -> Option<Span> {
     is_plain.then(|| timing.interval.times(detector.misses.into()) + detector.margin)
 }
 
-/// The resolved texts by which a sweep recognises the setting of the file. A file with a sweep of
-/// its own has none.
-pub(super) fn own_setting(input: &ScenarioInput) -> Vec<String> {
-    let Ok(scenario) = input.read() else { return Vec::new() };
-    let mut texts = Vec::from_iter(scenario.to_resolved_toml());
-    if let Some(timeout) = misses_as_timeout(&scenario)
-        && let Ok(same) = input.clone().set(TIMEOUT, timeout).resolved()
-    {
-        texts.push(same.text);
+/// Recognises the row of a sweep that has the setting of the file. It holds each way to write that
+/// setting as a whole resolved scenario in TOML. A file with a sweep of its own has none.
+pub(super) struct OwnSetting(Vec<String>);
+
+impl OwnSetting {
+    pub(super) fn of(input: &ScenarioInput) -> OwnSetting {
+        let Ok(scenario) = input.read() else { return OwnSetting(Vec::new()) };
+        let mut texts = Vec::from_iter(scenario.to_resolved_toml());
+        if let Some(timeout) = misses_as_timeout(&scenario)
+            && let Ok(same) = input.clone().set(TIMEOUT, timeout).resolved()
+        {
+            texts.push(same.text);
+        }
+        OwnSetting(texts)
     }
-    texts
+
+    pub(super) fn matches(&self, scenario: &Scenario) -> Result<bool, Error> {
+        Ok(!self.0.is_empty() && self.0.contains(&scenario.to_resolved_toml()?))
+    }
 }
 
 impl Choices {

@@ -137,7 +137,9 @@ pub enum Request {
         curves: bool,
     },
     /// How did one wrong opinion come about, or how was one crash detected? By default, this is
-    /// about the first wrong opinion, or else the first crash.
+    /// about the first wrong opinion, or else the first crash. Where the majority decides, the
+    /// longest wrong opinion that it shared comes before these. For a protocol of your own, two
+    /// leaders and then a false positive do.
     ///
     /// ```
     /// # use hbsim::*;
@@ -226,7 +228,7 @@ pub enum Request {
         /// The scenario.
         scenario: ScenarioInput,
         /// The start and the end in seconds. The default is a short run as a whole, or else the
-        /// time around its first fault.
+        /// time around its first crash, or else its first wrong opinion, or else its start.
         window: Option<[f64; 2]>,
     },
     /// What does a form need to know about a scenario or a sweep? The JSON of the report has its

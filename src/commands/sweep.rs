@@ -17,7 +17,7 @@ use hbsim_sim::runner::{Journal, Plan, Row, Runner, Shard};
 use hbsim_sim::sweep::Sweep;
 
 use super::command_line::command_line;
-use super::nearby_settings::{nearby_settings, own_setting};
+use super::nearby_settings::{OwnSetting, nearby_settings};
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{
     Alternative, CellColumns, DetailFiles, MAX_ROWS, Summary, impossible_text, sweep_report,
@@ -33,8 +33,7 @@ pub(crate) struct SweepCommand {
     base: ScenarioInput,
     /// Whether the request changes what the file says.
     is_changed: bool,
-    /// The texts by which the row with the values of the file is recognised; see [`own_setting`].
-    own_setting: Vec<String>,
+    own_setting: OwnSetting,
     /// If hbsim has chosen the values, the command that names them.
     command_to_change: Option<String>,
 }
@@ -46,47 +45,52 @@ struct SweepTotals {
     digest: Digest,
 }
 
+/// One row in both of its forms.
+struct SweepRow {
+    /// For the data table; `None` if an answer so far leaves the cell out.
+    texts: Option<Vec<String>>,
+    /// For the readable report.
+    alternative: Alternative,
+}
+
 impl SweepCommand {
+    /// Plans the sweep. `requested` only gains the files that the cells name, so that the
+    /// experiment can store them.
     pub(super) fn prepare(
-        input: &mut ScenarioInput,
+        requested: &mut ScenarioInput,
         axes: &[Assignment],
         filters: &[String],
     ) -> Result<SweepCommand, Error> {
-        let mut base = input.clone();
-        let mut axes = axes.to_vec();
-        let mut command_to_change = None;
-        // If neither the request nor the file sweeps anything, hbsim chooses the values.
-        if axes.is_empty() && base.base_document()?.at("sweep").is_none() {
-            axes = nearby_settings(&mut base)?;
-            let scenario = base.clone();
-            let request =
-                Request::Sweep { scenario, axes: axes.clone(), filters: filters.to_vec() };
-            command_to_change = command_line(&request);
-        }
+        // If neither the request nor the file sweeps anything, hbsim chooses the values. `base`
+        // then loses the options `--set` for the chosen keys. Otherwise, it is the same as
+        // `requested`.
+        let chooses_values = axes.is_empty() && !has_sweep_table(requested)?;
+        let mut base = requested.clone();
+        let axes = if chooses_values { nearby_settings(&mut base)? } else { axes.to_vec() };
 
-        let mut document = base.base_document()?;
+        let mut document = base.document_before_kind_changes()?;
         let sweep = Sweep::extract(&mut document, &axes, filters)?;
-        let mut plan = Plan::of_sweep(document, input.input_files(), sweep)?;
-        if command_to_change.is_some() {
+        let mut plan = Plan::of_sweep(document, base.input_files(), sweep)?;
+        let is_changed = requested.is_changed() || !axes.is_empty() || !filters.is_empty();
+
+        let mut command_to_change = None;
+        if chooses_values {
+            let request =
+                Request::Sweep { scenario: base.clone(), axes, filters: filters.to_vec() };
+            command_to_change = command_line(&request);
             // Nobody needs a warning about hbsim's own choices, so keep only those about the input.
-            plan.notes = BTreeSet::from_iter(input.read()?.notes());
+            plan.notes = BTreeSet::from_iter(requested.read()?.notes());
         }
 
-        input.files = plan.files().to_vec();
-        let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
-        Ok(SweepCommand {
-            plan,
-            base,
-            is_changed,
-            own_setting: own_setting(input),
-            command_to_change,
-        })
+        requested.files = plan.files().to_vec();
+        let own_setting = OwnSetting::of(requested);
+        Ok(SweepCommand { plan, base, is_changed, own_setting, command_to_change })
     }
 
     /// One cell as a scenario of its own.
     pub(super) fn input_of(&self, cell: u32) -> ScenarioInput {
         let mut input = self.base.clone();
-        if input.base_document().is_ok_and(|document| document.at("sweep").is_some()) {
+        if has_sweep_table(&input).unwrap_or(false) {
             // Empty the file's table `[sweep]`, so that it describes a single scenario.
             input.set.push(Assignment::new("sweep", "{}"));
         }
@@ -167,51 +171,36 @@ impl SweepCommand {
         Ok(report)
     }
 
-    /// Summarises the finished runs, one cell after the other.
+    /// Summarises the finished runs, one cell after the other. Three limits save memory:
+    ///
+    /// - After [`MAX_ROWS`] rows, an alternative only keeps the metrics that are drawn or chosen.
+    /// - After [`MAX_SHOWN_CELLS`] rows, the readable report gets no more alternatives.
+    /// - The data table usually gets no rows, because [`Self::write_rows`] makes them again.
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let plan = &self.plan;
         let columns = self.columns();
         let mut alternatives = Vec::new();
         let mut row_count = 0;
         let mut data = Summary::empty_table(&columns.names(), &workspace.shown_metrics);
-        // Usually the rows of data are dropped here to save memory, and `write_rows` makes them
-        // again when they are needed.
         let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
         let mut totals = SweepTotals::default();
 
-        // Each row has texts for the data table, and an alternative for the readable report. A cell
-        // that an answer so far leaves out has no texts.
         for (labels, row) in plan.rows() {
-            let (texts, mut alternative) = match row {
-                Row::Cell(cell)
-                    if workspace.leaves_out(plan, cell, || columns.setting_text(&labels)) =>
-                {
-                    (Vec::new(), Alternative::without_result(labels, "no finished run".to_owned()))
-                }
+            let SweepRow { texts, mut alternative } = match row {
                 Row::Cell(cell) => {
-                    let CellResult { scenario, records } = workspace.result(plan, cell)?;
-                    let summary = Summary::of(&scenario, &records);
-                    totals.runs += records.len() as u64;
-                    totals.digest.add_digest(summary.digest);
-
-                    let texts = [columns.cells(&labels), summary.cells()].concat();
-                    let mut alternative = Alternative::new(labels, &scenario, &summary);
-                    // Mark the row that has the same settings as the file. The cheap tests come
-                    // first, so that a large sweep does not resolve the scenario of every row.
-                    alternative.is_own = row_count < MAX_ROWS
-                        && !self.own_setting.is_empty()
-                        && self.own_setting.contains(&scenario.to_resolved_toml()?);
-                    (texts, alternative)
+                    self.row_of_cell(cell, row_count, labels, &columns, &mut totals, workspace)?
                 }
-                Row::Impossible(reason) => (
-                    columns.impossible_row(&labels, reason),
-                    Alternative::without_result(labels, impossible_text(reason)),
-                ),
+                Row::Impossible(reason) => SweepRow {
+                    texts: Some(columns.impossible_row(&labels, reason)),
+                    alternative: Alternative::without_result(labels, impossible_text(reason)),
+                },
             };
 
-            data.note_values(&texts);
-            if keeps_rows && !texts.is_empty() {
-                data.rows.push(texts);
+            if let Some(texts) = texts {
+                data.note_values(&texts);
+                if keeps_rows {
+                    data.rows.push(texts);
+                }
             }
             alternative.keep_what_is_shown(row_count, &workspace.shown_metrics);
             if row_count < MAX_SHOWN_CELLS {
@@ -239,6 +228,34 @@ impl SweepCommand {
         report.data = data;
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
         Ok((report, totals))
+    }
+
+    /// Summarises a cell, whose row has this `position` in the table, and adds it to `totals`.
+    fn row_of_cell(
+        &self,
+        cell: u32,
+        position: usize,
+        labels: Vec<String>,
+        columns: &CellColumns,
+        totals: &mut SweepTotals,
+        workspace: &mut Workspace,
+    ) -> Result<SweepRow, Error> {
+        // The workspace notes the names of the cells that an answer so far leaves out.
+        if workspace.leaves_out(&self.plan, cell, || columns.setting_text(&labels)) {
+            let alternative = Alternative::without_result(labels, "no finished run".to_owned());
+            return Ok(SweepRow { texts: None, alternative });
+        }
+
+        let CellResult { scenario, records } = workspace.result(&self.plan, cell)?;
+        let summary = Summary::of(&scenario, &records);
+        totals.runs += records.len() as u64;
+        totals.digest.add_digest(summary.digest);
+
+        let texts = [columns.cells(&labels), summary.cells()].concat();
+        let mut alternative = Alternative::new(labels, &scenario, &summary);
+        // The position is tested first, so that a large sweep does not resolve every scenario.
+        alternative.is_own = position < MAX_ROWS && self.own_setting.matches(&scenario)?;
+        Ok(SweepRow { texts: Some(texts), alternative })
     }
 
     /// Writes a row for each cell. The cells are summarised again, because all rows may not fit
@@ -274,4 +291,8 @@ impl SweepCommand {
     fn columns(&self) -> CellColumns {
         CellColumns::new(&self.plan.columns(), self.plan.rows().map(|(labels, _)| labels))
     }
+}
+
+fn has_sweep_table(input: &ScenarioInput) -> Result<bool, Error> {
+    Ok(input.document_before_kind_changes()?.at("sweep").is_some())
 }

@@ -4,6 +4,9 @@
 //! detect a crash equally fast. So *short runs* first measure the detection time of the scenario
 //! itself, which is the *goal*. More short runs *calibrate* each variant: they find the timeout
 //! with which it reaches that goal. The results come from plain runs with these timeouts.
+//!
+//! The same code also shows stored results, and makes the answer so far of a job that is not
+//! finished. In both cases, the [`Workspace`] simulates nothing, and only reads its journal.
 
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
@@ -20,7 +23,9 @@ use serde::de::DeserializeOwned;
 
 use super::command_line::command_line;
 use super::{Request, ScenarioInput, Workspace};
-use crate::analysis::topologies::{ComparedTopology, Goal, Simulate, USUAL_TOPOLOGIES, Variant};
+use crate::analysis::topologies::{
+    Calibration, ComparedTopology, DeadNode, Goal, Simulate, USUAL_TOPOLOGIES, Variant,
+};
 use crate::answers::TopologiesReport;
 
 /// The results of short runs are stored under a number that no plain run has.
@@ -36,6 +41,15 @@ pub(super) struct TopologiesCommand {
     has_added_crash: bool,
 }
 
+/// A variant whose timeout is known.
+struct Calibrated<'a> {
+    variant: &'a Variant,
+    /// The scenario with that timeout, and the values for `--set` that lead to it.
+    scenario: Scenario,
+    changes: Vec<Assignment>,
+    worst_node: Option<DeadNode>,
+}
+
 impl TopologiesCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
@@ -47,12 +61,12 @@ impl TopologiesCommand {
         if has_crashes(own) {
             return Ok(command);
         }
-        let with_crash = TopologiesCommand::read(with_crash(input.clone(), own), kinds)?;
-        Ok(TopologiesCommand { has_added_crash: true, ..with_crash })
+        let changed = TopologiesCommand::read(with_crash(input.clone(), own), kinds)?;
+        Ok(TopologiesCommand { has_added_crash: true, ..changed })
     }
 
     fn read(input: ScenarioInput, kinds: &[String]) -> Result<TopologiesCommand, Error> {
-        let document = input.base_document()?;
+        let document = input.document_before_kind_changes()?;
         let files = input.input_files();
         let kinds = if kinds.is_empty() { &USUAL_TOPOLOGIES.map(str::to_owned)[..] } else { kinds };
 
@@ -90,11 +104,12 @@ impl TopologiesCommand {
 
     /// What will be simulated, except that the timeouts are not known yet.
     pub(super) fn expected_plan(&self) -> Plan {
-        /// All short runs of a topology take about as long as one set with this `longer_by`.
-        const ALL_SHORT_RUNS: f64 = 3.0;
+        /// All short runs of a topology take about as long as one set that allows this many times
+        /// the usual time for each detection.
+        const SHORT_RUNS_LONGER_BY: f64 = 3.0;
         let mut scenarios = Vec::new();
         for variant in &self.variants {
-            let short = short_runs(variant.scenario(), ALL_SHORT_RUNS);
+            let short = short_runs(variant.scenario(), SHORT_RUNS_LONGER_BY);
             scenarios
                 .push(Scenario { name: variant.name.to_owned(), ..variant.scenario().clone() });
             scenarios.push(Scenario { name: "  its short runs".to_owned(), ..short });
@@ -113,8 +128,16 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
+        // What needs too much memory is refused before the user has waited for the others.
+        if !workspace.is_read_only {
+            for variant in &self.variants {
+                workspace.session.threads_for_trials(variant.scenario())?;
+            }
+        }
+
+        let calibrated = self.calibrate_all(workspace)?;
         let answer = TopologiesReport {
-            rows: &self.simulate(workspace)?,
+            rows: &self.results(calibrated, workspace)?,
             has_added_crash: self.has_added_crash,
             shown: &workspace.shown_metrics,
             command_for: &|changes| self.command_for(changes),
@@ -124,56 +147,54 @@ impl TopologiesCommand {
         Ok(report)
     }
 
-    /// Gives each topology the timeout with which it is as fast as the scenario itself, and then
-    /// simulates all of them. The rows are in the order of the variants.
-    fn simulate(&self, workspace: &mut Workspace) -> Result<Vec<ComparedTopology<'_>>, Error> {
-        // What needs too much memory is refused before the user has waited for the others.
-        if !workspace.is_read_only {
-            for variant in &self.variants {
-                workspace.session.threads_for_trials(variant.scenario())?;
-            }
-        }
+    /// Gives each variant the timeout with which it is as fast as the scenario itself.
+    ///
+    /// The cheapest variant comes first. The position of a variant in the result is its *cell*, the
+    /// number under which the journal has its calibration and its runs. So the order must stay as
+    /// it is, or [`Self::results`] would take the runs of a preview for those of another variant.
+    fn calibrate_all(&self, workspace: &mut Workspace) -> Result<Vec<Calibrated<'_>>, Error> {
         let own = self.own_scenario();
         let goal = with_short_runs(workspace, GOAL, own, |simulate| Goal::of(own, simulate))?;
 
         let mut cheapest_first = Vec::from_iter(&self.variants);
         sort_by_number(&mut cheapest_first, |variant| RunCost::of(variant.scenario()).messages);
-        let mut scenarios = Vec::new();
         let mut calibrated = Vec::new();
-        for (cell, variant) in (0..).zip(cheapest_first) {
+        for (cell, &variant) in (0..).zip(&cheapest_first) {
             // Calibrating this variant can take a while. So first simulate one run of each cheaper
             // variant, which gives the user something to look at.
-            let cheaper = Plan::of_scenarios(scenarios.clone());
-            let preview = Runner {
-                preview: Some(1),
-                tolerates_oversized_messages: true,
-                ..Runner::new(&cheaper)
-            };
-            workspace.finish_runs(preview, &mut [])?;
+            workspace.finish_runs(preview(&plan_of(&calibrated), 1), &mut [])?;
 
-            // `unfinished` is only set for a report on a job that is not finished. Such a report
-            // simulates nothing, so it leaves out the first topology whose timeout is not stored
-            // yet, and all later ones.
+            // An answer so far ends at the first variant whose timeout is not stored yet.
             let id = RunId { combination: cell, run: SHORT_RUNS };
             if let Some(unfinished) = &mut workspace.unfinished
-                && (!unfinished.is_empty() || !workspace.journal.contains(id))
+                && !workspace.journal.contains(id)
             {
-                unfinished.push(variant.name.to_owned());
-                continue;
+                let left_out = &cheapest_first[calibrated.len()..];
+                unfinished.extend(left_out.iter().map(|variant| variant.name.to_owned()));
+                break;
             }
 
-            let calibration = with_short_runs(workspace, id, variant.scenario(), |simulate| {
-                goal.calibrate(variant, simulate)
-            })?;
-            let (scenario, changes) = variant.with_timeout(calibration.timeout)?;
-            scenarios.push(scenario);
-            calibrated.push((variant, changes, calibration.worst_node));
+            let Calibration { timeout, worst_node } =
+                with_short_runs(workspace, id, variant.scenario(), |simulate| {
+                    goal.calibrate(variant, simulate)
+                })?;
+            let (scenario, changes) = variant.with_timeout(timeout)?;
+            calibrated.push(Calibrated { variant, scenario, changes, worst_node });
         }
+        Ok(calibrated)
+    }
 
-        let plan = Plan::of_scenarios(scenarios);
+    /// Simulates the plain runs that no preview has made. The rows are in the order of `variants`.
+    fn results<'a>(
+        &self,
+        calibrated: Vec<Calibrated<'a>>,
+        workspace: &mut Workspace,
+    ) -> Result<Vec<ComparedTopology<'a>>, Error> {
+        let plan = plan_of(&calibrated);
         workspace.finish_runs(Runner::new(&plan), &mut [])?;
+
         let mut rows = Vec::new();
-        for (cell, (variant, changes, worst_node)) in (0..).zip(calibrated) {
+        for (cell, Calibrated { variant, changes, worst_node, .. }) in (0..).zip(calibrated) {
             if !workspace.leaves_out(&plan, cell, || variant.name.to_owned()) {
                 let result = workspace.result(&plan, cell)?;
                 rows.push(ComparedTopology { variant, changes, result, worst_node });
@@ -193,6 +214,19 @@ impl TopologiesCommand {
     }
 }
 
+/// A cell for each variant, in the same order.
+fn plan_of(calibrated: &[Calibrated<'_>]) -> Plan {
+    Plan::of_scenarios(calibrated.iter().map(|one| one.scenario.clone()).collect())
+}
+
+/// Simulates this many runs of each cell before the main work, so they do not count as progress.
+///
+/// A message that is too large only leaves its variant without a result, and does not end the
+/// comparison. [`Runner::new`] only chooses that for several cells, but this plan can have one.
+fn preview(plan: &Plan, runs: u32) -> Runner<'_> {
+    Runner { preview: Some(runs), tolerates_oversized_messages: true, ..Runner::new(plan) }
+}
+
 /// Finds something out from short runs of a scenario. Only that is stored, and not the runs.
 fn with_short_runs<T: Serialize + DeserializeOwned>(
     workspace: &mut Workspace,
@@ -201,19 +235,14 @@ fn with_short_runs<T: Serialize + DeserializeOwned>(
     find_out: impl FnOnce(Simulate<'_>) -> Result<T, Error>,
 ) -> Result<T, Error> {
     workspace.trials(id, scenario, |control, threads| {
-        find_out(&|short| {
-            let preview = Some(short.replications);
+        let estimates_of_short_runs = |short: Scenario| {
+            let runs = short.replications;
             let plan = Plan::of_scenarios(vec![short]);
             let mut journal = Journal::in_memory();
-            let runner = Runner {
-                threads,
-                preview,
-                tolerates_oversized_messages: true,
-                ..Runner::new(&plan)
-            };
-            runner.run(&mut journal, control, &mut [])?;
+            Runner { threads, ..preview(&plan, runs) }.run(&mut journal, control, &mut [])?;
             Ok(Estimates::of(&CellResult::read(&plan, 0, &mut journal)?.records))
-        })
+        };
+        find_out(&estimates_of_short_runs)
     })
 }
 
@@ -235,7 +264,8 @@ fn with_crash(input: ScenarioInput, scenario: &Scenario) -> ScenarioInput {
     let node = if scenario.topology_properties().elects_leader { "leader" } else { "random:1" };
     let crash = format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
 
-    // Append it to the list of faults, or begin that list.
+    // Append it to the list of faults, or begin that list. Its tables with `kind = "none"` are no
+    // faults, but have positions in it, too.
     match scenario.own_faults().len() + scenario.empty_faults.len() {
         0 => input.set("faults", format!("[{crash}]")),
         count => input.set(&format!("faults.{count}"), crash),

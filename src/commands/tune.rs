@@ -138,7 +138,7 @@ fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
         Some(_) => (),
     }
 
-    let file = input.base_document()?.as_written();
+    let file = input.document_before_kind_changes()?.as_written();
     for key in ["network.bursts", "network.loss"] {
         if let Some(value) = file.at(key) {
             // It comes first, so that the user's own --set overrules it.

@@ -1,0 +1,108 @@
+//! The files of `--report`: an HTML page, or one chart as SVG.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use hbsim_base::error::{Error, printable};
+use hbsim_base::files::{OutputFile, Replaces, shown};
+use hbsim_report::{HTML_SIGNATURE, Report, SVG_SIGNATURE};
+use hbsim_sim::results::Metric;
+
+use crate::commands::CHART_NAMES;
+
+/// What to use instead of a file that cannot be replaced.
+pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
+
+/// What a file of `--report` contains. Its name decides that.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum ReportFormat {
+    Page,
+    Chart,
+}
+
+impl ReportFormat {
+    pub(super) fn of(path: &Path) -> Result<ReportFormat, Error> {
+        let ending = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        match ending.as_str() {
+            "svg" => Ok(ReportFormat::Chart),
+            "png" | "pdf" | "jpg" | "jpeg" | "eps" => {
+                Err(Error::invalid(format!("{}: hbsim cannot write .{ending} files", shown(path)))
+                    .with_help(
+                        "use a name that ends in .html, or in .svg for the chart alone; \
+                         rsvg-convert turns that into PNG or PDF",
+                    ))
+            }
+            _ => Ok(ReportFormat::Page),
+        }
+    }
+
+    pub(super) fn signature(self) -> &'static str {
+        match self {
+            ReportFormat::Page => HTML_SIGNATURE,
+            ReportFormat::Chart => SVG_SIGNATURE,
+        }
+    }
+}
+
+/// A file of `--report` that is ready to be written.
+pub(super) type ReportFile = (OutputFile, ReportFormat);
+
+/// Prepares a file of `--report`.
+pub(super) fn create_report(path: &Path) -> Result<ReportFile, Error> {
+    if path == Path::new("-") {
+        return Err(Error::invalid("--report -: standard output already contains the result")
+            .with_help("name a file, or use hbsim report RESULTS -o -"));
+    }
+    let format = ReportFormat::of(path)?;
+    Ok((OutputFile::create(path, Replaces::Signed(format.signature()), REPORT_HELP)?, format))
+}
+
+/// What a picture shows.
+#[derive(Clone, Debug, Args)]
+pub(super) struct ChartChoice {
+    /// The chart for a file that ends in .svg, such as heat-map; the HTML report has the name below
+    /// each chart [default: the first]
+    #[arg(long, value_name = "NAME")]
+    chart: Option<String>,
+    /// Your own title for that chart
+    #[arg(long, value_name = "TEXT")]
+    title: Option<String>,
+}
+
+impl ChartChoice {
+    /// Finds the mistakes that need no simulation.
+    pub(super) fn check(&self, files: &[PathBuf], metrics: &[Metric]) -> Result<(), Error> {
+        // An unsupported ending such as .png counts as a picture here. It gets its own error later.
+        let has_picture = files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
+        if !has_picture && (self.chart.is_some() || self.title.is_some()) {
+            return Err(Error::invalid("--chart and --title need a file that ends in .svg")
+                .with_help("add --report chart.svg, or -o chart.svg for hbsim report"));
+        }
+
+        let mut names = CHART_NAMES.to_vec();
+        names.extend(metrics.iter().map(|metric| metric.name()));
+        if let Some(name) = self.chart.as_deref()
+            && !names.contains(&name)
+        {
+            let reason = format!("there is no chart `{}`", printable(name));
+            let help =
+                format!("the names are {}; --show METRIC draws any other metric", names.join(", "));
+            return Err(Error::invalid(reason).with_help(help));
+        }
+        Ok(())
+    }
+
+    /// The content of a file of `--report`.
+    pub(super) fn text_of(&self, report: &Report, format: ReportFormat) -> Result<String, Error> {
+        if format == ReportFormat::Page {
+            return Ok(report.to_html());
+        }
+        let name = self.chart.as_deref();
+        report.picture(name, self.title.as_deref()).ok_or_else(|| {
+            let names = Vec::from_iter(report.charts().map(|chart| chart.name.as_str()));
+            let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+            Error::invalid(format!("this result has no chart `{}`", name.unwrap_or_default()))
+                .with_help(format!("it has {names}"))
+        })
+    }
+}
