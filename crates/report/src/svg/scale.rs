@@ -70,13 +70,17 @@ pub(super) fn format_value(axis: &NumberAxis, value: f64) -> String {
 
 /// A duration as a clock would show it: `250 ms`, `12.6 s`, `25 min 10 s`, `2 h`.
 pub(super) fn format_duration(seconds: f64) -> String {
+    // Seconds are shown with four digits. Those that would be shown as `60 s` are a further minute.
+    let rounds_to_minute = seconds > MINUTE && seconds % MINUTE >= 59.995;
+    let seconds = if rounds_to_minute { seconds.ceil() } else { seconds };
+
     let (unit, name) = match seconds {
         _ if seconds >= 2.0 * DAY => (DAY, "d"),
         _ if seconds >= HOUR => (HOUR, "h"),
         _ if seconds >= MINUTE => (MINUTE, "min"),
         _ => return format_seconds(seconds).replace("us", "µs"),
     };
-    let whole = (seconds / unit + ROUNDING).floor();
+    let whole = (seconds / unit).floor();
     let rest = ((seconds - whole * unit) * 1000.0).round() / 1000.0;
     let start = format!("{} {name}", format_number(whole));
     if rest > 0.0 { format!("{start} {}", format_duration(rest)) } else { start }

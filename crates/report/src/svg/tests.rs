@@ -1,5 +1,6 @@
 use super::canvas::Text;
 use super::labels::width_of;
+use super::scale::format_duration;
 use crate::chart::{
     AxisUnit, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
     Mark, NodeCondition, NumberAxis, OpinionPeriod, StackedBar, VerticalLine,
@@ -282,5 +283,18 @@ fn an_axis_is_logarithmic_only_if_needed_and_zero_is_below_all_other_values() {
         let svg = Chart::new("", "", "", drawing).to_svg();
         let from_top = Vec::from_iter(elements(&svg).filter_map(|point| point.number("cy")));
         assert!(from_top.len() == 5 && from_top.is_sorted_by(|a, b| a > b), "{from_top:?}");
+    }
+}
+
+#[test]
+fn the_rounded_seconds_of_a_duration_carry_over() {
+    for (seconds, text) in [
+        (119.99, "1 min 59.99 s"),
+        (119.998, "2 min"),
+        (119.9996, "2 min"),
+        (3599.998, "1 h"),
+        (7199.9996, "2 h"),
+    ] {
+        assert_eq!(format_duration(seconds), text);
     }
 }
