@@ -207,6 +207,7 @@ fn lease_warning(scenario: &Scenario) -> Option<String> {
     if lease_duration >= time_to_stop {
         return None;
     }
+    let lease_duration = timeout_as_written(scenario, lease_duration);
     Some(format!(
         "a leader that is cut off needs up to {time_to_stop} to stop, but its lease \
          expires after {lease_duration}: there can be two leaders"
@@ -474,6 +475,15 @@ mod tests {
                 "the suggested groups cause no warning"
             );
         }
+    }
+
+    #[test]
+    fn the_warning_about_two_leaders_has_the_lease_as_written() {
+        let text = "cluster.nodes = 3\n\
+            topology = { kind = 'lease', interval = '2s', renew_deadline = '20s' }\n\
+            detector = { kind = 'timeout', timeout = '15s', at_deadline = 'late' }";
+        let warnings = Scenario::from_toml(text).expect("it is valid").warnings().concat();
+        assert!(warnings.contains("its lease expires after 15s:"), "{warnings}");
     }
 
     #[test]
