@@ -388,12 +388,13 @@ impl Settings {
 
 /// The axes of the interval and of the timeout, with hbsim's own keys instead of parameters.
 pub(crate) fn own_axes(scenario: &Scenario) -> [Axis; 2] {
-    let timeouts = match scenario.timeout_key() {
+    let key = scenario.timeout_key();
+    let timeouts = match key.step {
         // Only the user knows which setting of the protocol is its timeout.
         _ if scenario.topology.own_timeout().is_some() => Axis::default(),
         // Only a plain number, such as a threshold, has a step.
-        (key, Some(step)) => Axis::new(key, None, step),
-        (key, None) => Axis::of_durations(key, None),
+        Some(step) => Axis::new(key.path, None, step),
+        None => Axis::of_durations(key.path, None),
     };
     [Axis::of_durations(INTERVAL, Some(scenario.heartbeat_timing().interval)), timeouts]
 }

@@ -112,8 +112,8 @@ impl TestFolder {
 
     /// The number of undamaged runs in a journal, or 0 if it does not exist.
     fn runs(&self, journal: &str) -> usize {
-        let journal = Journal::read::<Experiment>(&self.path(journal)).ok().flatten();
-        journal.map_or(0, |(_, _, journal)| journal.runs().len())
+        let stored = Journal::read::<Experiment>(&self.path(journal)).ok().flatten();
+        stored.map_or(0, |stored| stored.journal.runs().len())
     }
 
     /// Deletes everything but the scenario.

@@ -129,7 +129,8 @@ pub struct NumberAxis {
     pub label: String,
     /// The unit, which decides how values are formatted.
     pub unit: AxisUnit,
-    /// Whether the axis is logarithmic. Zero then has a place of its own, below all other values.
+    /// Whether the axis is logarithmic. On the vertical axis of curves, zero then has a place of
+    /// its own, below all other values. On their horizontal axis, a point at zero is left out.
     pub logarithmic: bool,
 }
 
@@ -161,7 +162,7 @@ pub enum AxisUnit {
     /// No unit.
     #[default]
     Number,
-    /// Seconds, formatted as `250 ms`, `12.6 s`, `3 m`.
+    /// Seconds, formatted as `250 ms`, `12.6 s`, `3 min`.
     Seconds,
     /// A fraction of one, formatted in percent.
     Share,

@@ -16,6 +16,15 @@
 //! can have an *interval* in parentheses. The *fraction* of a value is all from its decimal point
 //! on. `overload` is a *note*. This table has two *parts*, and the second needs only the first key,
 //! because its values do not depend on the other.
+//!
+//! Cells and the names of columns are plain texts, which the layout reads by these conventions:
+//!
+//! | text                   | means                                | is read by           |
+//! |------------------------|--------------------------------------|----------------------|
+//! | `#` before a name      | the column has numbers               | [`ReportTable::new`] |
+//! | ` (a–b)` after a value | an interval, if it has an en dash    | [`split_interval`]   |
+//! | ` kB` after the digits | the unit                             | [`unit_of`]          |
+//! | `: met`, `: not met`   | at the end of a value, it is a grade | [`style_of`]         |
 
 use anstyle::Style;
 use serde::Serialize;
@@ -62,17 +71,35 @@ pub struct TableColumn {
     pub(crate) has_notes: bool,
 }
 
-/// The layout of a column in text.
+/// The layout of a column in text. For a column of numbers with a long heading:
+///
+/// ```text
+/// mean detection time
+///    6.25 s (6.1–6.4)
+///   11.3 s  (11–11.6)
+///     ├───┤            fraction_width
+/// ├───────┤            value_end
+/// ├─────────────────┤  width
+/// ```
 struct TextColumn<'a> {
     /// Its position in the table.
     position: usize,
     column: &'a TableColumn,
     heading: Vec<String>,
     width: usize,
-    /// Values end here, and their intervals follow.
-    value_width: usize,
+    /// Numbers end here, and their intervals follow.
+    value_end: usize,
     /// The room for the decimal point of a value and what follows it, or 0 without alignment.
     fraction_width: usize,
+}
+
+/// What one part of a table shows. It avoids repeating what several rows have in common.
+struct PartLayout<'a> {
+    /// The key columns of the part, and then its other columns.
+    columns: Vec<&'a TextColumn<'a>>,
+    rows: Vec<&'a Vec<String>>,
+    /// The positions of the columns whose value is only written when the first key changes.
+    written_once: Vec<usize>,
 }
 
 impl ReportTable {
@@ -169,64 +196,77 @@ impl ReportTable {
         let mut texts = Vec::new();
         for part in split_into_parts(others, room) {
             let is_first_part = texts.is_empty();
-            texts.push(self.part_text(keys, part, is_first_part, screen));
+            let layout = self.lay_out_part(keys, part, is_first_part);
+            texts.push(self.part_text(&layout, is_first_part, screen));
         }
         texts.join("\n")
     }
 
-    /// Formats one part of a table: the key columns, and the other columns that fit beside them. A
-    /// value that several rows have in common is written once.
-    fn part_text<'a>(
-        &self,
-        mut keys: &[TextColumn<'a>],
-        part: &[TextColumn<'a>],
+    /// Decides what one part shows: `keys`, and the columns of `part` that fit beside them.
+    fn lay_out_part<'a>(
+        &'a self,
+        keys: &'a [TextColumn<'a>],
+        part: &'a [TextColumn<'a>],
         is_first_part: bool,
-        screen: Screen,
-    ) -> String {
+    ) -> PartLayout<'a> {
+        // Later parts leave out the rows whose values are all in other parts.
         let mut rows = Vec::from_iter(&self.rows);
-        // Later parts leave out the rows whose values are all in other parts. A row without any
-        // value stays, because it holds the end of a long name, as in a transposed table.
         if !is_first_part {
             rows.retain(|row| {
-                let only_continues_name = row[keys.len()..].iter().all(String::is_empty);
-                only_continues_name || part.iter().any(|column| !row[column.position].is_empty())
+                let has_value_here = part.iter().any(|column| !row[column.position].is_empty());
+                has_value_here || self.only_continues_name(row)
             });
         }
 
-        // The columns whose value is only written when the first key changes, like `topology` in
-        // the example at the top of this file.
-        let mut without_repeats = Vec::new();
-        for layout in part {
-            if keys.len() > 1
-                && layout.column.omits_repeats
-                && depends_only_on_first_key(&rows, layout.position)
+        // Find the columns that depend only on the first key, like `traffic` in the example at the
+        // top of this file.
+        let has_several_keys = keys.len() > 1;
+        let mut written_once = Vec::new();
+        for &TextColumn { position, column, .. } in part {
+            if has_several_keys
+                && column.omits_repeats
+                && depends_only_on_first_key(&rows, position)
             {
-                without_repeats.push(layout);
+                written_once.push(position);
             }
         }
-        if !is_first_part && without_repeats.len() == part.len() {
-            // The whole part depends only on the first key, so it needs one row for each value of
-            // that key, and no other keys. For example, the traffic is the same for all timeouts.
-            keys = &keys[..1];
+
+        // If a later part has only such columns, it needs no other keys, and only one row for each
+        // value of the first key. Then nothing is repeated.
+        if !is_first_part && written_once.len() == part.len() {
             rows.dedup_by_key(|row| &row[0]);
-        }
-        // The first key is not repeated either, unless it is empty in some row because it does not
-        // apply. That row would look as if it had the value of the row above.
-        if keys.len() > 1 && rows.iter().all(|row| !row[0].is_empty()) {
-            without_repeats.push(&keys[0]);
+            let columns = keys[..1].iter().chain(part).collect();
+            return PartLayout { columns, rows, written_once };
         }
 
-        let columns = Vec::from_iter(keys.iter().chain(part));
-        let mut text = screen.paint(STRONG, &heading_text(&columns));
+        // The first key is not repeated either, unless it is empty in some row because it does not
+        // apply. That row would look as if it had the value of the row above.
+        if has_several_keys && rows.iter().all(|row| !row[0].is_empty()) {
+            written_once.push(keys[0].position);
+        }
+        PartLayout { columns: keys.iter().chain(part).collect(), rows, written_once }
+    }
+
+    /// Whether a row has nothing but keys. [`ReportTable::transposed`] makes such a row for the end
+    /// of a long name, if the values beside that name have no intervals.
+    fn only_continues_name(&self, row: &[String]) -> bool {
+        row[self.key_columns..].iter().all(String::is_empty)
+    }
+
+    /// The heading and the rows of one part. Only the first part has the notes.
+    fn part_text(&self, layout: &PartLayout<'_>, is_first_part: bool, screen: Screen) -> String {
+        let PartLayout { columns, rows, written_once } = layout;
+        let mut text = screen.paint(STRONG, &heading_text(columns));
         for (number, row) in rows.iter().enumerate() {
             let mut cells = row.to_vec();
-            if number > 0 && rows[number - 1][0] == row[0] {
-                for column in &without_repeats {
-                    cells[column.position].clear();
+            let repeats_first_key = number > 0 && rows[number - 1][0] == row[0];
+            if repeats_first_key {
+                for &position in written_once {
+                    cells[position].clear();
                 }
             }
             let note = if is_first_part { self.note_of(row) } else { "" };
-            text += &self.row_text(&cells, &columns, note, screen);
+            text += &self.row_text(&cells, columns, note, screen);
         }
         text
     }
@@ -234,12 +274,8 @@ impl ReportTable {
     /// Whether the decimal points of a column are aligned. That needs results in a single unit,
     /// because otherwise 314 B would look larger than 1.6 kB.
     pub(crate) fn aligns_points(&self, position: usize) -> bool {
-        // The unit is what follows the number: ` kB` in `1.6 kB`. Words such as `never` have none.
         let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
-        let mut units = Vec::new();
-        for value in values.filter(|value| value.contains(|c: char| c.is_ascii_digit())) {
-            units.push(value.trim_start_matches(|c: char| c.is_ascii_digit() || ".,".contains(c)));
-        }
+        let mut units = Vec::from_iter(values.filter_map(unit_of));
         units.dedup();
 
         let is_result = self.key_columns > 0 && position >= self.key_columns;
@@ -271,7 +307,7 @@ impl ReportTable {
             column,
             heading,
             width,
-            value_width: width - interval_width,
+            value_end: width - interval_width,
             fraction_width,
         }
     }
@@ -313,17 +349,11 @@ impl ReportTable {
     /// A cell with the spaces that fill its column.
     fn cell_text(&self, cell: &str, column: &TextColumn<'_>, screen: Screen) -> String {
         let (value, interval) = split_interval(cell);
-        let style = match value {
-            MET => GOOD,
-            MISSED | NOT_SHOWN => BAD,
-            _ if column.position < self.key_columns => NAME,
-            _ if value.ends_with(": not met") => BAD,
-            _ if value.ends_with(": met") => GOOD,
-            _ => PLAIN,
-        };
+        let is_key = column.position < self.key_columns;
+        let style = style_of(value, is_key);
 
         let value = &padded(value, column.fraction_width);
-        let before = if column.column.is_numeric { column.value_width - length(value) } else { 0 };
+        let before = if column.column.is_numeric { column.value_end - length(value) } else { 0 };
         let after = column.width - before - length(value) - length(interval);
         let value = screen.paint(style, value);
         let interval = screen.paint(FAINT, interval);
@@ -350,11 +380,11 @@ fn heading_text(columns: &[&TextColumn<'_>]) -> String {
     let mut text = String::new();
     for from_below in (0..height).rev() {
         let mut line = String::new();
-        for TextColumn { column, heading, width, value_width, .. } in columns {
+        for TextColumn { column, heading, width, value_end, .. } in columns {
             let name = heading.iter().nth_back(from_below).map_or("", String::as_str);
             // Headings of numbers are aligned to the right. If intervals follow the numbers, the
             // heading would then stand above the intervals, so it is aligned to the left.
-            let ends_with_values = column.is_numeric && value_width == width;
+            let ends_with_values = column.is_numeric && value_end == width;
             if ends_with_values {
                 line += &format!("{name:>width$}{GAP}");
             } else {
@@ -411,6 +441,26 @@ fn width_of(columns: &[TextColumn<'_>]) -> usize {
 fn split_interval(cell: &str) -> (&str, &str) {
     let start = cell.rfind(" (").filter(|start| cell[*start..].contains('–'));
     cell.split_at(start.unwrap_or(cell.len()))
+}
+
+/// What follows the number in a value: ` kB` in `1.6 kB`. A word such as `never` has no unit.
+fn unit_of(value: &str) -> Option<&str> {
+    if !value.contains(|c: char| c.is_ascii_digit()) {
+        return None;
+    }
+    Some(value.trim_start_matches(|c: char| c.is_ascii_digit() || ".,".contains(c)))
+}
+
+/// The colour of a value, which shows whether a goal is met.
+fn style_of(value: &str, is_key: bool) -> Style {
+    match value {
+        MET => GOOD,
+        MISSED | NOT_SHOWN => BAD,
+        _ if is_key => NAME,
+        _ if value.ends_with(": not met") => BAD,
+        _ if value.ends_with(": met") => GOOD,
+        _ => PLAIN,
+    }
 }
 
 /// Splits a value before its decimal point: `1,200` and `.5 s`. A word such as `never` counts as a

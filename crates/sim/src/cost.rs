@@ -19,7 +19,7 @@ use hbsim_engine::topologies::Cost;
 
 use crate::scenario::{NetworkConfig, Scenario};
 use crate::single_run::footprint_of;
-pub(crate) use detector::DetectorCost;
+use detector::DetectorCost;
 
 /// The estimated cost of the runs of a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -30,6 +30,8 @@ pub struct RunCost {
     fault_changes: f64,
     /// Bytes of memory that one run needs while it lasts.
     pub memory_bytes: f64,
+    /// The part of `memory_bytes` that is needed for failure detection, and not for the traffic.
+    detector_bytes: f64,
     /// Pairs of observer and subject.
     pub pairs: f64,
     /// Bytes of memory for each pair.
@@ -57,15 +59,12 @@ impl RunCost {
     /// Estimates the cost of one run.
     pub fn of(scenario: &Scenario) -> RunCost {
         let counts_by_second = false;
-        RunCost::with_detector_cost(scenario, counts_by_second).0
+        RunCost::estimate(scenario, counts_by_second)
     }
 
-    /// The cost of a run and, of that, the cost of its detector. `counts_by_second` says whether
-    /// the run keeps a count of messages for each second.
-    pub(crate) fn with_detector_cost(
-        scenario: &Scenario,
-        counts_by_second: bool,
-    ) -> (RunCost, DetectorCost) {
+    /// Like [`RunCost::of`]. `counts_by_second` says whether the run keeps a count of messages for
+    /// each second.
+    pub(crate) fn estimate(scenario: &Scenario, counts_by_second: bool) -> RunCost {
         let cluster = scenario.cluster();
         let topology = scenario.topology_model();
         let interval = scenario.heartbeat_timing().interval.seconds()
@@ -74,66 +73,78 @@ impl RunCost {
         let nodes = f64::from(cluster.nodes());
         let intervals = scenario.duration.seconds() / interval;
 
-        let mut cost = cost_of_member(scenario);
-        let has_tables = cost.table_entries > 0.0;
+        let mut per_member = cost_of_member(scenario);
+        let has_tables = per_member.table_entries > 0.0;
         if has_tables && intervals > f64::from(u16::MAX) {
-            // The heartbeat counters in tables need 32 bits instead of 16.
-            cost.bytes *= 2.0;
-            cost.payload_bytes *= 2.0;
+            // Only gossip has tables, and all the bytes that it states are heartbeat counters. They
+            // now need 32 bits instead of 16.
+            per_member.bytes *= 2.0;
+            per_member.payload_bytes *= 2.0;
         }
 
-        let heartbeat_messages = members * intervals * cost.messages;
+        // How many things there are.
+        let heartbeat_messages = members * intervals * per_member.messages;
         let network = &scenario.network;
         let in_flight_per_member =
-            cost.messages * time_in_flight_s(network, scenario.duration) / interval;
+            per_member.messages * time_in_flight_s(network, scenario.duration) / interval;
+        let in_flight = members * in_flight_per_member;
         let fault_changes = scenario.expected_fault_events();
-        let queued_events = members * (cost.timers + in_flight_per_member) + fault_changes;
+        let queued_events = members * (per_member.timers + in_flight_per_member) + fault_changes;
+        let message_kinds = scenario.topology.message_kinds().len() as f64;
+        let counted_seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
 
-        // Most topologies use the same links in every interval. Those with random targets may use
-        // the links of all pairs.
+        // Topologies with random targets may use the links of all pairs. The others use the same
+        // links in every interval, and the estimate allows two for each message.
         let links = if scenario.topology_properties().detects_failures_itself() || has_tables {
             (nodes * nodes).min(heartbeat_messages)
         } else {
-            members * cost.messages * 2.0
+            members * per_member.messages * 2.0
         };
 
+        // How many bytes they need.
         let footprint = footprint_of(scenario);
-        let message_kinds = scenario.topology.message_kinds().len() as f64;
-        let counted_seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
-        let detector_cost = DetectorCost::of(scenario);
-
-        // The footprint of a node includes the scorer's part, but `detector_cost` counts that.
-        let memory_bytes = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64
-            + members * footprint.periodic_timer as f64
-            + members * cost.bytes
-            + members * in_flight_per_member * cost.payload_bytes * QUEUE_SLACK
-            + queued_events * footprint.event as f64 * QUEUE_SLACK
+        let detector = DetectorCost::of(scenario);
+        // The footprint of a node includes the scorer's part, but `detector` counts that.
+        let node_state = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64;
+        let periodic_timers = members * footprint.periodic_timer as f64;
+        let topology_state = members * per_member.bytes;
+        let payloads_in_flight = in_flight * per_member.payload_bytes * QUEUE_SLACK;
+        let event_queue = queued_events * footprint.event as f64 * QUEUE_SLACK;
+        let fault_plan = fault_changes * BYTES_PER_CHANGE;
+        let message_counts =
+            counted_seconds * (message_kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64);
+        let memory_bytes = node_state
+            + periodic_timers
+            + topology_state
+            + payloads_in_flight
+            + event_queue
             + link_state_bytes(network, links, nodes)
-            + connection_bytes(network, links.min(members * in_flight_per_member))
-            + fault_changes * BYTES_PER_CHANGE
-            + counted_seconds * (message_kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
+            + connection_bytes(network, links.min(in_flight))
+            + fault_plan
+            + message_counts
             + FIXED_BYTES
-            + detector_cost.memory_bytes;
+            + detector.memory_bytes;
 
-        let total = RunCost {
+        RunCost {
             messages: heartbeat_messages * copies_per_message(network),
             fault_changes,
             memory_bytes,
-            pairs: detector_cost.pairs,
-            pair_bytes: detector_cost.pair_bytes,
+            detector_bytes: detector.memory_bytes,
+            pairs: detector.pairs,
+            pair_bytes: detector.pair_bytes,
             kept_bytes: fault_changes * size_of::<CrashRecord>() as f64
                 + size_of::<RunRecord>() as f64
                 + COUNTS_BY_KIND * message_kinds * BYTES_PER_COUNT,
-        };
-        (total, detector_cost)
+        }
     }
 
     /// The cost of simulations that share their traffic.
-    pub(crate) fn combined(mut alone: impl Iterator<Item = (RunCost, DetectorCost)>) -> RunCost {
-        let Some((mut sum, _)) = alone.next() else { return RunCost::default() };
+    pub(crate) fn combined(mut alone: impl Iterator<Item = RunCost>) -> RunCost {
         // The first run pays for the traffic. Each further one only adds its detector and record.
-        for (run, detector) in alone {
-            sum.memory_bytes += detector.memory_bytes;
+        let mut sum = alone.next().unwrap_or_default();
+        for run in alone {
+            sum.memory_bytes += run.detector_bytes;
+            sum.detector_bytes += run.detector_bytes;
             sum.pair_bytes += run.pair_bytes;
             sum.kept_bytes += run.kept_bytes;
         }
@@ -187,6 +198,8 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
         |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
     // Every member that crashes is followed. A crash has two events: its start and its end.
     let crashed = crashes.iter().map(events).sum::<f64>() / 2.0;
+    // The sample is larger if other faults disturb the members. A fault with at most one expected
+    // event, which is less than a start and an end, is not counted.
     let other_faults = others.iter().filter(|fault| events(fault) > 1.0).count();
     let followed = crashed + FollowedMembers::expected_sample(members, other_faults);
 
@@ -220,12 +233,14 @@ fn connection_bytes(network: &NetworkConfig, busy_links: f64) -> f64 {
 
 /// Memory for the state of links with bursts and, for each node, whether its links have overrides.
 fn link_state_bytes(network: &NetworkConfig, links: f64, nodes: f64) -> f64 {
-    const BYTES_PER_NAME: f64 = 48.0;
-    const BYTES_PER_BURST_STATE: f64 = 2.0 + BYTES_PER_NAME;
+    /// For the hash table that gives each link a number.
+    const BYTES_PER_LINK_NUMBER: f64 = 48.0;
+    /// For the list that says, by that number, whether the link is in a burst.
+    const BYTES_PER_BURST_FLAG: f64 = 2.0;
     const BYTES_PER_NODE: f64 = 16.0;
 
     let has_bursts = network.deliveries().any(|delivery| delivery.bursts.is_some());
-    let per_link = if has_bursts { BYTES_PER_BURST_STATE } else { 0.0 };
+    let per_link = if has_bursts { BYTES_PER_LINK_NUMBER + BYTES_PER_BURST_FLAG } else { 0.0 };
     let overrides = if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
     links * copies_per_message(network) * per_link + overrides
 }

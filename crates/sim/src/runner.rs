@@ -12,7 +12,7 @@ pub use hbsim_engine::control::{Progress, ProgressCallback, RunControl};
 pub use hbsim_engine::simulation::RunDetails;
 
 pub use execute::{Runner, lock, on_threads};
-pub use journal::{Journal, JournalHeader, RunId, encode_block, missing_runs};
+pub use journal::{Journal, JournalHeader, RunId, StoredJournal, encode_block, missing_runs};
 pub use memory::{available_memory, free_address_space};
 pub(crate) use plan::WorkUnit;
 pub use plan::{Plan, Row};

@@ -2,6 +2,17 @@
 //!
 //! All its methods are in this file, grouped by topic. The submodules have the tables of a file,
 //! the changes that options make to it, and the longer calculations.
+//!
+//! A scenario has several sorts of remarks, which differ in who writes them:
+//!
+//! | name                            | written by                      | says                     |
+//! |---------------------------------|---------------------------------|--------------------------|
+//! | `notice`                        | the author of the file          | what to look for         |
+//! | `conditions_notes`              | `notes` in the conditions       | what their logs show     |
+//! | `note_on`, `notes_on_omissions` | `note` in `[[not_simulated]]`   | what is left out         |
+//! | `side_effects`                  | options, into `Document::notes` | what else they changed   |
+//! | `warnings`                      | hbsim                           | what looks unintended    |
+//! | `notes`, a part of `warnings`   | hbsim, with the `side_effects`  | what has no effect       |
 
 mod absent_roles;
 mod bursts;
@@ -25,24 +36,24 @@ mod short_names;
 mod steady_state;
 mod time_scale;
 mod timeout_keys;
+mod top_level;
 mod unused_links;
 mod warnings;
 
 use std::path::Path;
 
 use hbsim_base::config::{
-    AddedKind, DefaultValue, Document, FileLoader, FromValue, InputFile, Table, TableDeclaration,
-    TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional,
-    read_document,
+    AddedKind, Document, FileLoader, InputFile, Table, TableDeclaration, TableReader, ValueKind,
+    keys_of, read_document,
 };
 use hbsim_base::error::{Diagnostics, Error, ErrorKind, printable};
 use hbsim_base::units::{Span, precise_number};
-use hbsim_engine::clients::{Actions, Clients, ClientsReadContext, Links};
+use hbsim_engine::clients::{Actions, Clients, Links};
 use hbsim_engine::detectors::{
     DetectorConfig, DetectorKind, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart,
     SteadyHeartbeats,
 };
-use hbsim_engine::faults::{FaultConfig, FaultReadContext, NoFault};
+use hbsim_engine::faults::{FaultConfig, NoFault};
 use hbsim_engine::monitoring::VerdictPolicy;
 use hbsim_engine::network::{
     HEADER_BYTES, MAX_DATAGRAM_BYTES, Transport, exceeds_datagram, packet_count,
@@ -68,11 +79,12 @@ use not_simulated::NotSimulated;
 pub use not_simulated::{Affected, Omission};
 pub(crate) use parameters::Rule;
 pub use parameters::{Parameter, ParameterRole};
-use reading::{Protocol, World};
 pub use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::with_kind;
 pub use short_names::{full_path, main_key, set_key};
 pub use time_scale::{TimeScale, Timeout};
+pub use timeout_keys::SearchKey;
+use top_level::Description;
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]
@@ -99,12 +111,19 @@ pub struct Scenario {
     pub warmup: Span,
     /// The number of independent runs.
     pub replications: u32,
-    /// The `[cluster]` table.
+    /// The `[cluster]` table, which describes the members. [`Scenario::cluster`] also counts the
+    /// nodes that the topology adds.
     #[serde(rename = "cluster")]
     pub members: ClusterConfig,
     /// The `[topology]` table.
     pub topology: TopologyConfig,
-    /// The `[detector]` table.
+    /// The `[detector]` table. That table is in this field or in the next, but never in both:
+    ///
+    /// | the topology                        | `detector` | `protocol_timeout` |
+    /// |-------------------------------------|------------|--------------------|
+    /// | needs a detector                    | the table  | `None`             |
+    /// | detects failures itself             | disabled   | `None`             |
+    /// | does so, and is given a timeout     | disabled   | the table          |
     #[serde(skip_serializing_if = "DetectorConfig::is_disabled")]
     pub detector: DetectorConfig,
     /// The `[detector]` table of a topology that detects failures itself. It only has a timeout.
@@ -120,7 +139,16 @@ pub struct Scenario {
     pub network: NetworkConfig,
     /// The conditions. `network` and `faults` already include them.
     pub conditions: Option<Conditions>,
-    /// The `[[faults]]` tables, followed by the faults of the conditions.
+    /// The `[[faults]]` tables, followed by the faults of the conditions. A fault has a *position*
+    /// in this list, and a *number*, which selects its random numbers. A table with `kind = "none"`
+    /// takes a number, but no position:
+    ///
+    /// | fault                   | position | number | is in                     |
+    /// |-------------------------|----------|--------|---------------------------|
+    /// | `faults.0`, a crash     | 0        | 0      | [`Scenario::own_faults`]  |
+    /// | `faults.1`, `"none"`    |          | 1      | `empty_faults`            |
+    /// | `faults.2`, a pause     | 1        | 2      | [`Scenario::own_faults`]  |
+    /// | first of the conditions | 2        | 3      | `conditions`              |
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultConfig>,
     /// The numbers of the `[[faults]]` tables with `kind = "none"`, which are not in `faults`.
@@ -163,30 +191,18 @@ hbsim_base::table! {
     check VerdictConfig::check;
 }
 
-hbsim_base::table! {
-    /// The keys of a scenario that are not in a table.
-    struct ScenarioKeys(file_name: String) {
-        /// The name in tables and reports.
-        name: String = optional::<ScenarioName>().or("name of the file")
-            => name.map_or_else(|| file_name.clone(), |name| name.0),
-        /// The question that the scenario answers.
-        about: Description = default(Description::default()),
-        /// What to look for in the result.
-        notice: Description = default(Description::default()),
-        /// What to change next.
-        r#try: Description = default(Description::default()),
-        /// What the preset of a real system is based on, such as `"measured against etcd 3.4.23"`.
-        evidence: Description = default(Description::default()),
-        /// The seed of all random numbers. The same seed gives the same result on every machine.
-        seed: u64 = default(1),
-        /// The simulated time of each run.
-        duration: Span = default(Span::from_secs(600)).above(0),
-        /// The time at the start of each run that is not measured.
-        warmup: Span = default(Span::ZERO),
-        /// The number of independent runs. More give narrower 95 % intervals; 10 to 1000 are usual.
-        replications: u32 = default(1).between(1, 1_000_000),
+impl VerdictConfig {
+    fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
+        if *has_detector {
+            return;
+        }
+        let keys = <VerdictPolicy as Table>::declaration().keys;
+        for key in keys.into_iter().map(|key| key.name).filter(|key| table.has(key)) {
+            let reason =
+                format!("`{key}` has no effect: the topology has its own failure detector");
+            table.report_unused(key, reason, "delete it");
+        }
     }
-    check ScenarioKeys::check;
 }
 
 impl Load for Scenario {
@@ -216,7 +232,7 @@ impl Scenario {
         let document = &*formulas::resolve(parameters::resolve(original)?)?;
         let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
-            Scenario::read_from(table, document, &loader)
+            top_level::read_scenario(table, document, &loader)
         });
 
         match scenario {
@@ -237,157 +253,7 @@ impl Scenario {
 
     /// All keys of a scenario.
     pub(crate) fn declaration() -> TableDeclaration {
-        let list = |declaration| ValueType::Table(declaration).list(0);
-        let required = DefaultValue::Required;
-        let none = DefaultValue::None;
-        let without_detector = "required, except for topologies that detect failures themselves";
-        ScenarioKeys::declaration()
-            .with_key(
-                "cluster",
-                "The nodes.",
-                <ClusterConfig as FromValue>::value_type(),
-                required.clone(),
-            )
-            .with_key(
-                "topology",
-                "Who sends messages to whom, and who watches whom.",
-                ValueType::Table(TopologyConfig::table),
-                required,
-            )
-            .with_key(
-                "detector",
-                "How long a node may be silent.",
-                <DetectorConfig as FromValue<HeartbeatTiming>>::value_type(),
-                DefaultValue::Computed(without_detector),
-            )
-            .with_key(
-                "verdict",
-                "When a suspected node is declared dead, and when it is trusted again.",
-                <VerdictConfig as FromValue<bool>>::value_type(),
-                none.clone(),
-            )
-            .with_key(
-                "actions",
-                "What happens after a verdict.",
-                <Actions as FromValue>::value_type(),
-                none.clone(),
-            )
-            .with_key(
-                "clients",
-                "Requests to the nodes.",
-                <Clients as FromValue<ClientsReadContext>>::value_type(),
-                none.clone(),
-            )
-            .with_key(
-                "conditions",
-                "How the network and the processes behave.",
-                Conditions::name_or_table(),
-                none.clone(),
-            )
-            .with_key(
-                "network",
-                "Latency and packet loss.",
-                ValueType::Table(NetworkConfig::table),
-                none.clone(),
-            )
-            .with_key(
-                "faults",
-                "What goes wrong.",
-                list(<FaultConfig as Table<FaultReadContext<'_>>>::declaration),
-                none.clone(),
-            )
-            .with_key(
-                "expect",
-                "Goals for the result.",
-                list(<Expectation as Table>::declaration),
-                none.clone(),
-            )
-            .with_key(
-                "parameters",
-                "The settings of a real system.",
-                list(<Parameter as Table>::declaration),
-                none.clone(),
-            )
-            .with_key(
-                "rules",
-                "Limits for these settings.",
-                list(<Rule as Table>::declaration),
-                none.clone(),
-            )
-            .with_key(
-                "not_simulated",
-                "What the scenario leaves out of that system.",
-                list(<NotSimulated as Table>::declaration),
-                none.clone(),
-            )
-            .with_key("sweep", "Values to try.", ValueType::Settings, none)
-    }
-
-    /// Reads all tables. If one is invalid, the others are still read, to find all errors at once.
-    fn read_from(
-        table: &mut TableReader<'_>,
-        document: &Document,
-        loader: &FileLoader,
-    ) -> Option<Scenario> {
-        let stem = Path::new(&document.file().name)
-            .file_stem()
-            .map(|stem| printable(&stem.to_string_lossy()));
-        let keys = ScenarioKeys::read(table, &stem.unwrap_or_default());
-        let duration = keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration);
-
-        // The protocol comes first, because faults and links can name the nodes that it adds.
-        let mut members = table
-            .required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
-        let protocol = Protocol::read(table, document, &mut members);
-        let world = World::read(table, members.as_ref(), &protocol, duration, loader);
-
-        let expectations = table.tables("expect", |table| Expectation::read(table, &()));
-        let (parameters, rules) = parameters::read_tables(table, document);
-        let not_simulated = NotSimulated::read_all(table);
-        // `[sweep]` is removed before a scenario is read. Asking for it here makes it a known key,
-        // which can be suggested for a misspelled one.
-        table.entry("sweep");
-
-        let ScenarioKeys {
-            name,
-            about,
-            notice,
-            r#try,
-            evidence,
-            seed,
-            duration,
-            warmup,
-            replications,
-        } = keys?;
-        Some(Scenario {
-            name,
-            about: about.0,
-            notice: notice.0,
-            suggestion: r#try.0,
-            evidence: evidence.0,
-            seed,
-            duration,
-            warmup,
-            replications,
-            members: members?,
-            topology: protocol.topology?,
-            detector: protocol.detector?,
-            protocol_timeout: protocol.protocol_timeout,
-            verdict: protocol.verdict?,
-            actions: world.actions,
-            clients: world.clients,
-            network: world.network?,
-            conditions: world.conditions,
-            faults: world.faults,
-            empty_faults: world.empty_faults,
-            expectations,
-            parameters,
-            rules,
-            not_simulated,
-            files: Vec::new(),
-            side_effects: document.notes.clone(),
-            left_out: document.left_out.clone(),
-        })
+        top_level::declaration()
     }
 
     /// The scenario as a document in which all defaults are written out.
@@ -410,19 +276,22 @@ impl Scenario {
     }
 }
 
+// Exercises.
+impl Scenario {
+    /// Whether the scenario is an exercise: `try` sets a task, and `[[expect]]` grades the
+    /// solution. A scenario with a `notice` is none, because its `try` quotes results, which would
+    /// no longer be true after a change.
+    pub fn is_exercise(&self) -> bool {
+        !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
+    }
+}
+
 // The cluster and its protocol.
 impl Scenario {
     /// Whether wrong opinions have causes. In a protocol of the user's own, any cause would be a
     /// guess, because hbsim does not know what its packets mean.
     pub fn knows_causes(&self) -> bool {
         self.topology.own().is_none()
-    }
-
-    /// Whether the scenario is an exercise: `try` sets a task, and `[[expect]]` grades the
-    /// solution. A scenario with a `notice` is none, because its `try` quotes results, which would
-    /// no longer be true after a change.
-    pub fn is_exercise(&self) -> bool {
-        !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
     }
 
     /// All nodes: members, monitors and coordinators.
@@ -525,6 +394,13 @@ impl Scenario {
 }
 
 // Heartbeats and timeouts.
+//
+// Three methods give a timeout. With `detector.timeout = "6s"` and `verdict.confirm_after = "1s"`:
+//
+//   method                 value       meaning
+//   timeout()              Fixed(6 s)  what the settings state, in the detector or the topology
+//   detector_silence()     6 s to 6 s  the shortest and longest silence until the detector suspects
+//   time_scale().timeout   7.0         the seconds until "dead", for planning experiments
 impl Scenario {
     /// The interval of heartbeats or probes.
     pub fn heartbeat_timing(&self) -> HeartbeatTiming {
@@ -586,31 +462,6 @@ impl Scenario {
         steady_state::steady_heartbeats(self)
     }
 
-    /// Whether this key sets how long a silence is tolerated.
-    pub fn is_timeout_key(&self, key: &str) -> bool {
-        [self.timeout_key().0, "detector.timeout", "detector.misses"].contains(&key)
-    }
-
-    /// The time limits that the scenario has besides the timeout of its detector, such as the probe
-    /// timeout. Each comes with its key.
-    pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
-        // Going through TOML finds a key by its name, whichever kind of topology has it.
-        let topology = toml::Value::try_from(&self.topology).ok();
-        let topology_value = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
-        let connections = self.network.connections();
-        let all = [
-            ("topology.probe_timeout", topology_value("probe_timeout")),
-            ("topology.renew_deadline", topology_value("renew_deadline")),
-            (
-                "network.reconnect_after",
-                connections.gives_up_on_late_reply.then_some(connections.reconnect_after),
-            ),
-            ("topology.stall_limit", self.topology_properties().process.stall_limit),
-            ("verdict.initial_delay", self.start_limit()),
-        ];
-        all.into_iter().filter_map(|(key, value)| Some((key, value?)))
-    }
-
     /// The round trip time beyond which every probe fails, so that allowing more misses does not
     /// help. `None` if late replies count.
     pub fn round_trip_limit(&self) -> Option<Span> {
@@ -641,16 +492,23 @@ impl Scenario {
     }
 
     /// How long a node may take to start without being restarted, however short the timeout is.
-    /// `None` if nothing restarts nodes, or if there are neither startup probes nor a verdict
-    /// policy.
+    /// That is the time of the startup probes or, without them, `verdict.initial_delay`. `None` if
+    /// nothing restarts nodes or if there is no verdict policy, even with startup probes.
     pub fn start_limit(&self) -> Option<Span> {
         self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
     }
+}
 
-    /// The key that makes the cluster wait longer, and the step between its values. The step is
-    /// `None` if the value is a duration.
-    pub fn timeout_key(&self) -> (&'static str, Option<f64>) {
+// The keys that a search varies, and that advice names.
+impl Scenario {
+    /// The key that makes the cluster wait longer.
+    pub fn timeout_key(&self) -> SearchKey {
         timeout_keys::timeout_key(self)
+    }
+
+    /// Whether this key sets how long a silence is tolerated.
+    pub fn is_timeout_key(&self, key: &str) -> bool {
+        [self.timeout_key().path, "detector.timeout", "detector.misses"].contains(&key)
     }
 
     /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,
@@ -668,6 +526,27 @@ impl Scenario {
         round: fn(f64) -> f64,
     ) -> Option<Vec<String>> {
         timeout_keys::keys_of_timeout(self, key, timeout, interval, is_literal, round)
+    }
+
+    /// The time limits that the scenario has besides the timeout of its detector, such as the probe
+    /// timeout. Each comes with its key. [`Scenario::start_limit`] is listed as
+    /// `verdict.initial_delay`, even if it comes from startup probes.
+    pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
+        // Going through TOML finds a key by its name, whichever kind of topology has it.
+        let topology = toml::Value::try_from(&self.topology).ok();
+        let topology_value = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
+        let connections = self.network.connections();
+        let all = [
+            ("topology.probe_timeout", topology_value("probe_timeout")),
+            ("topology.renew_deadline", topology_value("renew_deadline")),
+            (
+                "network.reconnect_after",
+                connections.gives_up_on_late_reply.then_some(connections.reconnect_after),
+            ),
+            ("topology.stall_limit", self.topology_properties().process.stall_limit),
+            ("verdict.initial_delay", self.start_limit()),
+        ];
+        all.into_iter().filter_map(|(key, value)| Some((key, value?)))
     }
 }
 
@@ -714,8 +593,9 @@ impl Scenario {
         )
     }
 
-    /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if
-    /// the traffic depends on verdicts.
+    /// A text that is only equal for two scenarios if they have the same traffic. It can differ
+    /// despite the same traffic, for example in `replications`. `None` if the traffic depends on
+    /// verdicts.
     pub(crate) fn traffic_key(&self) -> Option<String> {
         if self.topology_properties().reacts_to_opinions
             || self.restart_policy().is_some()
@@ -754,8 +634,7 @@ impl Scenario {
 
 // Faults and conditions.
 impl Scenario {
-    /// Each fault with the number of its `[[faults]]` table, which selects its random numbers. The
-    /// number differs from the *position* in `faults` if a table with `kind = "none"` precedes it.
+    /// Each fault with its number, which [`Scenario::faults`] explains.
     pub fn numbered_faults(&self) -> Vec<(usize, &FaultConfig)> {
         (0..).filter(|number| !self.empty_faults.contains(number)).zip(&self.faults).collect()
     }
@@ -1028,82 +907,5 @@ fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
         interval: topology.heartbeat_schedule.interval,
         probe_timeout: topology.probe_timeout,
         announced: topology.announced_interval,
-    }
-}
-
-/// A text of limited length, without control characters.
-#[derive(Clone, Debug, Default, Serialize)]
-struct Description(String);
-
-/// A single line that is not blank.
-#[derive(Serialize)]
-struct ScenarioName(String);
-
-impl<C> FromValue<C> for Description {
-    fn value_type() -> ValueType {
-        ValueType::TEXT
-    }
-
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Description> {
-        const MAX_BYTES: usize = 4_000;
-        let text: String = position.read(value, context)?;
-        let key = position.key();
-        if text.len() > MAX_BYTES {
-            let reason = format!("`{key}` is longer than {MAX_BYTES} bytes");
-            return position.report_with_help(value, reason, "write long texts as comments");
-        }
-        if text.chars().any(|c| c.is_control() && !"\r\n\t".contains(c)) {
-            let reason = format!("`{key}` contains control characters");
-            return position.report_with_help(value, reason, "delete them");
-        }
-        Some(Description(text))
-    }
-}
-
-impl<C> FromValue<C> for ScenarioName {
-    fn value_type() -> ValueType {
-        ValueType::Text { noun: "text", pattern: Some(r"\S") }
-    }
-
-    fn from_value(
-        value: &Value,
-        position: &ValuePosition<'_>,
-        context: &C,
-    ) -> Option<ScenarioName> {
-        let Description(name) = position.read(value, context)?;
-        if name.trim().is_empty() {
-            let help = "write a name, or delete the key to use the name of the file";
-            return position.report_with_help(value, "the name is empty", help);
-        }
-        if name.lines().count() > 1 {
-            let help = "write longer texts into `about`";
-            return position.report_with_help(value, "the name must be a single line", help);
-        }
-        Some(ScenarioName(name))
-    }
-}
-
-impl ScenarioKeys {
-    fn check(&mut self, table: &TableReader<'_>, _: &String) {
-        let warmup = self.warmup;
-        let duration = self.duration;
-        if warmup >= duration {
-            let reason = format!("warmup ({warmup}) must be shorter than duration ({duration})");
-            table.report("warmup", reason, "shorten warmup, or increase duration");
-        }
-    }
-}
-
-impl VerdictConfig {
-    fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
-        if *has_detector {
-            return;
-        }
-        let keys = <VerdictPolicy as Table>::declaration().keys;
-        for key in keys.into_iter().map(|key| key.name).filter(|key| table.has(key)) {
-            let reason =
-                format!("`{key}` has no effect: the topology has its own failure detector");
-            table.report_unused(key, reason, "delete it");
-        }
     }
 }

@@ -1,15 +1,36 @@
 //! Simulates one run of a scenario: plans its faults, starts the engine, and keeps the result.
 //!
-//! | function | simulates | returns |
-//! |---|---|---|
-//! | [`run_together`] | scenarios that share their traffic | a record for each |
-//! | [`run_alone`] | one scenario | its record |
-//! | [`run_in_detail`] | one scenario | all output of the engine |
-//! | [`run_traced`] | one scenario | the same, or the events until its protocol failed |
-//! | [`run_planned`] | a trial, whose faults the caller has planned | all output of the engine |
+//! Each function calls the one to its right:
 //!
-//! A *record* is what is kept of a run for the metrics. If a function returns `None`, the run was
-//! stopped or has failed, and [`RunControl::reason_to_stop`] says why.
+//! ```text
+//! run_alone ─ run_together ─┬─ simulate_scenarios ─┬─ simulate_until_failure ─┬─ start_engine
+//! run_in_detail ────────────┘                      │  (plans the faults)      │
+//! run_traced ──────────────────────────────────────┘                          │
+//! run_planned ────────────────────────────────────────────────────────────────┘
+//! ```
+//!
+//! | function               | simulates                      | returns                          |
+//! |------------------------|--------------------------------|----------------------------------|
+//! | [`run_alone`]          | one scenario                   | its record                       |
+//! | [`run_together`]       | scenarios with shared traffic  | a record for each                |
+//! | [`simulate_scenarios`] | scenarios with shared traffic  | all output of the engine         |
+//! | [`run_in_detail`]      | one scenario                   | all output of the engine         |
+//! | [`run_traced`]         | one scenario                   | that, or events until a failure  |
+//! | [`run_planned`]        | a trial with given faults      | all output of the engine         |
+//!
+//! A *record* is what is kept of a run for the metrics.
+//!
+//! # How a run can go wrong
+//!
+//! - It is *stopped* through its [`RunControl`], by Ctrl-C or because another run has failed.
+//! - A protocol of the user's own *fails*. The engine then unwinds, and `start_engine` turns that
+//!   into an `EarlyEnd`. [`run_traced`] returns the failure as a result. All other functions pass
+//!   it to the `RunControl`, which stops the other runs.
+//! - A message is *too large* for UDP. That is an error in the last three functions of the table.
+//!   The first three only note it in `traffic.too_large`, so that the runner can mark one row of a
+//!   sweep and go on.
+//!
+//! Whenever a function returns `None`, [`RunControl::reason_to_stop`] has the error.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -30,6 +51,22 @@ use hbsim_engine::topologies::own::ProtocolFailure;
 
 use crate::scenario::{Affected, Scenario, possible_bursts};
 
+/// What a run does besides following its scenario.
+pub struct RunOptions<'a> {
+    /// Replaces the detectors of the scenarios.
+    pub detector: Option<AnyDetector<'a>>,
+    /// What the run keeps besides its counts.
+    pub details: RunDetails,
+    /// Selects the events that are logged; `None` for no log.
+    pub event_filter: Option<EventFilter>,
+}
+
+impl RunOptions<'_> {
+    fn in_detail(event_filter: Option<EventFilter>) -> Self {
+        RunOptions { detector: None, details: RunDetails::WRONG_OPINIONS, event_filter }
+    }
+}
+
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
     run_together(&[scenario], None, RunDetails::WRONG_OPINIONS, run, control)?.pop()
@@ -43,10 +80,15 @@ pub fn run_in_detail(
     event_filter: Option<EventFilter>,
     control: &RunControl,
 ) -> Option<EngineOutput> {
-    let details = RunDetails::WRONG_OPINIONS;
-    let output =
-        simulate_scenarios(&[scenario], None, details, event_filter, run, control)?.pop()?;
-    unless_too_large(output, scenario).map_err(|error| control.fail(error)).ok()
+    let options = RunOptions::in_detail(event_filter);
+    let output = simulate_scenarios(&[scenario], options, run, control)?.pop()?;
+    match unless_too_large(output, scenario) {
+        Ok(output) => Some(output),
+        Err(error) => {
+            control.fail(error);
+            None
+        }
+    }
 }
 
 /// How a run with an event log has ended.
@@ -64,8 +106,8 @@ pub fn run_traced(
     event_filter: EventFilter,
     control: &RunControl,
 ) -> Result<TracedRun, Error> {
-    let details = RunDetails::WRONG_OPINIONS;
-    match simulate_until_failure(&[scenario], None, details, Some(event_filter), run, control) {
+    let options = RunOptions::in_detail(Some(event_filter));
+    match simulate_until_failure(&[scenario], options, run, control) {
         Ok(mut outputs) => {
             let output = unless_too_large(outputs.remove(0), scenario)?;
             Ok(TracedRun::Complete(Box::new(output)))
@@ -114,7 +156,8 @@ pub fn run_together(
     run: u32,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
-    let results = simulate_scenarios(scenarios, detector, details, None, run, control)?;
+    let options = RunOptions { detector, details, event_filter: None };
+    let results = simulate_scenarios(scenarios, options, run, control)?;
     let records = scenarios.iter().zip(results);
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
@@ -167,14 +210,12 @@ pub fn run_planned(
 /// Plans the faults of a run and simulates it. The first scenario determines the traffic.
 pub fn simulate_scenarios(
     scenarios: &[&Scenario],
-    detector: Option<AnyDetector<'_>>,
-    details: RunDetails,
-    event_filter: Option<EventFilter>,
+    options: RunOptions<'_>,
     run: u32,
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
     let scenario = scenarios.first()?;
-    simulate_until_failure(scenarios, detector, details, event_filter, run, control)
+    simulate_until_failure(scenarios, options, run, control)
         .map_err(|end| end.stop_all(scenario, Some(run), control))
         .ok()
 }
@@ -182,12 +223,11 @@ pub fn simulate_scenarios(
 /// Like [`simulate_scenarios`], but a failure is only returned, and stops no other runs.
 fn simulate_until_failure(
     scenarios: &[&Scenario],
-    detector: Option<AnyDetector<'_>>,
-    details: RunDetails,
-    event_filter: Option<EventFilter>,
+    options: RunOptions<'_>,
     run: u32,
     control: &RunControl,
 ) -> Result<Vec<EngineOutput>, EarlyEnd> {
+    let RunOptions { detector, details, event_filter } = options;
     let scenario = scenarios[0];
     let cluster = scenario.cluster();
     let random_streams = RandomStreams::new(scenario.seed, u64::from(run));

@@ -11,7 +11,17 @@
 //!
 //! Not every key applies to every combination: phi has no timeout. Such a key is left out, and the
 //! combination is read again. If its values contradict each other, it is impossible. Neither is an
-//! error, as long as the key applies and the values fit somewhere in the sweep.
+//! error, as long as the key applies and the values fit somewhere in the sweep. So reading a
+//! position has four outcomes:
+//!
+//! | the combination is | example                        | `Sweep::cell` returns                |
+//! |--------------------|--------------------------------|--------------------------------------|
+//! | ready              |                                | a `Cell` with its scenario           |
+//! | impossible         | a quorum of 3 with one monitor | a `Cell` whose `scenario` is `Err`   |
+//! | excluded           | `where` does not hold          | `Ok(None)`                           |
+//! | invalid            | an unknown key                 | `Err`, which ends the whole sweep    |
+//!
+//! In the runner's plan, only the ready ones count as cells, and get numbers of their own.
 
 mod arguments;
 mod axis;
@@ -46,7 +56,8 @@ pub struct Sweep {
 /// One value of each axis that applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Combination {
-    /// Its position in the product of all axes.
+    /// Its position in the product of all axes. Positions are counted as `u64`, but are below
+    /// [`Sweep::MAX_COMBINATIONS`], and so are stored as `u32`.
     pub position: u32,
     /// A bit for each axis that does not apply.
     unused_axes: u32,
@@ -63,12 +74,13 @@ impl Combination {
     }
 }
 
-/// A combination that was read.
+/// A combination that was read, and is either ready or impossible.
 pub(crate) struct Cell {
     pub combination: Combination,
     /// The error says why the combination is impossible.
     pub scenario: Result<Scenario, Error>,
-    /// The paths of the keys that do not apply, each with the error that says why.
+    /// The paths of the keys that do not apply, each with the error that says why. Unlike
+    /// `Combination::unused_axes`, they include keys that are not swept.
     unused_keys: Vec<(String, Error)>,
 }
 
@@ -193,36 +205,42 @@ impl Sweep {
     /// All selected cells that can be simulated, with their positions. The iterator ends after the
     /// first error.
     ///
-    /// At the end, it reports what is wrong with the sweep as a whole: that no cell is left, or that
-    /// a key applies to none.
+    /// At the end, it reports what is wrong with the sweep as a whole: that no cell is left, or
+    /// that a key applies to none.
     pub fn cells<'a>(&'a self, base: &'a Document, input_files: &'a InputFiles) -> SweepCells<'a> {
         SweepCells::new(self, base, input_files)
     }
 
     /// Reads the scenario of a combination. It is an error if a key is unknown, or if a value is
     /// wrong whatever the other values are.
+    ///
+    /// A combination with `detector = "phi"` and `timeout = "5s"` takes two passes. In the first,
+    /// phi refuses the timeout, so its axis is marked as unused. The second pass reads phi alone.
     pub(crate) fn read(
         &self,
         base: &Document,
         files: &InputFiles,
         mut combination: Combination,
     ) -> Result<Cell, Error> {
-        let mut unused_keys: Vec<(String, Error)> = Vec::new();
+        let mut unused_keys = Vec::new();
         let scenario = loop {
-            let error = match self.read_without(&unused_keys, base, files, &mut combination) {
-                Ok(scenario) => break Ok(scenario),
-                Err(error) => error,
-            };
+            let change = self
+                .document(base, combination)
+                .and_then(|document| change_kinds(document, files, &self.kinds));
+            // If the topology leaves nothing of a fault, the axes of that fault do not apply.
+            if let Ok(change) = &change {
+                for fault in &change.dropped_faults {
+                    combination = self.without_axes_within(fault, combination);
+                }
+            }
+            let scenario =
+                change.and_then(|change| self.read_without(&unused_keys, change.document, files));
 
             // Leave out one more key that does not apply, and try again. No key is left out twice,
             // so the loop ends.
-            let is_left_out = |path: &String| unused_keys.iter().any(|(other, _)| other == path);
-            let next_unused = error
-                .misfits()
-                .find(|misfit| misfit.cause == MisfitCause::Unused && !is_left_out(&misfit.path))
-                .map(|misfit| misfit.path.clone());
-            let Some(path) = next_unused else { break Err(error) };
-            self.mark_unused(&path, &mut combination);
+            let Err(error) = scenario else { break scenario };
+            let Some(path) = next_unused_key(&error, &unused_keys) else { break Err(error) };
+            combination = self.without_axes_within(&path, combination);
             unused_keys.push((path, error));
         };
 
@@ -232,35 +250,31 @@ impl Sweep {
         }
     }
 
-    /// Reads a combination without `unused_keys`. If its topology leaves nothing of a fault, this
-    /// also marks the axes of that fault as unused in `combination`.
+    /// Reads a document without `unused_keys`, which it may still have from the file or an option.
     fn read_without(
         &self,
         unused_keys: &[(String, Error)],
-        base: &Document,
+        mut document: Document,
         files: &InputFiles,
-        combination: &mut Combination,
     ) -> Result<Scenario, Error> {
-        let mut change = change_kinds(self.document(base, *combination)?, files, &self.kinds)?;
-        for fault in change.dropped.iter().filter(|path| path.starts_with("faults.")) {
-            self.mark_unused(fault, combination);
-        }
         for (path, _) in unused_keys {
-            let was_written = change.document.remove(path).is_some();
+            let was_written = document.remove(path).is_some();
             // The user is told what was left out. A swept key needs no such note, because its
             // column is empty in this row.
             let is_swept = self.axes_within(path).next().is_some();
             if was_written && !is_swept {
-                change.document.left_out.push(path.clone());
+                document.left_out.push(path.clone());
             }
         }
-        Scenario::read(&change.document, files.clone())
+        Scenario::read(&document, files.clone())
     }
 
-    fn mark_unused(&self, path: &str, combination: &mut Combination) {
+    /// The same combination, in which the axes of this key or table do not apply.
+    fn without_axes_within(&self, path: &str, mut combination: Combination) -> Combination {
         for axis in self.axes_within(path) {
             combination.unused_axes |= 1 << axis;
         }
+        combination
     }
 
     /// The numbers of the axes that sweep this key, or a key in this table.
@@ -294,12 +308,24 @@ impl Sweep {
     }
 }
 
+/// The path of the first key that does not apply according to `error`, and is not yet `left_out`.
+fn next_unused_key(error: &Error, left_out: &[(String, Error)]) -> Option<String> {
+    for misfit in error.misfits() {
+        let is_left_out = left_out.iter().any(|(path, _)| *path == misfit.path);
+        if misfit.cause == MisfitCause::Unused && !is_left_out {
+            return Some(misfit.path.clone());
+        }
+    }
+    None
+}
+
 /// Whether an error only makes one combination impossible, and not the whole sweep invalid. For
 /// that, all its diagnostics must be about known keys that do not fit the other values, such as a
 /// quorum of 3 with one monitor.
 fn is_contradiction(error: &Error) -> bool {
-    let contradictions = error.misfits().filter(|misfit| misfit.cause != MisfitCause::Unknown);
-    contradictions.count() == error.diagnostics().len()
+    error.diagnostics().iter().all(|diagnostic| {
+        diagnostic.misfit.as_ref().is_some_and(|misfit| misfit.cause != MisfitCause::Unknown)
+    })
 }
 
 #[cfg(test)]

@@ -65,12 +65,13 @@ impl Variant {
         for change in &changes {
             document.set(&change.to_string())?;
         }
-        let KindChange { document, dropped, .. } = change_kinds(document, files, tried)?;
+        let KindChange { document, dropped_keys, dropped_faults } =
+            change_kinds(document, files, tried)?;
 
         // The new topology has dropped the keys that it does not know. If the user has set one of
         // them with an option, `hbsim run` would refuse that. So a further change replaces the
         // whole table by the keys that remain.
-        for path in &dropped {
+        for path in dropped_keys.iter().chain(&dropped_faults) {
             if base.is_given(path)
                 && let Some((table, _)) = path.split_once('.')
             {

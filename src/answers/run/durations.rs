@@ -92,7 +92,7 @@ pub(super) fn longer_timeout_hint(report: &RunReport<'_>) -> Option<String> {
     }
 
     let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
-    let key = parameter.map_or(scenario.timeout_key().0, |parameter| &parameter.name);
+    let key = parameter.map_or(scenario.timeout_key().path, |parameter| &parameter.name);
     Some(format!(
         "Most were very brief, so a slightly longer timeout may avoid them.\n\
          Raise {key}, or try other values with:\n{}",

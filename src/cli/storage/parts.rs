@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use hbsim_base::error::{Error, ErrorKind};
 use hbsim_base::files::{file_error, shown};
-use hbsim_sim::runner::{Journal, JournalHeader, Shard};
+use hbsim_sim::runner::{Journal, JournalHeader, Shard, StoredJournal};
 
 use super::results::check_revision;
 use crate::commands::{Experiment, Job, Request, Session, Workspace, quote_for_shell};
@@ -98,7 +98,9 @@ struct ShardFile {
 impl ShardFile {
     /// Opens a part; `None` if it has no runs yet.
     fn read(path: &Path) -> Result<Option<ShardFile>, Error> {
-        let Some((experiment, shard, journal)) = Journal::read(path)? else { return Ok(None) };
+        let Some(StoredJournal { experiment, shard, journal }) = Journal::read(path)? else {
+            return Ok(None);
+        };
         Ok(Some(ShardFile { name: shown(path), experiment, shard, journal }))
     }
 

@@ -8,7 +8,7 @@ use hbsim_report::Report;
 use hbsim_sim::ENGINE_REVISION;
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::Metric;
-use hbsim_sim::runner::{Journal, Plan, RunId};
+use hbsim_sim::runner::{Journal, Plan, RunId, StoredJournal};
 
 use super::RECORDS;
 use crate::commands::{Detail, Experiment, Job, Request, ScenarioInput, Session, Workspace};
@@ -35,7 +35,8 @@ impl StoredResults {
             Error::system(format!("{} is damaged", shown(&path)))
                 .with_help("run the simulation again")
         };
-        let (experiment, _, journal) = Journal::read(&path)?.ok_or_else(damaged)?;
+        let StoredJournal { experiment, journal, .. } =
+            Journal::read(&path)?.ok_or_else(damaged)?;
         check_revision(&experiment, &path, session)?;
         if journal.lost_bytes() > 0 {
             return Err(damaged());

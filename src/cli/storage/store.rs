@@ -82,7 +82,7 @@ impl Store<'_> {
 
         let mut is_waiting = false;
         workspace.journal = loop {
-            if let Some(journal) = Journal::open(path, self.experiment, shard)? {
+            if let Some(journal) = Journal::open_unless_locked(path, self.experiment, shard)? {
                 break journal;
             }
             if !is_waiting {
@@ -118,8 +118,8 @@ impl Store<'_> {
             return Ok(None);
         }
         let difference = match Journal::read(&records) {
-            Ok(Some((there, _, journal))) => match self.experiment.difference(&there) {
-                None => return Ok(Some(journal)),
+            Ok(Some(stored)) => match self.experiment.difference(&stored.experiment) {
+                None => return Ok(Some(stored.journal)),
                 Some(difference) => difference,
             },
             _ => "its records cannot be read".to_owned(),

@@ -33,10 +33,10 @@ fn damaged_runs_are_repeated_with_a_note() {
             bytes[position] ^= 1 << random.below(8);
         }
         fs::write(folder.path("out.journal"), &bytes).expect("the journal can be written");
-        let journal = Journal::read::<Experiment>(&folder.path("out.journal"))
+        let stored = Journal::read::<Experiment>(&folder.path("out.journal"))
             .expect("a journal")
             .expect("a complete header");
-        let note = match journal.2.lost_bytes() {
+        let note = match stored.journal.lost_bytes() {
             0 => String::new(),
             lost => format!(
                 "note: the last {lost} bytes of out.journal are incomplete or damaged; their runs \

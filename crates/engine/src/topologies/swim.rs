@@ -124,10 +124,10 @@ impl Topology for Swim {
                     self.probe_failed(state, context);
                 }
             }
-            Timer::RetryTcp(probe_number, wait) => {
-                self.ping_over_tcp(state, context, probe_number, wait)
+            Timer::RetryTcp { probe_number, next_wait } => {
+                self.ping_over_tcp(state, context, probe_number, next_wait)
             }
-            Timer::HelperTimeout(origin, probe_number) => {
+            Timer::HelperTimeout { origin, probe_number } => {
                 self.on_helper_timeout(state, context, origin, probe_number)
             }
             Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
@@ -352,7 +352,7 @@ impl Swim {
         let retry_at = context.now().saturating_add(wait);
         context.send(target, Message::new(MessageKind::TcpPing, target, probe_number));
         if retry_at < state.probe.deadline {
-            context.wake_at(retry_at, Timer::RetryTcp(probe_number, wait.times(2)));
+            context.wake_at(retry_at, Timer::RetryTcp { probe_number, next_wait: wait.times(2) });
         }
     }
 
@@ -370,7 +370,7 @@ impl Swim {
         if self.lifeguard {
             state.relayed_probes.push(RelayedProbe { origin, probe_number });
             let timeout = (context.now() + self.probe_timeout).just_after();
-            context.wake_at(timeout, Timer::HelperTimeout(origin, probe_number));
+            context.wake_at(timeout, Timer::HelperTimeout { origin, probe_number });
         }
     }
 

@@ -1,4 +1,5 @@
-//! Writes SVG elements. No other file knows the syntax, and every text is escaped here.
+//! Writes SVG elements. Every text is escaped here. No other file knows the syntax, except that
+//! `style.rs` has the path data of its patterns.
 
 use std::f64::consts::TAU;
 

@@ -19,9 +19,9 @@ use super::scale::{Domain, format_value};
 use super::style::{Colour, Fill, Group, LineKind, Stroke, distinct};
 use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
 
-/// Up to this many points, each point of a curve has a symbol.
+/// Up to this many points, each point of a curve without steps has a symbol.
 const MAX_SYMBOLS: usize = 16;
-/// A longer curve has at most this many symbols, which only tell it from the other curves.
+/// Other curves without labels have at most this many symbols, which only tell the curves apart.
 const FEW_SYMBOLS: usize = 6;
 /// On a curve without marks, at most this many points have a tooltip.
 const MAX_TOOLTIPS: usize = 40;

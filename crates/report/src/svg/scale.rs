@@ -135,7 +135,8 @@ impl<'a> Domain<'a> {
         if self.low <= share * self.high { self.including(0.0) } else { self }
     }
 
-    /// Adds this share of its length at both ends, but does not go beyond zero or 100 %.
+    /// Adds this share of its length at both ends. A linear axis does not grow beyond zero or
+    /// 100 %, whereas a logarithmic one has no such limits.
     pub(super) fn padded(self, share: f64) -> Self {
         let Domain { axis, low, high, .. } = self;
         if axis.logarithmic {

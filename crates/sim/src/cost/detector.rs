@@ -23,7 +23,7 @@ const BYTES_PER_PROTOCOL_OPINION: f64 = 64.0;
 
 /// The cost of one detector in a run.
 #[derive(Clone, Copy)]
-pub(crate) struct DetectorCost {
+pub(super) struct DetectorCost {
     /// Bytes of memory while the run lasts.
     pub(super) memory_bytes: f64,
     /// Pairs of observer and subject.

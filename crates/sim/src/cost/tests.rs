@@ -134,9 +134,8 @@ fn a_table_needs_histories_unless_its_timeout_counts_from_the_arrival() {
 fn optional_state_is_counted_only_where_settings_need_it() {
     let plain = "cluster = { nodes = 100000 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
-    let estimate = |sets: &[&str], by_second| {
-        RunCost::with_detector_cost(&scenario("plain", plain, sets), by_second).0
-    };
+    let estimate =
+        |sets: &[&str], by_second| RunCost::estimate(&scenario("plain", plain, sets), by_second);
     let more = |sets: &[&str]| {
         (estimate(sets, false).memory_bytes - estimate(&[], false).memory_bytes) / 1e5
     };

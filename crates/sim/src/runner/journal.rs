@@ -35,7 +35,8 @@ const HEADER_SEED: u32 = 0;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 
-/// Identifies a run of an experiment.
+/// Identifies a run of an experiment. `hbsim tune` and the comparison of topologies also store the
+/// results of their trials under such ids, and read them with [`Journal::other_result`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RunId {
     /// The number of the combination of settings, from 0.
@@ -46,23 +47,42 @@ pub struct RunId {
 
 /// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are
 /// kept in memory.
+///
+/// | made by                         | storage         | may be added to | has foreign runs     |
+/// |---------------------------------|-----------------|-----------------|----------------------|
+/// | [`Journal::in_memory`]          | memory          | yes             | after an import      |
+/// | [`Journal::open_unless_locked`] | a new file      | yes             | after an import      |
+/// | [`Journal::open_unless_locked`] | an earlier file | yes             | yes                  |
+/// | [`Journal::read`]               | an earlier file | no              | yes                  |
+/// | [`Journal::reader`]             | shared          | no              | as its original does |
 pub struct Journal {
     storage: Arc<Mutex<dyn Storage>>,
     /// The file; `None` for a journal in memory.
     path: Option<PathBuf>,
     /// The position of the block of each run.
     runs: Arc<Mutex<BTreeMap<RunId, u64>>>,
-    /// The position for the next block.
+    /// The position for the next block. In a [`Journal::reader`], it is not kept up to date.
     end: u64,
     /// The checksum of the header. It is the seed of all other checksums, so that blocks of another
     /// file never match.
     checksum_seed: u32,
     /// The number of unusable bytes at the end of the file.
     lost_bytes: u64,
-    /// Whether this process writes the file.
-    is_writer: bool,
+    /// Whether dropping this handle deletes a file without runs. Only the handle that has opened
+    /// the file for writing does that.
+    deletes_if_empty: bool,
     /// Whether some runs come from another process, and so must be checked.
     has_foreign_runs: bool,
+}
+
+/// A journal that was found in a file, with what its first block says.
+pub struct StoredJournal<H> {
+    /// The experiment that the runs belong to.
+    pub experiment: H,
+    /// The part of that experiment which the file is for.
+    pub shard: Shard,
+    /// The undamaged runs.
+    pub journal: Journal,
 }
 
 /// An open file, or memory.
@@ -88,14 +108,14 @@ impl Journal {
             end: 0,
             checksum_seed: 0,
             lost_bytes: 0,
-            is_writer: true,
+            deletes_if_empty: false,
             has_foreign_runs: false,
         }
     }
 
     /// Creates a file, or continues it. Returns `None` if another process is writing it, and an
     /// error if it belongs to another experiment or shard.
-    pub fn open(
+    pub fn open_unless_locked(
         path: &Path,
         experiment: &impl JournalHeader,
         shard: Shard,
@@ -111,19 +131,23 @@ impl Journal {
         if lacks_header {
             file.rewind().map_err(failed)?;
             file.write_all(&header).map_err(failed)?;
-            let mut journal = Journal::in_memory();
-            journal.storage = Arc::new(Mutex::new(file));
-            journal.path = Some(path.to_path_buf());
-            journal.end = header.len() as u64;
-            journal.checksum_seed = seed;
-            return Ok(Some(journal));
+            return Ok(Some(Journal {
+                storage: Arc::new(Mutex::new(file)),
+                path: Some(path.to_path_buf()),
+                runs: Arc::default(),
+                end: header.len() as u64,
+                checksum_seed: seed,
+                lost_bytes: 0,
+                deletes_if_empty: true,
+                has_foreign_runs: false,
+            }));
         }
 
         // Continue the file. `scan` takes it, so a second handle is needed to shorten it below.
         let handle = file.try_clone().map_err(failed)?;
-        let (stored_header, stored_shard, mut journal) =
+        let StoredJournal { experiment: stored_experiment, shard: stored_shard, mut journal } =
             Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
-        let mismatch = match experiment.difference(&stored_header) {
+        let mismatch = match experiment.difference(&stored_experiment) {
             Some(difference) => Some(format!("belongs to another experiment: {difference}")),
             None if stored_shard != shard => Some(format!("is part {stored_shard}, not {shard}")),
             None => None,
@@ -136,22 +160,20 @@ impl Journal {
 
         // Cut off what is incomplete or damaged, so that new runs follow the last good one.
         handle.set_len(journal.end).map_err(failed)?;
-        journal.is_writer = true;
+        // Only now is it certain that the file belongs to this experiment.
+        journal.deletes_if_empty = true;
         Ok(Some(journal))
     }
 
-    /// Opens a file to read it. Returns `None` if the file ends within its header, because the
-    /// process that wrote it was killed right after its start.
-    pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
+    /// Opens a file to read it. Returns `None` if the file ends within its header, as it does if
+    /// the process that wrote it was killed right after its start.
+    pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<StoredJournal<H>>, Error> {
         let file = File::open(path).map_err(|error| files::file_error("read", path, &error))?;
         Journal::scan(file, path)
     }
 
     /// Finds all undamaged runs in a file. `None` if the file ends before the header does.
-    fn scan<H: JournalHeader>(
-        file: File,
-        path: &Path,
-    ) -> Result<Option<(H, Shard, Journal)>, Error> {
+    fn scan<H: JournalHeader>(file: File, path: &Path) -> Result<Option<StoredJournal<H>>, Error> {
         let failed = |error| files::file_error("read", path, &error);
         let invalid = |reason: &str| Error::invalid(format!("{} {reason}", shown(path)));
         let length = file.metadata().map_err(failed)?.len();
@@ -183,7 +205,8 @@ impl Journal {
             let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
             return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
         };
-        let (header, shard) = postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
+        let (experiment, shard) =
+            postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
 
         // Each further block is a run. Nothing after a damaged block is used.
         let mut end = line.len() as u64 + block_length(&content);
@@ -202,19 +225,20 @@ impl Journal {
             end,
             checksum_seed,
             lost_bytes: length.saturating_sub(end),
-            is_writer: false,
+            deletes_if_empty: false,
             has_foreign_runs: true,
         };
-        Ok(Some((header, shard, journal)))
+        Ok(Some(StoredJournal { experiment, shard, journal }))
     }
 
-    /// A second handle, with which another thread can read the runs while more are added.
+    /// A second handle, with which another thread can read the runs while more are added. Nothing
+    /// must be added through this handle, because it does not know where the file ends.
     pub fn reader(&self) -> Journal {
         Journal {
             storage: Arc::clone(&self.storage),
             path: self.path.clone(),
             runs: Arc::clone(&self.runs),
-            is_writer: false,
+            deletes_if_empty: false,
             ..*self
         }
     }
@@ -263,8 +287,8 @@ impl Journal {
         Ok(())
     }
 
-    /// Reads the record of a run of this scenario. If the journal has runs from another process, a
-    /// record that the scenario cannot have produced is an error.
+    /// Reads the record of a run of this scenario, which the journal must contain. If the journal
+    /// has runs from another process, a record that the scenario cannot have produced is an error.
     pub(crate) fn record(&mut self, id: RunId, scenario: &Scenario) -> Result<RunRecord, Error> {
         if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?)
         {
@@ -292,9 +316,10 @@ impl Journal {
         Ok(postcard::from_bytes::<(RunId, T)>(&self.content(id)?).ok().map(|(_, result)| result))
     }
 
-    /// Reads the content of the block of a run. It is an error if the journal lacks the run.
+    /// Reads the content of the block of a run. The caller must know that the journal contains it.
     fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
-        // No block begins at `end`, so reading a missing run fails below.
+        // A missing run is looked for at `end`. That fails like a damaged block, except in a
+        // reader, whose `end` may by now be the start of another run.
         let position = lock(&self.runs).get(&id).copied().unwrap_or(self.end);
         let mut storage = lock(&self.storage);
         let failed = |error| self.error("read", &error);
@@ -358,7 +383,7 @@ impl Drop for Journal {
     /// that waits for it does not use it.
     fn drop(&mut self) {
         if let Some(path) = &self.path
-            && self.is_writer
+            && self.deletes_if_empty
             && lock(&self.runs).is_empty()
         {
             files::delete(path);

@@ -7,9 +7,24 @@
 //!
 //! For example, a sweep over two intervals and three timeouts has six cells. If the timeout does
 //! not affect the traffic, they form two groups, so ten runs of each cell take 20 units.
+//!
+//! A cell also has a *position* among all combinations of its sweep, which identifies its runs in
+//! a journal. If a condition excludes one combination of the example, the two differ:
+//!
+//! ```text
+//! interval   1s  1s  1s  2s  2s  2s
+//! timeout    3s  5s  8s  3s  5s  8s
+//! position   0   1   2   3   4   5
+//! cell       0   1   2   -   3   4
+//! group      0   0   0   -   1   1
+//! ```
+//!
+//! All these numbers are `u32`, and the name of a parameter says which one it is.
+//!
+//! Planning keeps less and less of a cell. A sweep gives a [`Cell`] with the whole scenario. Its
+//! [`CellSummary`] lasts until the groups are formed, and only a [`PlannedCell`] remains.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -21,7 +36,7 @@ use hbsim_engine::simulation::RunDetails;
 
 use super::execute::{lock, on_threads};
 use super::{Journal, RunId, Shard};
-use crate::cost::{DetectorCost, RunCost};
+use crate::cost::RunCost;
 use crate::scenario::Scenario;
 use crate::single_run::MAX_TOGETHER;
 use crate::sweep::{Cell, Combination, Sweep, SweepAxis};
@@ -33,8 +48,8 @@ pub struct Plan {
     /// The combinations of a sweep that cannot be simulated, each with its reason.
     impossible: Vec<(Combination, String)>,
     groups: Vec<TrafficGroup>,
-    /// The cell numbers, ordered by group.
-    grouped_cells: Vec<u32>,
+    /// For each cell, the number of its group.
+    group_of_cell: Vec<u32>,
     files: Vec<InputFile>,
     details: RunDetails,
     /// The [`Scenario::notes`] of all cells, without duplicates.
@@ -62,11 +77,10 @@ pub struct WorkUnit {
     pub(crate) run: u32,
 }
 
-/// One cell.
+/// What a plan keeps of a cell.
 #[derive(Clone, Copy, Debug)]
 struct PlannedCell {
     combination: Combination,
-    group: u32,
     has_too_short_timeout: bool,
 }
 
@@ -74,19 +88,18 @@ struct PlannedCell {
 /// them.
 #[derive(Clone, Debug)]
 struct TrafficGroup {
-    /// The range of its cells in [`Plan::grouped_cells`].
-    cells: Range<usize>,
+    /// The numbers of its cells, in order.
+    cells: Vec<u32>,
     replications: u32,
     cost: RunCost,
 }
 
-/// What the plan needs to know of a scenario.
+/// What is needed of a cell while the plan is made.
 struct CellSummary {
-    combination: Combination,
-    has_too_short_timeout: bool,
+    planned: PlannedCell,
     traffic: TrafficKey,
     replications: u32,
-    cost: (RunCost, DetectorCost),
+    cost: RunCost,
     files: Vec<InputFile>,
     notes: Vec<String>,
 }
@@ -100,14 +113,14 @@ pub enum Row<'a> {
 }
 
 /// A combination of a sweep, with its summary or the reason why it is impossible.
-type ReadCell = (Combination, Result<CellSummary, String>);
+type ReadCombination = (Combination, Result<CellSummary, String>);
 
 /// Identifies the traffic of a cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum TrafficKey {
     /// Shared with all cells that have the same digest.
     Shared(Digest),
-    /// Only this combination has it.
+    /// Only the cell at this position has it.
     Unique(u32),
 }
 
@@ -117,6 +130,7 @@ const CELLS_PER_BATCH: u64 = 64;
 /// scenario of a cell stays in memory from its first run to its last. Little is lost by that, since
 /// no table could show early results for so many cells.
 const CELLS_AT_ONCE: usize = 1024;
+const _: () = assert!(MAX_TOGETHER <= CELLS_AT_ONCE, "a part must have room for a whole group");
 
 impl Plan {
     /// Plans a list of scenarios.
@@ -132,6 +146,8 @@ impl Plan {
     /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported
     /// before the first run.
     pub fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, Error> {
+        // Reading single cells does not show the mistakes of the sweep as a whole, such as a key
+        // that applies to no cell. This check usually only needs the first cell.
         sweep.cells(&base, &input_files).check()?;
 
         let mut cells = Vec::new();
@@ -149,12 +165,15 @@ impl Plan {
             }
         }
 
+        // Keep the contents that were just read, so that editing a file during the sweep has no
+        // effect.
+        let input_files = InputFiles::from_files(files_of(&cells));
         let source = CellSource::Sweep { base, input_files, sweep: Box::new(sweep) };
-        Ok(Plan { impossible, ..Plan::group_by_traffic(source, cells) })
+        Ok(Plan::new(source, &cells, impossible, RunDetails::NONE))
     }
 
-    /// Plans one step of a search. Its scenarios are numbered from `first`, so that their runs do
-    /// not get the same [`RunId`]s in a journal as the runs of earlier steps.
+    /// Plans one step of a search. The positions of its scenarios begin at `first`, so that their
+    /// runs do not get the same [`RunId`]s in a journal as the runs of earlier steps.
     pub fn of_step(first: u32, scenarios: Vec<Scenario>) -> Plan {
         Plan::numbered_from(first, scenarios, RunDetails::NONE)
     }
@@ -162,8 +181,8 @@ impl Plan {
     fn numbered_from(first: u32, scenarios: Vec<Scenario>, details: RunDetails) -> Plan {
         let may_share_traffic = scenarios.len() > 1;
         let mut cells = Vec::new();
-        for (number, scenario) in (first..).zip(&scenarios) {
-            let combination = Combination::at(number);
+        for (position, scenario) in (first..).zip(&scenarios) {
+            let combination = Combination::at(position);
             cells.push(CellSummary::of(
                 combination,
                 scenario,
@@ -171,65 +190,32 @@ impl Plan {
                 details.messages_by_second,
             ));
         }
-        Plan { details, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
+        Plan::new(CellSource::Scenarios(scenarios), &cells, Vec::new(), details)
     }
 
-    /// Groups the cells that share their traffic.
-    fn group_by_traffic(mut source: CellSource, summaries: Vec<CellSummary>) -> Plan {
-        // Sorting brings cells with the same traffic together. Groups that are too large are split,
-        // and all are numbered in the order of their first cells.
-        let traffic = |cell: &u32| summaries[*cell as usize].traffic;
-        let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
-        by_traffic.sort_unstable_by_key(|cell| (traffic(cell), *cell));
-        let same_traffic = by_traffic.chunk_by(|one, other| traffic(one) == traffic(other));
-        let mut groups: Vec<&[u32]> =
-            same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
-        groups.sort_unstable_by_key(|cells| cells[0]);
-
-        let planned = |summary: &CellSummary| PlannedCell {
-            combination: summary.combination,
-            // The loop below fills this in.
-            group: 0,
-            has_too_short_timeout: summary.has_too_short_timeout,
-        };
-        let mut cells: Vec<PlannedCell> = summaries.iter().map(planned).collect();
-        let mut planned_groups = Vec::new();
-        let mut grouped_cells = Vec::with_capacity(summaries.len());
-        for (number, group) in (0..).zip(groups) {
-            for cell in group {
-                cells[*cell as usize].group = number;
+    fn new(
+        source: CellSource,
+        summaries: &[CellSummary],
+        impossible: Vec<(Combination, String)>,
+        details: RunDetails,
+    ) -> Plan {
+        let groups = groups_of(summaries);
+        let mut group_of_cell = vec![0; summaries.len()];
+        for (number, group) in (0..).zip(&groups) {
+            for &cell in &group.cells {
+                group_of_cell[cell as usize] = number;
             }
-            let first = &summaries[group[0] as usize];
-            let costs = group.iter().map(|cell| summaries[*cell as usize].cost);
-            planned_groups.push(TrafficGroup {
-                cells: grouped_cells.len()..grouped_cells.len() + group.len(),
-                replications: first.replications,
-                cost: RunCost::combined(costs),
-            });
-            grouped_cells.extend(group);
         }
 
-        // Collect the notes and the input files of all cells, each only once.
-        let notes = summaries.iter().flat_map(|summary| &summary.notes).cloned().collect();
-        let mut names = BTreeSet::new();
-        let mut files: Vec<InputFile> =
-            summaries.into_iter().flat_map(|summary| summary.files).collect();
-        files.retain(|file| names.insert(file.name.clone()));
-
-        if let CellSource::Sweep { input_files, .. } = &mut source {
-            // Keep the contents that were just read, so that editing a file during the sweep has
-            // no effect.
-            *input_files = InputFiles::from_files(files.clone());
-        }
         Plan {
             source,
-            cells,
-            impossible: Vec::new(),
-            groups: planned_groups,
-            grouped_cells,
-            files,
-            details: RunDetails::NONE,
-            notes,
+            cells: summaries.iter().map(|summary| summary.planned).collect(),
+            impossible,
+            groups,
+            group_of_cell,
+            files: files_of(summaries),
+            details,
+            notes: summaries.iter().flat_map(|summary| &summary.notes).cloned().collect(),
         }
     }
 
@@ -299,7 +285,8 @@ impl Plan {
         match &self.source {
             CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
             CellSource::Sweep { base, input_files, sweep } => {
-                let combination = Combination::at(self.combination_of(cell));
+                // Begin with all axes, as the first time. `read` finds again which do not apply.
+                let combination = Combination::at(self.position_of(cell));
                 sweep.read(base, input_files, combination)?.scenario
             }
         }
@@ -317,7 +304,7 @@ impl Plan {
     }
 
     /// The position of a cell in the product of all axes.
-    pub(crate) fn combination_of(&self, cell: u32) -> u32 {
+    fn position_of(&self, cell: u32) -> u32 {
         self.cells[cell as usize].combination.position
     }
 
@@ -328,17 +315,17 @@ impl Plan {
 
     /// Identifies a run of a cell.
     pub(crate) fn run_id(&self, cell: u32, run: u32) -> RunId {
-        RunId { combination: self.combination_of(cell), run }
+        RunId { combination: self.position_of(cell), run }
     }
 
     /// The cells of a group, in order.
     pub fn cells_in_group(&self, group: u32) -> &[u32] {
-        &self.grouped_cells[self.groups[group as usize].cells.clone()]
+        &self.groups[group as usize].cells
     }
 
     /// The group of a cell.
     pub fn group_of(&self, cell: u32) -> u32 {
-        self.cells[cell as usize].group
+        self.group_of_cell[cell as usize]
     }
 
     /// The number of runs of each cell of a group; zero if its messages are too large for UDP.
@@ -414,19 +401,49 @@ impl CellSummary {
             TrafficKey::Unique(combination.position)
         };
         CellSummary {
-            combination,
-            has_too_short_timeout: scenario.has_too_short_timeout(),
+            planned: PlannedCell {
+                combination,
+                has_too_short_timeout: scenario.has_too_short_timeout(),
+            },
             traffic,
             replications: if scenario.too_large_message().is_some() {
                 0
             } else {
                 scenario.replications
             },
-            cost: RunCost::with_detector_cost(scenario, counts_by_second),
+            cost: RunCost::estimate(scenario, counts_by_second),
             files: scenario.files.clone(),
             notes: scenario.notes(),
         }
     }
+}
+
+/// Groups the cells that share their traffic. Groups that are too large are split, and all are in
+/// the order of their first cells.
+fn groups_of(summaries: &[CellSummary]) -> Vec<TrafficGroup> {
+    let summary = |cell: &u32| &summaries[*cell as usize];
+    let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
+    by_traffic.sort_unstable_by_key(|cell| (summary(cell).traffic, *cell));
+
+    let mut groups = Vec::new();
+    for same_traffic in by_traffic.chunk_by(|a, b| summary(a).traffic == summary(b).traffic) {
+        for cells in same_traffic.chunks(MAX_TOGETHER) {
+            groups.push(TrafficGroup {
+                cells: cells.to_vec(),
+                replications: summary(&cells[0]).replications,
+                cost: RunCost::combined(cells.iter().map(|cell| summary(cell).cost)),
+            });
+        }
+    }
+    groups.sort_unstable_by_key(|group| group.cells[0]);
+    groups
+}
+
+/// The input files of all cells, each only once.
+fn files_of(summaries: &[CellSummary]) -> Vec<InputFile> {
+    let mut names = BTreeSet::new();
+    let files = summaries.iter().flat_map(|summary| &summary.files);
+    files.filter(|file| names.insert(&file.name)).cloned().collect()
 }
 
 /// Reads a combination of a sweep; `None` if a condition excludes it.
@@ -435,7 +452,7 @@ fn read_cell(
     input_files: &InputFiles,
     sweep: &Sweep,
     position: u64,
-) -> Result<Option<ReadCell>, Error> {
+) -> Result<Option<ReadCombination>, Error> {
     // If every axis changes the traffic, no two cells share it.
     let may_share_traffic = sweep.axes().iter().any(SweepAxis::changes_detection_only);
     let Some(Cell { combination, scenario, .. }) = sweep.cell(base, input_files, position)? else {
@@ -457,7 +474,7 @@ fn read_all_cells(
     base: &Document,
     input_files: &InputFiles,
     sweep: &Sweep,
-) -> Result<Vec<ReadCell>, Error> {
+) -> Result<Vec<ReadCombination>, Error> {
     // Each thread takes the next batch of positions. The map sorts the batches by their first one.
     let next_position = AtomicU64::new(0);
     let failed = AtomicBool::new(false);
@@ -471,7 +488,7 @@ fn read_all_cells(
             let combinations = first..(first + CELLS_PER_BATCH).min(sweep.combinations());
             let cells = combinations
                 .filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
-            let cells: Result<Vec<ReadCell>, Error> = cells.collect();
+            let cells: Result<Vec<ReadCombination>, Error> = cells.collect();
             failed.fetch_or(cells.is_err(), Ordering::Relaxed);
             lock(&batches).insert(first, cells);
         }

@@ -11,21 +11,45 @@
 //!   key, add a rule to `complete_topology` or `complete_detector`.
 //!
 //! A key is *given* if it comes from an option or a sweep. The user has asked for such a key, so it
-//! is only dropped under the rule of [`GivenMisfits`].
+//! is only dropped if it is meant for another of the [`TriedKinds`]. A misfit that is not dropped
+//! becomes an error when the scenario is read.
+//!
+//! Three versions of the document take part. With `--set topology=swim --set seed=7`, they are:
+//!
+//! | document             | topology    | `seed=7` | `monitors` | tells                      |
+//! |----------------------|-------------|----------|------------|----------------------------|
+//! | `Request::written`   | centralized | no       | yes        | the old kinds              |
+//! | `Request::requested` | swim        | yes      | yes        | the new kinds, given keys  |
+//! | `Draft::document`    | swim        | yes      | dropped    | the result, as it is built |
+//!
+//! [`Request::new`] compares the first two, and so finds out what happens to the keys of the file:
+//!
+//! | table    | change            | drops misfits   | chooses                                    |
+//! |----------|-------------------|-----------------|--------------------------------------------|
+//! | topology | `NewKind`         | in any table    | monitors, election times, a plain timeout  |
+//! | topology | `NewTable`        | in any table    | a plain timeout                            |
+//! | detector | `NewKind`         | in `[detector]` | `timeout`, `misses` or `margin`            |
+//! | detector | `ForcedToTimeout` | in `[detector]` | `kind = "timeout"`                         |
+//! | detector | `NewTable`        | none            | `timeout` or `margin`, for another kind    |
+//!
+//! A plain timeout is only chosen if the new topology refuses the detector, or if the old topology
+//! had none. In all cases but the last, a preset also stops being its real system.
+
+mod old_settings;
 
 use std::sync::LazyLock;
 
 use hbsim_base::config::{
     Assignment, DefaultValue, Document, InputFiles, KeyDeclaration, Table, TableDeclaration,
-    ValueKind,
 };
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;
-use hbsim_engine::detectors::{DetectorConfig, HeartbeatTiming, rounded_up};
+use hbsim_engine::detectors::{DetectorConfig, HeartbeatTiming};
 use hbsim_engine::topologies::TopologyConfig;
 
 use super::absent_roles::leave_out_absent_roles;
 use super::{Scenario, own_protocol, parameters};
+use old_settings::OldSettings;
 
 /// The key that chooses the topology.
 pub const TOPOLOGY_KIND: &str = "topology.kind";
@@ -54,7 +78,9 @@ static TOPOLOGIES: LazyLock<TableDeclaration> = LazyLock::new(TopologyConfig::ta
 static DETECTORS: LazyLock<TableDeclaration> =
     LazyLock::new(<DetectorConfig as Table<HeartbeatTiming>>::declaration);
 
-/// The kinds that a sweep or a comparison tries. A key of an option needs to fit only one of them.
+/// The kinds that a sweep or a comparison tries. A key of an option needs to fit only one of them:
+/// with `--set fanout=2 --sweep topology=gossip,pull`, the key is meant for gossip, and pull drops
+/// it.
 #[derive(Clone, Debug, Default)]
 pub struct TriedKinds {
     /// The values of `topology.kind`.
@@ -66,6 +92,13 @@ pub struct TriedKinds {
     pub swept: Vec<String>,
 }
 
+impl TriedKinds {
+    /// Whether the sweep varies this key, a key inside it, or a table that contains it.
+    fn sweeps(&self, path: &str) -> bool {
+        self.swept.iter().any(|swept| is_within(swept, path) || is_within(path, swept))
+    }
+}
+
 /// Whether a path is this one, or lies in its table.
 pub(crate) fn is_within(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
@@ -75,57 +108,58 @@ pub(crate) fn is_within(path: &str, outer: &str) -> bool {
 pub struct KindChange {
     /// The scenario after the change.
     pub document: Document,
-    /// What no longer applies, mostly as paths of keys.
-    pub dropped: Vec<String>,
-    /// The values that the new kinds need.
-    pub(crate) chosen: Vec<Assignment>,
+    /// The paths of the keys that no longer apply.
+    pub dropped_keys: Vec<String>,
+    /// The paths of the faults for which the new topology has no nodes, such as `faults.0`.
+    pub dropped_faults: Vec<String>,
 }
 
-/// The inputs of a change. They stay as they are: all edits go to a [`KindChange`].
+/// The inputs of a change. They stay as they are: all edits go to a [`Draft`].
 struct Request<'a> {
     /// The file alone. It has the old kinds.
     written: &'a Document,
     /// The file with the given keys. It has the new kinds.
     requested: &'a Document,
     files: &'a InputFiles,
-    /// `None` if the file is no valid scenario by itself, as can happen in a file with a sweep.
+    /// `None` if the scenario is invalid with the old kinds, as can happen in a file with a sweep.
     old: Option<&'a OldSettings>,
+    topology: TopologyChange,
+    detector: DetectorChange,
 }
 
-/// What the new kinds need to know in order to behave like the old ones.
-struct OldSettings {
-    topology_kind: String,
-    /// False if the topology detects failures itself, as SWIM does.
-    has_detector: bool,
-    interval: Span,
-    timeout: Span,
+/// How the requested topology differs from the written one.
+#[derive(Clone, Copy, PartialEq)]
+enum TopologyChange {
+    /// The kind is the same.
+    Same,
+    /// Another kind, with the keys of the file: `--set topology=swim`.
+    NewKind,
+    /// Another kind, in a table that has all that the user wants: `--set 'topology={kind="swim"}'`.
+    NewTable,
 }
 
-impl OldSettings {
-    fn of(scenario: Scenario) -> OldSettings {
-        let interval = scenario.heartbeat_timing().interval;
-        // The wait for a confirmation has a key of its own.
-        let confirmation =
-            scenario.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
-        let timeout = rounded_up(Span::from_seconds(scenario.time_scale().timeout - confirmation));
-        OldSettings {
-            topology_kind: scenario.topology.kind().to_owned(),
-            has_detector: !scenario.detector.is_disabled(),
-            interval,
-            timeout: timeout.max(interval),
-        }
-    }
+/// How the requested detector differs from the written one.
+#[derive(Clone, Copy, PartialEq)]
+enum DetectorChange {
+    /// The kind is the same, and so is the table, except for single keys.
+    Same,
+    /// Another kind, with the keys of the file: `--set detector=phi`.
+    NewKind,
+    /// The whole table is given, with any kind, so it has no keys of the file.
+    NewTable,
+    /// A timeout is given, but the detector of the file has none: `--set timeout=5s` with phi.
+    ForcedToTimeout,
 }
 
-/// What happens to a given key that the new kinds refuse.
-#[derive(Clone, Copy)]
-enum GivenMisfits<'a> {
-    /// With `--set fanout=2 --sweep topology=gossip,pull`, the key is meant for gossip, so pull
-    /// drops it. A key that none of the tried kinds uses stays, and so becomes an error.
-    DropIfUsedBy(&'a TriedKinds),
-    /// For the dry runs that find out whether another kind uses a key. Under this rule, a dry run
-    /// never starts a further one.
-    Drop,
+/// A document that is being changed, and what has been done to it so far.
+struct Draft {
+    document: Document,
+    /// Whether any of the [`REAL_SYSTEM_KEYS`] was removed.
+    has_dropped_real_system: bool,
+    dropped_keys: Vec<String>,
+    /// The values that the new kinds need. They do not count as given, because only
+    /// `Request::requested` is asked about that.
+    chosen: Vec<Assignment>,
 }
 
 /// Makes the keys of a document fit the kinds that it was given. What cannot fit stays, and is
@@ -138,34 +172,25 @@ pub fn change_kinds(
     let sets_kind = document.is_given(TOPOLOGY_KIND) || document.is_given(DETECTOR_KIND);
     let tries_kinds = !tried.topologies.is_empty() || !tried.detectors.is_empty();
     if !sets_kind && !tries_kinds && !needs_timeout_detector(&document) {
-        return Ok(KindChange::of(document));
+        return Ok(KindChange { document, dropped_keys: Vec::new(), dropped_faults: Vec::new() });
     }
 
     let mut written = document.as_written();
     written.remove("sweep");
-    let old = read_with_old_kinds(&document, &written, files)?.map(OldSettings::of);
-    let request = Request { written: &written, requested: &document, files, old: old.as_ref() };
-    let mut change = request.fit(GivenMisfits::DropIfUsedBy(tried))?;
+    let old = OldSettings::read(&written, &document, files)?;
+    let request = Request::new(&written, &document, files, old.as_ref());
 
-    // Tell the user what was changed. A note such as "for swim: dropped topology.monitors" names
-    // the topology, unless a detector was given and the topology stays the same.
-    let is_about_topology = request.changes(TOPOLOGY_KIND) || !document.is_given(DETECTOR_KIND);
-    let kind_key = if is_about_topology { TOPOLOGY_KIND } else { DETECTOR_KIND };
-    if needs_timeout_detector(&document) && !request.changes(TOPOLOGY_KIND) {
-        change.document.notes.push(format!(
-            "the detector \"{}\" has no timeout, so it was changed to a fixed timeout",
-            document.text_at(DETECTOR_KIND).unwrap_or_default()
-        ));
-    } else if let Some(kind) = document.text_at(kind_key)
-        && let Some(text) = change.text(&tried.swept)
-    {
-        change.document.notes.push(format!("for {kind}: {text}"));
-    }
+    let is_for_other_kind = |path: &str| !tried.sweeps(path) && request.is_used_by_any(path, tried);
+    let draft = request.fit(is_for_other_kind)?;
+    let note = request.note(&draft, &tried.swept);
 
-    if request.changes(TOPOLOGY_KIND) {
-        change.dropped.extend(leave_out_absent_roles(&mut change.document, files));
+    let Draft { mut document, dropped_keys, .. } = draft;
+    document.notes.extend(note);
+    let mut dropped_faults = Vec::new();
+    if request.has_new_topology() {
+        dropped_faults = leave_out_absent_roles(&mut document, files);
     }
-    Ok(change)
+    Ok(KindChange { document, dropped_keys, dropped_faults })
 }
 
 /// Whether an option sets a timeout, although the detector of the file has no such key.
@@ -177,49 +202,6 @@ fn needs_timeout_detector(document: &Document) -> bool {
         && !document.is_given(DETECTOR_KIND)
         && !is_real_system
         && document.text_at(DETECTOR_KIND).is_some_and(lacks_timeout)
-}
-
-/// Reads the scenario with the kinds of the file, and with the given keys that fit those kinds.
-///
-/// It is an error if a key of the file does not fit the file's own kinds, because dropping that key
-/// would hide a mistake. The result is `None` if the scenario is invalid for another reason.
-fn read_with_old_kinds(
-    document: &Document,
-    written: &Document,
-    files: &InputFiles,
-) -> Result<Option<Scenario>, Error> {
-    let mut original = document.clone();
-    for path in [TOPOLOGY_KIND, DETECTOR_KIND] {
-        if let Some(kind) = written.text_at(path) {
-            set(&mut original, path, ValueKind::Text(kind.to_owned()));
-        }
-    }
-    // Given keys may be meant for the new kinds. Remove those that the old kinds refuse.
-    while let Some(given) =
-        misfits(&original, files).into_iter().find(|path| document.is_given(path))
-    {
-        original.remove(&given);
-    }
-
-    let with_options = match Scenario::read(&original, files.clone()) {
-        Ok(scenario) => return Ok(Some(scenario)),
-        Err(error) => error,
-    };
-    match Scenario::read(written, files.clone()) {
-        // The given keys only work with the new kinds, such as a crash of a coordinator. So use the
-        // file alone.
-        Ok(scenario) => Ok(Some(scenario)),
-        Err(of_file) => {
-            // Only what is refused with and without the options is a mistake in the file.
-            let mut mistakes = of_file.diagnostics().to_vec();
-            mistakes.retain(|one| one.misfit.is_some() && with_options.diagnostics().contains(one));
-            if mistakes.is_empty() {
-                Ok(None)
-            } else {
-                Err(Error::in_document(&written.file().name, mistakes))
-            }
-        }
-    }
 }
 
 /// The paths of the keys that are refused when the document is read, except for `topology.kind`.
@@ -244,119 +226,159 @@ fn refuses_detector(document: &Document, files: &InputFiles) -> bool {
             .is_err_and(|error| error.misfits().any(|misfit| misfit.path == "detector"))
 }
 
+/// Sets a key as `--set` does, so `value` is written as TOML, or as a text without quotes.
 fn set(document: &mut Document, path: &str, value: impl ToString) {
     // This fails if the parent of the key is not a table. Reading the scenario reports that.
     let _ = document.set(&Assignment::new(path, value).to_string());
 }
 
-impl Request<'_> {
-    /// Whether this key names another kind than in the file.
-    fn changes(&self, kind: &str) -> bool {
-        self.requested.text_at(kind) != self.written.text_at(kind)
+/// The document as it is, and a copy for each of these `kinds`, which is set at `path`.
+fn with_each_kind(document: &Document, path: &str, kinds: &[String]) -> Vec<Document> {
+    let mut documents = vec![document.clone()];
+    for kind in kinds {
+        let mut copy = document.clone();
+        set(&mut copy, path, kind);
+        documents.push(copy);
+    }
+    documents
+}
+
+impl<'a> Request<'a> {
+    fn new(
+        written: &'a Document,
+        requested: &'a Document,
+        files: &'a InputFiles,
+        old: Option<&'a OldSettings>,
+    ) -> Request<'a> {
+        let is_same = |kind| requested.text_at(kind) == written.text_at(kind);
+
+        let topology = if is_same(TOPOLOGY_KIND) {
+            TopologyChange::Same
+        } else if requested.is_given("topology") {
+            TopologyChange::NewTable
+        } else {
+            TopologyChange::NewKind
+        };
+
+        let detector = if needs_timeout_detector(requested) {
+            DetectorChange::ForcedToTimeout
+        } else if requested.is_given("detector") {
+            DetectorChange::NewTable
+        } else if is_same(DETECTOR_KIND) {
+            DetectorChange::Same
+        } else {
+            DetectorChange::NewKind
+        };
+
+        Request { written, requested, files, old, topology, detector }
     }
 
-    /// Whether the file's detector keys were written for another kind of detector.
-    fn has_new_detector(&self) -> bool {
-        // An option that replaces the whole table leaves none of the file's keys.
-        let keeps_table = !self.requested.is_given("detector");
-        (self.changes(DETECTOR_KIND) && keeps_table) || needs_timeout_detector(self.requested)
+    fn has_new_topology(&self) -> bool {
+        self.topology != TopologyChange::Same
     }
 
-    /// Drops and chooses keys until they fit the new kinds.
-    fn fit(&self, rule: GivenMisfits<'_>) -> Result<KindChange, Error> {
-        let mut change = KindChange::of(self.requested.clone());
+    /// Whether `[detector]` has keys that the file wrote for another kind of detector.
+    fn has_keys_of_old_detector(&self) -> bool {
+        matches!(self.detector, DetectorChange::NewKind | DetectorChange::ForcedToTimeout)
+    }
+
+    /// Drops and chooses keys until they fit the new kinds. `may_drop_given` decides about the
+    /// misfits that are given.
+    fn fit(&self, may_drop_given: impl Fn(&str) -> bool) -> Result<Draft, Error> {
+        let mut draft = Draft {
+            document: self.requested.clone(),
+            has_dropped_real_system: false,
+            dropped_keys: Vec::new(),
+            chosen: Vec::new(),
+        };
 
         // A preset becomes an ordinary scenario: its parameters are turned into keys.
-        if self.changes(TOPOLOGY_KIND) || self.has_new_detector() {
-            change.document = parameters::resolve(self.requested)?.into_owned();
-            let mut was_real_system = false;
+        if self.has_new_topology() || self.has_keys_of_old_detector() {
+            draft.document = parameters::resolve(self.requested)?.into_owned();
             for key in REAL_SYSTEM_KEYS {
-                was_real_system |= change.document.remove(key).is_some();
-            }
-            if was_real_system {
-                change.dropped.push("the names and rules of the real system".to_owned());
+                draft.has_dropped_real_system |= draft.document.remove(key).is_some();
             }
         }
 
-        // An option that replaces the whole table says all that the user wants there.
-        if self.changes(TOPOLOGY_KIND) && !self.requested.is_given("topology") {
-            self.complete_topology(&mut change);
+        if self.topology == TopologyChange::NewKind {
+            self.complete_topology(&mut draft);
         }
-        if needs_timeout_detector(self.requested) {
-            change.choose(DETECTOR_KIND, "timeout");
+        if self.detector == DetectorChange::ForcedToTimeout {
+            draft.choose(DETECTOR_KIND, "timeout");
         }
+
+        let may_repair = |path: &str| {
+            if self.requested.is_given(path) {
+                // A detector that the user has asked for is never replaced.
+                return path != DETECTOR_KIND && may_drop_given(path);
+            }
+            // A new topology can affect every table of the file, a new detector only its own.
+            self.has_new_topology()
+                || (self.has_keys_of_old_detector() && path.starts_with("detector."))
+        };
 
         // Repair one misfit at a time, because the others may only follow from it. The loop ends,
-        // because each pass drops or chooses a key, and never drops a key that was chosen.
+        // because each pass drops or chooses a key, and never drops a key that was chosen. The
+        // example at the top of this file takes four passes:
+        //
+        //   pass  complete_detector     misfit             repair
+        //   1                           topology.monitors  dropped
+        //   2                           detector.kind      "timeout" instead of "misses"
+        //   3     chooses timeout=12s   detector.misses    dropped
+        //   4                           none
         loop {
-            // The previous pass may have replaced the detector.
-            self.complete_detector(&mut change);
-            let misfit = misfits(&change.document, self.files)
+            self.complete_detector(&mut draft);
+            let misfit = misfits(&draft.document, self.files)
                 .into_iter()
-                .find(|path| !change.has_chosen(path) && self.may_drop(path, rule));
+                .find(|path| !draft.has_chosen(path) && may_repair(path));
             match misfit {
-                // Every topology takes a plain timeout.
-                Some(path) if path == DETECTOR_KIND => change.choose(&path, "timeout"),
-                Some(path) => change.drop_key(&path),
+                // Every built-in topology takes a plain timeout.
+                Some(path) if path == DETECTOR_KIND => draft.choose(&path, "timeout"),
+                Some(path) => draft.drop_key(&path),
                 None => break,
             }
         }
 
-        if self.changes(TOPOLOGY_KIND) && refuses_detector(&change.document, self.files) {
-            change.chosen.retain(|chosen| !chosen.key.starts_with("detector."));
-            change.drop_key("detector");
+        if self.has_new_topology() && refuses_detector(&draft.document, self.files) {
+            draft.chosen.retain(|chosen| !chosen.key.starts_with("detector."));
+            draft.drop_key("detector");
         }
-        Ok(change)
+        Ok(draft)
     }
 
-    /// Whether a misfit may be dropped. If not, the user gets an error about it later.
-    fn may_drop(&self, path: &str, rule: GivenMisfits<'_>) -> bool {
-        if !self.requested.is_given(path) {
-            // A new topology can affect every table of the file, a new detector only its own.
-            return self.changes(TOPOLOGY_KIND)
-                || (self.has_new_detector() && path.starts_with("detector."));
-        }
-        if path == DETECTOR_KIND {
-            // A detector that the user has asked for is never replaced.
-            return false;
-        }
-        match rule {
-            GivenMisfits::Drop => true,
-            GivenMisfits::DropIfUsedBy(tried) => {
-                let is_swept = tried
-                    .swept
-                    .iter()
-                    .any(|swept| is_within(swept, path) || is_within(path, swept));
-                !is_swept && self.is_used_by_any(path, tried)
-            }
-        }
-    }
-
-    /// Whether a dry run with one of the tried kinds gives a valid scenario that still has the key.
+    /// Whether any combination of the requested and the tried kinds gives a valid scenario that
+    /// still has this key.
     fn is_used_by_any(&self, path: &str, tried: &TriedKinds) -> bool {
-        // One document for each combination of a topology and a detector, the requested ones
-        // included. Each pass adds a copy of all documents so far for each tried kind.
-        let mut documents = vec![self.requested.clone()];
-        for (key, kinds) in [(TOPOLOGY_KIND, &tried.topologies), (DETECTOR_KIND, &tried.detectors)]
-        {
-            for mut document in documents.clone() {
-                for kind in kinds {
-                    set(&mut document, key, kind);
-                    documents.push(document.clone());
+        for with_topology in with_each_kind(self.requested, TOPOLOGY_KIND, &tried.topologies) {
+            for requested in with_each_kind(&with_topology, DETECTOR_KIND, &tried.detectors) {
+                // This dry run may drop all given misfits, so the keys that remain are in use.
+                let dry_run = Request::new(self.written, &requested, self.files, self.old);
+                let Ok(Draft { mut document, .. }) = dry_run.fit(|_| true) else { continue };
+                leave_out_absent_roles(&mut document, self.files);
+
+                let has_key = document.at(path).is_some();
+                if has_key && Scenario::read(&document, self.files.clone()).is_ok() {
+                    return true;
                 }
             }
         }
-
-        for requested in &documents {
-            let dry_run = Request { requested, ..*self }.fit(GivenMisfits::Drop);
-            let Ok(KindChange { mut document, .. }) = dry_run else { continue };
-            leave_out_absent_roles(&mut document, self.files);
-            if document.at(path).is_some() && Scenario::read(&document, self.files.clone()).is_ok()
-            {
-                return true;
-            }
-        }
         false
+    }
+
+    /// Tells the user what was changed, such as "for swim: dropped topology.monitors".
+    fn note(&self, draft: &Draft, swept: &[String]) -> Option<String> {
+        let path_of_kind = match (self.topology, self.detector) {
+            (TopologyChange::Same, DetectorChange::ForcedToTimeout) => {
+                return Some(format!(
+                    "the detector \"{}\" has no timeout, so it was changed to a fixed timeout",
+                    self.requested.text_at(DETECTOR_KIND).unwrap_or_default()
+                ));
+            }
+            (TopologyChange::Same, _) if self.requested.is_given(DETECTOR_KIND) => DETECTOR_KIND,
+            _ => TOPOLOGY_KIND,
+        };
+        let kind = self.requested.text_at(path_of_kind)?;
+        Some(format!("for {kind}: {}", draft.changes_in_words(swept)?))
     }
 
     fn given_timeout(&self) -> Option<Span> {
@@ -367,22 +389,25 @@ impl Request<'_> {
     }
 
     /// Carries the number of monitors and the timing of the file over to the new topology.
-    fn complete_topology(&self, change: &mut KindChange) {
+    fn complete_topology(&self, draft: &mut Draft) {
         let has_key = |document: &Document, name: &str| {
             let kind = document.text_at(TOPOLOGY_KIND).unwrap_or_default();
             TOPOLOGIES.keys_of_kind(kind).iter().any(|key| key.name == name)
         };
+
+        // The old key is renamed, even if it is given, and is not listed as dropped. If the new key
+        // is already there, it keeps its value.
         for [old, new] in MONITOR_COUNTS {
             if has_key(self.requested, new)
                 && has_key(self.written, old)
-                && let Some(entry) = change.document.remove(&format!("topology.{old}"))
+                && let Some(entry) = draft.document.remove(&format!("topology.{old}"))
             {
-                change.choose_if_missing(&format!("topology.{new}"), entry.value.kind);
+                draft.choose_if_missing(&format!("topology.{new}"), entry.value.kind);
             }
         }
 
         if !self.requested.is_given(ENTRY_BYTES) {
-            change.drop_key(ENTRY_BYTES);
+            draft.drop_key(ENTRY_BYTES);
         }
 
         // The defaults of an election are much shorter than those of all other topologies. So a
@@ -391,13 +416,13 @@ impl Request<'_> {
         let had_election = has_key(self.written, "election_timeout");
         let has_election = has_key(self.requested, "election_timeout");
         if had_election || has_election {
-            change.choose_if_missing("topology.interval", interval);
+            draft.choose_if_missing("topology.interval", interval);
         }
         if has_election {
             // As in Raft, the longest timeout is twice the shortest.
             let usual = timeout.max(interval.times(MIN_ELECTION_INTERVALS));
             let shortest = self.given_timeout().unwrap_or(usual);
-            change.choose_if_missing(
+            draft.choose_if_missing(
                 "topology.election_timeout",
                 format!("[\"{shortest}\",\"{}\"]", shortest.times(2)),
             );
@@ -406,41 +431,48 @@ impl Request<'_> {
 
     /// Gives the new detector the keys with which it waits about as long as the old one. A timeout
     /// of 12 s at an interval of 2 s becomes `timeout = "12s"`, `misses = 6` or `margin = "10s"`.
-    fn complete_detector(&self, change: &mut KindChange) {
+    /// It runs again after each repair, which may have replaced the detector.
+    fn complete_detector(&self, draft: &mut Draft) {
         let Some(old) = self.old else { return };
         let OldSettings { interval, timeout, .. } = *old;
 
-        // The old topology needed no detector, but the new one may.
-        if !old.has_detector && self.requested.text_at(TOPOLOGY_KIND) != Some(&old.topology_kind) {
-            change.choose_if_missing(DETECTOR_KIND, "timeout");
+        // The old topology needed no detector, but another one may. `has_new_topology` would also
+        // be true if the file names no topology. Then `old` was read with the given topology.
+        let has_left_old_topology =
+            self.requested.text_at(TOPOLOGY_KIND) != Some(&old.topology_kind);
+        if !old.has_detector && has_left_old_topology {
+            draft.choose_if_missing(DETECTOR_KIND, "timeout");
         }
 
+        // Unlike `self.detector`, this includes a kind that was chosen in the draft.
         let old_kind = self.written.text_at(DETECTOR_KIND).unwrap_or_default();
-        let new_kind = change.document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned();
+        let new_kind = draft.document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned();
         let is_new_kind = old_kind != new_kind;
-        if !is_new_kind && change.dropped.is_empty() {
-            // The detector is still that of the file. If it lacks a key, that is a mistake in the
-            // file, and choosing a value would hide it.
+
+        // With the same kind and nothing dropped, a missing key is the user's mistake, and choosing
+        // a value would hide it. A drop in any table counts, not only one in `[detector]`.
+        let has_dropped_anything = draft.has_dropped_real_system || !draft.dropped_keys.is_empty();
+        if !is_new_kind && !has_dropped_anything {
             return;
         }
 
         for key in DETECTORS.keys_of_kind(&new_kind) {
             let path = format!("detector.{}", key.name);
-            let is_from_file = !self.requested.is_given(&path) && !change.has_chosen(&path);
+            let is_from_file = !self.requested.is_given(&path) && !draft.has_chosen(&path);
             if is_new_kind && is_from_file && had_other_meaning(key, old_kind) {
-                change.drop_key(&path);
+                draft.drop_key(&path);
             }
 
             match (key.name, &key.default) {
-                ("timeout", DefaultValue::Required) => change.choose_if_missing(&path, timeout),
+                ("timeout", DefaultValue::Required) => draft.choose_if_missing(&path, timeout),
                 // The default of `misses` would not keep the old timeout. It only applies if an
                 // option has replaced the whole table.
-                ("misses", _) if is_new_kind && !self.requested.is_given("detector") => {
-                    change.choose_if_missing(&path, timeout.nanos().div_ceil(interval.nanos()))
+                ("misses", _) if is_new_kind && self.detector != DetectorChange::NewTable => {
+                    draft.choose_if_missing(&path, timeout.nanos().div_ceil(interval.nanos()))
                 }
                 // A margin begins when the next heartbeat is due, one interval after the last.
                 ("margin", DefaultValue::Required) => {
-                    change.choose_if_missing(&path, (timeout - interval).max(interval))
+                    draft.choose_if_missing(&path, (timeout - interval).max(interval))
                 }
                 _ => (),
             }
@@ -461,14 +493,10 @@ fn had_other_meaning(key: &KeyDeclaration, old_kind: &str) -> bool {
         .any(|old| old.name == key.name && old.value_type.to_string() != key.value_type.to_string())
 }
 
-impl KindChange {
-    fn of(document: Document) -> KindChange {
-        KindChange { document, dropped: Vec::new(), chosen: Vec::new() }
-    }
-
+impl Draft {
     fn drop_key(&mut self, path: &str) {
         if self.document.remove(path).is_some() {
-            self.dropped.push(path.to_owned());
+            self.dropped_keys.push(path.to_owned());
         }
     }
 
@@ -488,12 +516,16 @@ impl KindChange {
         self.chosen.iter().any(|assignment| assignment.key == path)
     }
 
-    /// A note such as "dropped detector.misses; chose detector.margin=5s". It leaves out swept keys
+    /// A text such as "dropped detector.misses; chose detector.margin=5s". It leaves out swept keys
     /// that were dropped, because their empty columns in the results already show that.
-    fn text(&self, swept: &[String]) -> Option<String> {
-        let dropped =
-            Vec::from_iter(self.dropped.iter().filter(|path| !swept.contains(path)).cloned());
+    fn changes_in_words(&self, swept: &[String]) -> Option<String> {
+        let mut dropped = self.dropped_keys.clone();
+        dropped.retain(|path| !swept.contains(path));
+        if self.has_dropped_real_system {
+            dropped.insert(0, "the names and rules of the real system".to_owned());
+        }
         let chosen = Vec::from_iter(self.chosen.iter().map(Assignment::to_string));
+
         let mut parts = Vec::new();
         for (verb, keys) in [("dropped", dropped), ("chose", chosen)] {
             if !keys.is_empty() {

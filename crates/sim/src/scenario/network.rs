@@ -4,8 +4,21 @@
 //! one. A *link* replaces it for some senders and receivers. *Channels* are redundant networks with
 //! a delivery each, and every message travels on all of them.
 //!
-//! The `check` methods refuse keys that contradict each other or the topology.
-//! [`NetworkConfig::to_network`] converts the table for the engine.
+//! [`table!`](hbsim_base::table) explains how the keys are declared. A field with only `=>` is no
+//! key, but is computed. `.or("…")` is only the text that the manual shows as the default. The
+//! real defaults of the keys about connections are in [`NetworkConfig::connections`].
+//!
+//! The `check` methods refuse keys that contradict each other or the topology. They only run if the
+//! table has no other errors. These keys depend on the transport, and on the use of connections:
+//!
+//! | key                                  | UDP | lasting TCP | per request | with channels      |
+//! |--------------------------------------|-----|-------------|-------------|--------------------|
+//! | `connection`                         | no  | yes         | yes         | if any uses TCP    |
+//! | `reconnect_…` and `connect_timeout`  | no  | yes         | no          | if any is lasting  |
+//! | `on_disconnect`                      | no  | yes         | no          | no                 |
+//!
+//! For the first two rows, it is enough that any link uses TCP. `on_disconnect` needs TCP in
+//! `[network]` itself. [`NetworkConfig::to_network`] converts the table for the engine.
 
 mod delivery;
 
@@ -34,7 +47,7 @@ hbsim_base::table! {
     pub struct NetworkConfig(context: NetworkReadContext<'_>) {
         /// The properties of all links and channels that have no others.
         #[serde(flatten)]
-        pub default: DeliveryConfig => context.default.clone(),
+        pub default: DeliveryConfig => context.inherited.clone(),
         /// The size of the largest packet. A larger message travels in several, and each can be
         /// lost.
         pub(crate) mtu: u32 = config::default(USUAL_MTU).between(SMALLEST_MTU, MAX_DATAGRAM_BYTES),
@@ -45,7 +58,8 @@ hbsim_base::table! {
         reconnect_after: Option<Span> = optional().above(0).or("`\"925s\"`"),
         /// Whether only a message that is stuck in the network counts for `reconnect_after`, or any
         /// heartbeat or probe without a reply.
-        reconnect_on: Option<ReconnectOn> = optional().or("`\"stuck-packet\"`").needs("reconnect_after"),
+        reconnect_on: Option<ReconnectOn> = optional().or("`\"stuck-packet\"`")
+            .needs("reconnect_after"),
         /// The minimum and the maximum wait before the new connection is opened.
         reconnect_delay: Option<MinMax<Span>> = optional().or("no wait"),
         /// A new connection is replaced, too, if its handshake takes this long.
@@ -53,15 +67,18 @@ hbsim_base::table! {
         /// What an observer does when the other end closes a lasting connection.
         pub(crate) on_disconnect: Option<DisconnectPolicy> = optional().or("`\"ignore\"`"),
         /// How many channels must deliver heartbeats for a node to be trusted.
-        pub(crate) required_channels: Option<u32> = optional().at_least(1).or("`1`").needs("channels"),
+        pub(crate) required_channels: Option<u32> = optional().at_least(1).or("`1`")
+            .needs("channels"),
         /// Other properties for all links between two regions, in both directions.
         pub(crate) between_regions: Option<DeliveryConfig> = optional(),
         /// Links with other properties. If several match a link, the last one applies.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub(crate) links: Vec<LinkConfig> = config::default(Vec::new()).at_most(Network::MAX_OVERRIDES as u32),
+        pub(crate) links: Vec<LinkConfig> = config::default(Vec::new())
+            .at_most(Network::MAX_OVERRIDES as u32),
         /// Redundant networks. Every message is sent over all of them.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub channels: Vec<ChannelConfig> = config::default(Vec::new()).at_most(Network::MAX_CHANNELS as u32),
+        pub channels: Vec<ChannelConfig> = config::default(Vec::new())
+            .at_most(Network::MAX_CHANNELS as u32),
         /// Where the machines are.
         #[serde(skip)]
         pub regions: Vec<Region> => context.nodes.regions.unwrap_or_default().to_vec(),
@@ -122,10 +139,10 @@ pub(crate) struct NetworkReadContext<'a> {
     pub(super) nodes: &'a FaultReadContext<'a>,
     /// The topology and its properties, if it is valid.
     pub(super) topology: Option<(&'a TopologyConfig, &'a Properties)>,
-    /// The values of missing keys.
-    default: &'a DeliveryConfig,
-    /// False if `[network]` has errors, so that `default` is only a placeholder.
-    default_is_valid: bool,
+    /// The values for the keys of a delivery that a table leaves out.
+    inherited: &'a DeliveryConfig,
+    /// False if the delivery of `[network]` has errors, so that `inherited` is only a placeholder.
+    inherited_is_valid: bool,
 }
 
 impl HasFaultContext for NetworkReadContext<'_> {
@@ -140,24 +157,33 @@ impl NetworkConfig {
         NetworkConfig::declaration().with_part(DeliveryConfig::declaration())
     }
 
-    /// Reads the `[network]` table. `default` has the values of missing keys.
+    /// Reads the `[network]` table, which inherits from `base_delivery`: the delivery of the
+    /// conditions, or else of a quiet local network.
     pub(super) fn read_for(
         table: &mut TableReader<'_>,
         nodes: &FaultReadContext<'_>,
         topology: Option<(&TopologyConfig, &Properties)>,
-        default: &DeliveryConfig,
+        base_delivery: &DeliveryConfig,
     ) -> Option<NetworkConfig> {
-        let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
+        // The first pass reads only the keys of the delivery, such as `latency`.
+        let mut context = NetworkReadContext {
+            nodes,
+            topology,
+            inherited: base_delivery,
+            inherited_is_valid: true,
+        };
         let delivery = DeliveryConfig::read(table, &context);
 
-        // Links and channels inherit what `[network]` itself says.
-        let default = delivery.as_ref().unwrap_or(default);
-        let default_is_valid = delivery.is_some();
-        NetworkConfig::read(table, &NetworkReadContext { default, default_is_valid, ..context })
+        // The second reads all other keys. Links and channels inherit that delivery, and the field
+        // `default` is a copy of it.
+        context.inherited = delivery.as_ref().unwrap_or(base_delivery);
+        context.inherited_is_valid = delivery.is_some();
+        NetworkConfig::read(table, &context)
     }
 
     fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
         self.check_channels(table, context);
+        self.check_unused_connection_keys(table);
         self.check_connections(table, context);
         if self.on_disconnect.is_some() {
             self.check_disconnect_policy(table, context);
@@ -170,10 +196,8 @@ impl NetworkConfig {
         }
     }
 
-    fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
-        let connections = self.connections();
-
-        // Keys about connections need TCP, and those about reconnecting need a lasting connection.
+    /// Keys about connections need TCP, and those about reconnecting need a lasting connection.
+    fn check_unused_connection_keys(&self, table: &TableReader<'_>) {
         let report_if_set = |key: &str, setting: &str, instead: &str| {
             if table.has(key) {
                 table.report_unused(
@@ -187,18 +211,20 @@ impl NetworkConfig {
         };
         let reconnect_keys =
             ["reconnect_after", "reconnect_on", "reconnect_delay", "connect_timeout"].into_iter();
-        // If `[network]` has errors, the transport is only a placeholder.
-        let is_surely_udp = !self.has_tcp() && context.default_is_valid;
-        if is_surely_udp {
+        if !self.has_tcp() {
             for key in reconnect_keys.chain(["connection"]) {
                 report_if_set(key, "transport = \"udp\"", "transport = \"tcp\"");
             }
-        } else if connections.is_per_request {
+        } else if self.connections().is_per_request {
             for key in reconnect_keys.chain(["on_disconnect"]) {
                 report_if_set(key, "connection = \"per-request\"", "connection = \"lasting\"");
             }
         }
+    }
 
+    /// Refuses uses of connections that the topology does not support, and impossible times.
+    fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let connections = self.connections();
         if let Some((topology, Properties { heartbeats, .. })) = context.topology
             && connections.gives_up_on_late_reply
         {

@@ -1,7 +1,18 @@
 //! Reads the two halves of a scenario: the protocol, and the world in which it runs.
 //!
-//! A field is `None` if its table is invalid. The error has been reported then, and the tables that
-//! depend on it are read with values that cause no further errors.
+//! A table is read after those on which it depends:
+//!
+//! ```text
+//!             Protocol                         World
+//! cluster  →  topology, detector, verdict  →  actions, clients, conditions, network, faults
+//! ```
+//!
+//! Only the topology needs to know something of later tables, and [`read_topology`] looks that up
+//! in the raw document: the timeout, whether nodes leave or join, and whether anything needs the
+//! verdicts on all nodes.
+//!
+//! If a table is invalid, its error is reported and the reading goes on. The tables that depend on
+//! it are read with values that cause no further errors.
 
 use hbsim_base::config::{Document, FileLoader, Table, TableReader, Value, ValueKind};
 use hbsim_base::units::Span;
@@ -22,43 +33,51 @@ const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;
 
 /// `[topology]`, `[detector]` and `[verdict]`.
 pub(super) struct Protocol {
+    /// `None` if it is missing or invalid.
     pub topology: Option<TopologyConfig>,
-    pub detector: Option<DetectorConfig>,
-    /// The `[detector]` of a topology that detects failures itself; also `None` for all others.
-    pub protocol_timeout: Option<DetectorKind>,
+    /// `None` if the topology may need a detector, but that is missing or invalid.
+    pub detection: Option<Detection>,
+    /// `None` if it is invalid.
     pub verdict: Option<VerdictConfig>,
     /// The members, and the nodes that the topology adds.
     cluster: Cluster,
+    /// `None` if `topology` is.
     properties: Option<Properties>,
+}
+
+/// Who detects failures.
+pub(super) enum Detection {
+    ByDetector(DetectorConfig),
+    /// The topology does so itself, as SWIM does. `[detector]` can at most give it a timeout.
+    ByTopology {
+        timeout: Option<DetectorKind>,
+    },
 }
 
 /// `[network]`, `[[faults]]`, the conditions, `[clients]` and `[actions]`.
 pub(super) struct World {
+    /// `None` if it is invalid.
     pub network: Option<NetworkConfig>,
     pub faults: Vec<FaultConfig>,
     pub empty_faults: Vec<usize>,
+    // These three are optional, so `None` means absent or invalid. The caller knows from the
+    // reported errors whether anything is invalid.
     pub conditions: Option<Conditions>,
     pub clients: Option<Clients>,
     pub actions: Option<Actions>,
 }
 
 impl Protocol {
-    /// A hierarchy also adds the names of its regions to `members`.
+    /// `members` is `None` if `[cluster]` is missing or invalid.
     pub(super) fn read(
         table: &mut TableReader<'_>,
         document: &Document,
-        members: &mut Option<ClusterConfig>,
+        members: Option<&ClusterConfig>,
     ) -> Protocol {
-        let count = members.as_ref().map_or(UNKNOWN_NODE_COUNT, ClusterConfig::node_count);
+        let count = members.map_or(UNKNOWN_NODE_COUNT, ClusterConfig::node_count);
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
-            read_topology(table, document, members.as_ref())
+            read_topology(table, document, members)
         });
-        if let Some(members) = members
-            && let Some(TopologyConfig::Hierarchical(hierarchy)) = &topology
-        {
-            members.groups.clone_from(&hierarchy.named_groups);
-        }
-
         let cluster = match &topology {
             Some(topology) => topology.cluster(count),
             None => Cluster {
@@ -69,37 +88,20 @@ impl Protocol {
             },
         };
         let properties = topology.as_ref().map(|topology| topology.properties(cluster));
-        let heartbeats = match &topology {
-            Some(topology) => heartbeat_timing_of(&topology.model(cluster)),
-            None => HeartbeatTiming::DEFAULT,
+
+        // An invalid topology counts as one with a detector, so that the keys of `[detector]` and
+        // `[verdict]` are checked, and not refused.
+        let detects_itself = properties.as_ref().is_some_and(Properties::detects_failures_itself);
+        let detection = match &topology {
+            Some(topology) if detects_itself || topology.own_timeout().is_some() => {
+                let timeout = read_timeout_for_topology(table, document, topology);
+                Some(Detection::ByTopology { timeout })
+            }
+            _ => read_detector(table, topology.as_ref(), cluster).map(Detection::ByDetector),
         };
 
-        let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
-        let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
-        let mut protocol_timeout = None;
-        let detector = match &topology {
-            // The topology has a timeout of its own, and takes no `[detector]` at all.
-            Some(topology) if topology.own_timeout().is_some() => {
-                if table.entry("detector").is_some() {
-                    let reason = format!("{} has its own failure detector", topology.kind());
-                    table.report_unused("detector", reason, "delete [detector]");
-                }
-                Some(DetectorConfig::disabled())
-            }
-            // The topology detects failures itself, as SWIM does, but can be given a timeout.
-            Some(topology) if !has_detector => {
-                protocol_timeout = table.optional_table("detector", |table| {
-                    read_only_timeout(table, document, topology.kind())
-                });
-                Some(DetectorConfig::disabled())
-            }
-            // An invalid topology may be one that needs no detector.
-            None if table.has("topology") => table.optional_table("detector", read_detector),
-            _ => table.required_table("detector", "kind = \"misses\"", read_detector),
-        };
-
-        let verdict =
-            table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
+        let verdict = table
+            .table_or_defaults("verdict", |table| VerdictConfig::read(table, &!detects_itself));
         let follows_sample =
             properties.as_ref().is_some_and(|properties| properties.speed.follows_sample);
         let has_limit = verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some();
@@ -109,7 +111,7 @@ impl Protocol {
             table.report("verdict", reason, "set topology.follow to \"all\", or delete the limit");
         }
 
-        Protocol { topology, detector, protocol_timeout, verdict, cluster, properties }
+        Protocol { topology, detection, verdict, cluster, properties }
     }
 }
 
@@ -215,7 +217,45 @@ fn has_leaves(document: &Document) -> bool {
     matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
 }
 
-/// Reads `[detector]` beside a topology that detects failures itself.
+/// Reads `[detector]` beside a topology that needs one, or that is missing or invalid.
+fn read_detector(
+    table: &mut TableReader<'_>,
+    topology: Option<&TopologyConfig>,
+    cluster: Cluster,
+) -> Option<DetectorConfig> {
+    let heartbeats = match topology {
+        Some(topology) => heartbeat_timing_of(&topology.model(cluster)),
+        None => HeartbeatTiming::DEFAULT,
+    };
+    let read = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
+
+    // An invalid topology may be one that needs no detector.
+    let is_topology_invalid = topology.is_none() && table.has("topology");
+    if is_topology_invalid {
+        return table.optional_table("detector", read);
+    }
+    table.required_table("detector", "kind = \"misses\"", read)
+}
+
+/// Reads `[detector]` beside a topology that detects failures itself. SWIM can be given a timeout.
+/// A protocol of the user's own states its `own_timeout` instead, and takes no `[detector]` at all.
+fn read_timeout_for_topology(
+    table: &mut TableReader<'_>,
+    document: &Document,
+    topology: &TopologyConfig,
+) -> Option<DetectorKind> {
+    let kind = topology.kind();
+    if topology.own_timeout().is_none() {
+        return table.optional_table("detector", |table| read_only_timeout(table, document, kind));
+    }
+    if table.entry("detector").is_some() {
+        let reason = format!("{kind} has its own failure detector");
+        table.report_unused("detector", reason, "delete [detector]");
+    }
+    None
+}
+
+/// Reads the keys of `[detector]`, and refuses all kinds but a plain timeout.
 fn read_only_timeout(
     table: &mut TableReader<'_>,
     document: &Document,

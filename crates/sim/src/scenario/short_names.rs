@@ -9,6 +9,16 @@
 //! 4. A key at the top of the file, such as `seed`.
 //! 5. A key in any table of the scenario or, for a real system, another spelling of a setting.
 //! 6. A key of another kind of topology or detector, such as `fanout`.
+//!
+//! | step | key             | in a scenario with     | stands for            |
+//! |------|-----------------|------------------------|-----------------------|
+//! | 1    | `periodSeconds` | that parameter         | itself                |
+//! | 2    | `latency.p99`   |                        | `network.latency.p99` |
+//! | 3    | `pause.for`     | a crash, then a pause  | `faults.1.for`        |
+//! | 3    | `pause.for`     | two pauses with `for`  | an error: ambiguous   |
+//! | 4    | `seed`          |                        | itself                |
+//! | 5    | `monitors`      | a centralized topology | `topology.monitors`   |
+//! | 6    | `fanout`        | a centralized topology | `topology.fanout`     |
 
 use hbsim_base::config::{Document, Value, ValueKind};
 use hbsim_base::error::{SourceLocation, printable};
@@ -56,57 +66,91 @@ pub fn set_key(
 /// The path for which a key of the command line or of a sweep stands. Any other than a short name
 /// stays as it is. The error says what to write instead of a name that is ambiguous or misleading.
 pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
-    let settings = settings_of_system(document.root());
-    // Only the first word can be short: `latency.p99` has the name `latency` and the rest `.p99`.
-    let (name, rest) = key.split_at(key.find('.').unwrap_or(key.len()));
-    if settings.iter().any(|setting| setting.name == key) {
-        return Ok(key.to_owned());
-    }
-    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&name)) {
-        return Ok(format!("topology.{key}"));
-    }
-    if let Some(path) = main_key(name) {
-        return match advice_to_use_own_name(name, path, document) {
-            Some(help) => Err(help),
-            None => Ok(format!("{path}{rest}")),
-        };
-    }
-
-    // Look in one place after the other, until one has a key of this name.
-    let mut paths = in_named_faults(document, name, rest);
-    // A key at the top of the file, such as `seed`, is its own path.
-    if paths.is_empty() && declares("", None, name) {
-        return Ok(key.to_owned());
-    }
-    if paths.is_empty() {
-        paths = if settings.is_empty() {
-            in_tables(document, name).into_iter().map(|path| path + rest).collect()
-        } else {
-            // A real system can mean something else by the name of an inner key, as HAProxy does by
-            // `retries`.
-            other_spellings(&settings, key)
-        };
-    }
-    // The key may be meant for a kind that another option sets. That is not tried for a real system
-    // with a detector: there, an unknown name stays, and a later error lists the system's settings.
-    let tries_other_kinds = settings.is_empty() || document.at("detector").is_none();
-    if paths.is_empty() && tries_other_kinds {
-        paths = in_other_kinds(document, name).map(|table| format!("{table}.{key}")).collect();
-    }
-
-    match &paths[..] {
+    match &candidates(document, key)?[..] {
         [] => Ok(key.to_owned()),
         [path] => Ok(path.clone()),
-        _ => {
-            let choices =
-                Vec::from_iter(paths.iter().map(|path| with_kind_of_fault(path, document)));
+        paths => {
+            let choices = Vec::from_iter(paths.iter().map(|path| describe_choice(path, document)));
             Err(format!("`{}` is ambiguous: write {}", printable(key), choices.join(" or ")))
         }
     }
 }
 
-/// `faults.1.for (pause)`; other paths stay as they are.
-fn with_kind_of_fault(path: &str, document: &Document) -> String {
+/// A key, divided at its first dot: `latency` and `p99`. Only its first word can be a short name.
+#[derive(Clone, Copy)]
+struct ShortKey<'a> {
+    first: &'a str,
+    rest: Option<&'a str>,
+}
+
+impl ShortKey<'_> {
+    /// The whole path, if the first word stands for `path`.
+    fn expanded(self, path: &str) -> String {
+        match self.rest {
+            Some(rest) => format!("{path}.{rest}"),
+            None => path.to_owned(),
+        }
+    }
+}
+
+/// The paths that a key can mean, from the first step that finds any. The steps are those at the
+/// top of this file.
+fn candidates(document: &Document, key: &str) -> Result<Vec<String>, String> {
+    let settings = settings_of_system(document.root());
+    let is_real_system = !settings.is_empty();
+    let short = match key.split_once('.') {
+        Some((first, rest)) => ShortKey { first, rest: Some(rest) },
+        None => ShortKey { first: key, rest: None },
+    };
+
+    // 1. An exact name.
+    if settings.iter().any(|setting| setting.name == key) {
+        return Ok(vec![key.to_owned()]);
+    }
+    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&short.first)) {
+        return Ok(vec![format!("topology.{key}")]);
+    }
+
+    // 2. A main key.
+    if let Some(path) = main_key(short.first) {
+        return match advice_to_use_own_name(short.first, path, document) {
+            Some(help) => Err(help),
+            None => Ok(vec![short.expanded(path)]),
+        };
+    }
+
+    // 3. A key of a fault.
+    let paths = in_named_faults(document, short);
+    if !paths.is_empty() {
+        return Ok(paths);
+    }
+
+    // 4. A key at the top of the file.
+    if declares("", None, short.first) {
+        return Ok(vec![key.to_owned()]);
+    }
+
+    // 5. A key in a table. But a real system can mean something else by the name of such a key, as
+    // HAProxy does by `retries`.
+    let paths = if is_real_system {
+        other_spellings(&settings, key)
+    } else {
+        in_tables(document, short.first).iter().map(|path| short.expanded(path)).collect()
+    };
+    if !paths.is_empty() {
+        return Ok(paths);
+    }
+
+    // 6. A key of a kind that another option may set. That is not tried for a real system with a
+    // detector: there, an unknown name stays, and a later error lists the system's settings.
+    if is_real_system && document.at("detector").is_some() {
+        return Ok(Vec::new());
+    }
+    Ok(in_other_kinds(document, short.first).map(|table| format!("{table}.{key}")).collect())
+}
+
+/// A path for a list of choices. A path in a fault is followed by its kind: `faults.1.for (pause)`.
+fn describe_choice(path: &str, document: &Document) -> String {
     let number = path.strip_prefix("faults.").and_then(|rest| rest.split('.').next());
     let kind = number.and_then(|number| document.text_at(&format!("faults.{number}.kind")));
     kind.map_or(path.to_owned(), |kind| format!("{path} ({})", printable(kind)))
@@ -138,27 +182,33 @@ fn advice_to_use_own_name(name: &str, path: &str, document: &Document) -> Option
 }
 
 /// The paths for `pause.for` or `faults.for`, which name faults without their numbers.
-fn in_named_faults(document: &Document, name: &str, rest: &str) -> Vec<String> {
-    // `rest` begins with a dot, so the key is its second part: `for` in `.for.median`.
-    let Some(key) = rest.split('.').nth(1) else { return Vec::new() };
-    let faults = tables_of(document).filter(|table| {
-        table.declared_as == "faults" && (name == "faults" || table.kind() == Some(name))
+fn in_named_faults(document: &Document, key: ShortKey<'_>) -> Vec<String> {
+    // The name of the key in the fault: `for` in `pause.for.median`.
+    let Some(name) = key.rest.and_then(|rest| rest.split('.').next()) else { return Vec::new() };
+
+    let mut faults = tables_of(document);
+    faults.retain(|table| {
+        table.is_fault() && (key.first == "faults" || table.kind() == Some(key.first))
     });
-    // Prefer the faults that already have this key.
-    let (written, others): (Vec<_>, Vec<_>) = faults.partition(|fault| fault.writes(key));
-    let faults = if written.is_empty() { others } else { written };
-    let faults = faults.iter().filter(|fault| fault.accepts(key));
-    faults.map(|fault| format!("{}{rest}", fault.path)).collect()
+    prefer_faults_that_write(name, &mut faults);
+    faults.retain(|fault| fault.accepts(name));
+    faults.iter().map(|fault| key.expanded(&fault.path)).collect()
+}
+
+/// Removes the faults that do not write this key, unless no table would be left. All faults accept
+/// the keys for their times, but the one that has such a key is meant.
+fn prefer_faults_that_write(name: &str, tables: &mut Vec<DocumentTable<'_>>) {
+    let is_likely = |table: &DocumentTable<'_>| !table.is_fault() || table.writes(name);
+    if tables.iter().any(is_likely) {
+        tables.retain(is_likely);
+    }
 }
 
 /// The paths of the keys with this name in the tables of a scenario.
 fn in_tables(document: &Document, name: &str) -> Vec<String> {
-    let mut tables = Vec::from_iter(tables_of(document).filter(|table| table.accepts(name)));
-    // All faults accept the keys for their times, but the one that has such a key is meant.
-    let is_likely = |table: &DocumentTable<'_>| table.declared_as != "faults" || table.writes(name);
-    if tables.iter().any(is_likely) {
-        tables.retain(is_likely);
-    }
+    let mut tables = tables_of(document);
+    tables.retain(|table| table.accepts(name));
+    prefer_faults_that_write(name, &mut tables);
     let mut paths = Vec::from_iter(tables.iter().map(|table| format!("{}.{name}", table.path)));
 
     // No table has such a key itself, so look inside the values that are written.
@@ -212,7 +262,7 @@ struct DocumentTable<'a> {
     value: Option<&'a Value>,
 }
 
-fn tables_of(document: &Document) -> impl Iterator<Item = DocumentTable<'_>> {
+fn tables_of(document: &Document) -> Vec<DocumentTable<'_>> {
     let mut tables = Vec::new();
     for name in USUAL_TABLES.into_iter().chain(OPTIONAL_TABLES) {
         let value = document.at(name);
@@ -224,10 +274,14 @@ fn tables_of(document: &Document) -> impl Iterator<Item = DocumentTable<'_>> {
         let path = format!("faults.{number}");
         tables.push(DocumentTable { path, declared_as: "faults", value: Some(fault) });
     }
-    tables.into_iter()
+    tables
 }
 
 impl DocumentTable<'_> {
+    fn is_fault(&self) -> bool {
+        self.declared_as == "faults"
+    }
+
     fn kind(&self) -> Option<&str> {
         text_at(self.value?, "kind")
     }
@@ -244,8 +298,32 @@ impl DocumentTable<'_> {
 /// A setting of a real system.
 struct SystemSetting<'a> {
     name: &'a str,
-    /// Its line in a configuration, and where that belongs.
+    /// Its `place` and its `line`, written one after the other. It is only searched for the words
+    /// that a user may write before the name.
     context: String,
+}
+
+impl SystemSetting<'_> {
+    /// Whether `key` has the letters of the whole name: `session_timeout_ms` for
+    /// `session.timeout.ms`. Usually nothing precedes them. What does must occur in `context`, so
+    /// `livenessProbe.periodSeconds` means `periodSeconds`, if that belongs in a `livenessProbe`.
+    fn is_named_in_full_by(&self, key: &str) -> bool {
+        letters(key)
+            .strip_suffix(&letters(self.name))
+            .is_some_and(|before| letters(&self.context).contains(before))
+    }
+
+    /// Whether `key` has the letters of the last words of the name: `RenewDeadline` for
+    /// `leader-elect-renew-deadline`. A single word says too little.
+    fn is_abbreviated_by(&self, key: &str) -> bool {
+        let mut ends = self.name.match_indices(['.', '-']).map(|(at, _)| &self.name[at + 1..]);
+        ends.any(|end| letters(end) == letters(key) && end.contains(['.', '-', '_']))
+    }
+}
+
+/// The letters and digits of a text, in lower case.
+fn letters(text: &str) -> String {
+    text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase()
 }
 
 fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
@@ -274,28 +352,12 @@ fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
 /// The settings that a key can mean. Clients differ in case and separators, and configurations in
 /// what they write before a name: `livenessProbe.periodSeconds`, `RenewDeadline`.
 fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
-    let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
-    let key = letters(key);
-
-    // The key may be a whole name, after something that stands in the setting's line or place.
-    // `livenessProbe.periodSeconds` means `periodSeconds`, if that belongs in a `livenessProbe`.
-    let is_whole = |setting: &&SystemSetting<'_>| {
-        key.strip_suffix(&letters(setting.name))
-            .is_some_and(|before| letters(&setting.context).contains(before))
-    };
-    let longest = settings.iter().filter(is_whole).max_by_key(|setting| setting.name.len());
-    if let Some(setting) = longest {
-        return vec![setting.name.to_owned()];
+    let named_in_full = settings.iter().filter(|setting| setting.is_named_in_full_by(key));
+    if let Some(longest) = named_in_full.max_by_key(|setting| setting.name.len()) {
+        return vec![longest.name.to_owned()];
     }
-
-    // Or it may be the last words of a name, such as `RenewDeadline` for
-    // `leader-elect-renew-deadline`. A single word says too little.
-    let is_end = |setting: &&SystemSetting<'_>| {
-        let mut ends =
-            setting.name.match_indices(['.', '-']).map(|(at, _)| &setting.name[at + 1..]);
-        ends.any(|end| letters(end) == key && end.contains(['.', '-', '_']))
-    };
-    settings.iter().filter(is_end).map(|setting| setting.name.to_owned()).collect()
+    let abbreviated = settings.iter().filter(|setting| setting.is_abbreviated_by(key));
+    abbreviated.map(|setting| setting.name.to_owned()).collect()
 }
 
 fn items_at<'a>(table: &'a Value, key: &str) -> std::slice::Iter<'a, Value> {

@@ -17,13 +17,20 @@ const ELECTION_TIMEOUT: &str = "topology.election_timeout";
 /// with this ratio of the longest timeout to the shortest.
 const NARROWEST_ELECTION_RANGE: f64 = 1.15;
 
-/// The key that makes the cluster wait longer, and the step between its values. A duration has
-/// no step.
-pub(super) fn timeout_key(scenario: &Scenario) -> (&'static str, Option<f64>) {
+/// A key whose value a search can vary.
+pub struct SearchKey {
+    /// Such as `detector.timeout`.
+    pub path: &'static str,
+    /// The step between its values; `None` if the value is a duration.
+    pub step: Option<f64>,
+}
+
+/// The key that makes the cluster wait longer.
+pub(super) fn timeout_key(scenario: &Scenario) -> SearchKey {
     if scenario.protocol_timeout.is_some() {
-        return ("detector.timeout", None);
+        return SearchKey { path: "detector.timeout", step: None };
     }
-    match (
+    let (path, step) = match (
         scenario.topology_model().detection,
         scenario.detector.kind.implementation().timeout_key(),
     ) {
@@ -32,7 +39,8 @@ pub(super) fn timeout_key(scenario: &Scenario) -> (&'static str, Option<f64>) {
         (_, TimeoutKey::MissesAndMargin) => (MISSES_AND_MARGIN, None),
         (_, TimeoutKey::Duration(key)) => (key, None),
         (_, TimeoutKey::Number { key, step }) => (key, Some(step)),
-    }
+    };
+    SearchKey { path, step }
 }
 
 /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,

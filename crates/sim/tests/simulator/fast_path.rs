@@ -8,7 +8,7 @@ use hbsim_base::config::{Document, FileLoader};
 use hbsim_engine::control::RunControl;
 use hbsim_engine::simulation::{EngineOutput, RunDetails};
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::simulate_scenarios;
+use hbsim_sim::single_run::{RunOptions, simulate_scenarios};
 use hbsim_test_support::built_in;
 
 /// Simulates with and without the fast path, and compares the results. Returns those of the fast
@@ -16,9 +16,8 @@ use hbsim_test_support::built_in;
 pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     let [fast, slow] = [true, false].map(|is_used| {
         let control = RunControl::default().with_fast_path(is_used);
-        simulate_scenarios(&[scenario], None, RunDetails::ALL, None, 0, &control)
-            .expect("nothing stops it")
-            .remove(0)
+        let options = RunOptions { detector: None, details: RunDetails::ALL, event_filter: None };
+        simulate_scenarios(&[scenario], options, 0, &control).expect("nothing stops it").remove(0)
     });
     assert_eq!(slow.counted_messages, 0);
     assert_eq!(fast.digest, slow.digest, "{description}");

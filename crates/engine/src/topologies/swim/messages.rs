@@ -1,4 +1,26 @@
 //! Messages, timers, and the updates that gossip spreads.
+//!
+//! The *origin* of a probe is the member that has started it, and the *target* is the member that
+//! it tests. A *helper* pings the target on behalf of the origin.
+//!
+//! ```text
+//! direct probe    origin ──Ping──▶ target ──Ack──▶ origin       or TcpPing and TcpAck
+//! indirect probe  origin ──PingReq──▶ helper ──IndirectPing──▶ target
+//!                 origin ◀──Ack────── helper ◀──IndirectAck─── target
+//!                 origin ◀──Nack───── helper                    with Lifeguard, if that is late
+//! push-pull       a ──PushPullRequest──▶ b ──PushPullReply──▶ a
+//! reconnecting    a ──Connect──▶ b ──Accept──▶ a                and then a push-pull from a
+//! ```
+//!
+//! All kinds share one small struct, in which the meaning of two fields depends on the kind:
+//!
+//! | kind                                       | `subject`  | `probe_number`              |
+//! |--------------------------------------------|------------|-----------------------------|
+//! | `Ping`, `Ack`, `Nack`, `TcpPing`, `TcpAck` | not read   | the probe of the origin     |
+//! | `PingReq`                                  | the target | the probe of the origin     |
+//! | `IndirectPing`, `IndirectAck`              | the origin | the probe of the origin     |
+//! | `PushPullRequest`, `PushPullReply`         | not read   | a time, for `waited_until`  |
+//! | `Gossip`, `Connect`, `Accept`              | not read   | not read                    |
 
 use std::fmt;
 
@@ -16,7 +38,8 @@ pub(crate) struct Message {
     pub(super) knows_cluster: bool,
     /// How many updates the payload contains. Without updates there is no payload.
     updates: u16,
-    /// The member that the message is about, if it is neither sender nor receiver.
+    /// In an indirect probe, the third member besides sender and receiver. Other messages fill it
+    /// with their sender or receiver.
     pub(super) subject: NodeId,
     /// The number of the probe at the member that started it. A push-pull has no probe, and stores
     /// here when the member that started it began to wait, as [`wrapping_millis`].
@@ -55,8 +78,8 @@ pub(super) enum MessageKind {
     TcpAck,
 }
 
-/// What one member reports to others about a member. It has no padding, because millions can wait
-/// in queues.
+/// What one member reports to others about a member. Millions can wait in queues, so it is packed
+/// into 20 bytes instead of 24.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[repr(Rust, packed(4))]
 pub(crate) struct Update {
@@ -85,15 +108,14 @@ pub(crate) enum Timer {
     /// The next probe is due.
     Probe(DueTime),
     /// The probe timeout has expired: other members are asked to ping the target. Like the next
-    /// two timers, it contains the number of the probe.
+    /// timer, it contains the number of the probe.
     IndirectProbe(u32),
     /// The time for this probe has expired, including its indirect probes: the target is suspected.
     ProbeFailed(u32),
-    /// A ping over TCP was not answered: it is sent again. The span is the wait until the next try.
-    RetryTcp(u32, Span),
-    /// As a helper: the target has not answered in time. Contains the member that asked for help
-    /// and its probe number.
-    HelperTimeout(NodeId, u32),
+    /// A ping over TCP was not answered: it is sent again, and once more after `next_wait`.
+    RetryTcp { probe_number: u32, next_wait: Span },
+    /// As a helper: the target has not answered in time.
+    HelperTimeout { origin: NodeId, probe_number: u32 },
     /// The suspicion of this member has expired: it is declared dead, unless it refuted the
     /// suspicion.
     SuspicionTimeout(NodeId),
@@ -162,29 +184,43 @@ fn wrapping_millis(time: Time) -> u32 {
     (time.nanos() / Span::from_millis(1).nanos()) as u32
 }
 
+/// What tables count a message as. [`MessageKind::NAMES`] has a text for each, in the same order.
+enum CountedAs {
+    Ping,
+    Ack,
+    PingReq,
+    Nack,
+    Gossip,
+    PushPull,
+    // These two must stay last, because they are left out without `tcp_fallback`.
+    TcpPing,
+    TcpAck,
+}
+
 impl MessageKind {
     /// The names as tables show them.
     pub(super) const NAMES: &'static [&'static str] =
         &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
     /// How many of the names are in use without `tcp_fallback`.
-    pub(super) const NAMES_WITHOUT_TCP: usize = 6;
+    pub(super) const NAMES_WITHOUT_TCP: usize = CountedAs::TcpPing as usize;
 
     /// The index in [`MessageKind::NAMES`].
     #[inline]
     pub(super) fn name_index(self) -> usize {
-        match self {
-            MessageKind::Ping | MessageKind::IndirectPing => 0,
-            MessageKind::Ack | MessageKind::IndirectAck => 1,
-            MessageKind::PingReq => 2,
-            MessageKind::Nack => 3,
-            MessageKind::Gossip => 4,
+        let counted_as = match self {
+            MessageKind::Ping | MessageKind::IndirectPing => CountedAs::Ping,
+            MessageKind::Ack | MessageKind::IndirectAck => CountedAs::Ack,
+            MessageKind::PingReq => CountedAs::PingReq,
+            MessageKind::Nack => CountedAs::Nack,
+            MessageKind::Gossip => CountedAs::Gossip,
             MessageKind::PushPullRequest
             | MessageKind::PushPullReply
             | MessageKind::Connect
-            | MessageKind::Accept => 5,
-            MessageKind::TcpPing => 6,
-            MessageKind::TcpAck => 7,
-        }
+            | MessageKind::Accept => CountedAs::PushPull,
+            MessageKind::TcpPing => CountedAs::TcpPing,
+            MessageKind::TcpAck => CountedAs::TcpAck,
+        };
+        counted_as as usize
     }
 }
 

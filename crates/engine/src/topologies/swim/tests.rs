@@ -226,12 +226,16 @@ fn a_helper_pings_the_target_and_replies_with_an_ack_or_a_nack() {
     let request = Message::new(MessageKind::PingReq, N2, 9);
     let answer = Message::new(MessageKind::IndirectAck, N1, 9);
     let mut helper = TestNode::of(config(3));
-    let helps = "to n2: IndirectPing n1 9\nwake at 1.500000001s for HelperTimeout(NodeId(1), 9)";
+    let helps = "to n2: IndirectPing n1 9\n\
+        wake at 1.500000001s for HelperTimeout { origin: NodeId(1), probe_number: 9 }";
     assert_eq!(helper.receive(1_000, N1, request), helps);
     assert_eq!(helper.receive(1_100, N2, answer), "to n1: Ack 9");
-    assert_eq!(helper.timer(1_500, Timer::HelperTimeout(N1, 9)), "");
+    assert_eq!(helper.timer(1_500, Timer::HelperTimeout { origin: N1, probe_number: 9 }), "");
     helper.receive(2_000, N1, request);
-    assert_eq!(helper.timer(2_500, Timer::HelperTimeout(N1, 9)), "to n1: Nack 9");
+    assert_eq!(
+        helper.timer(2_500, Timer::HelperTimeout { origin: N1, probe_number: 9 }),
+        "to n1: Nack 9"
+    );
     assert_eq!(helper.receive(2_600, N2, answer), "", "too late, the nack was sent");
 
     let mut helper = TestNode::of(paper(3));
@@ -253,12 +257,15 @@ fn without_a_direct_ack_the_target_is_also_pinged_over_tcp() {
     let (mut node, output) = start_tcp_fallback(4);
     assert_eq!(output.matches("PingReq").count(), 2, "{output}");
     let target = node.state.probe.target;
-    let stream =
-        format!("to n{}: TcpPing 1\nwake at 1.5s for RetryTcp(1, Span(400000000))", target.0);
+    let stream = format!(
+        "to n{}: TcpPing 1\n\
+         wake at 1.5s for RetryTcp {{ probe_number: 1, next_wait: Span(400000000) }}",
+        target.0
+    );
     assert!(output.ends_with(&stream), "{output}");
     assert_eq!(node.receive(1_350, target, Message::new(MessageKind::TcpAck, N0, 1)), "");
     assert_eq!(
-        node.timer(1_500, Timer::RetryTcp(1, Span::from_millis(400))),
+        node.timer(1_500, Timer::RetryTcp { probe_number: 1, next_wait: Span::from_millis(400) }),
         "",
         "an ack has arrived"
     );
@@ -268,9 +275,13 @@ fn without_a_direct_ack_the_target_is_also_pinged_over_tcp() {
 #[test]
 fn a_ping_over_tcp_is_repeated_until_the_probe_ends() {
     let (mut node, _) = start_tcp_fallback(2);
-    let again = |wait| Timer::RetryTcp(1, Span::from_millis(wait));
+    let again = |wait| Timer::RetryTcp { probe_number: 1, next_wait: Span::from_millis(wait) };
     let output = node.timer(1_500, again(400));
-    assert_eq!(output, "to n1: TcpPing 1\nwake at 1.9s for RetryTcp(1, Span(800000000))");
+    assert_eq!(
+        output,
+        "to n1: TcpPing 1\n\
+         wake at 1.9s for RetryTcp { probe_number: 1, next_wait: Span(800000000) }"
+    );
     assert_eq!(node.timer(1_900, again(800)), "to n1: TcpPing 1", "the next would be too late");
     assert!(node.timer(2_000, Timer::ProbeFailed(1)).contains("suspect n1"));
     assert_eq!(node.receive(2_050, N1, Message::new(MessageKind::TcpAck, N0, 1)), "", "too late");
@@ -479,7 +490,10 @@ fn updates_are_piggybacked_on_all_messages() {
     );
     let output = node.receive(2, N1, Message::new(MessageKind::PingReq, N2, 1));
     assert!(output.starts_with(&format!("to n2: IndirectPing n1 1{update_text}")), "{output}");
-    assert_eq!(node.timer(502, Timer::HelperTimeout(N1, 1)), format!("to n1: Nack 1{update_text}"));
+    assert_eq!(
+        node.timer(502, Timer::HelperTimeout { origin: N1, probe_number: 1 }),
+        format!("to n1: Nack 1{update_text}")
+    );
     let output = node.timer(1_000, Timer::Probe(DueTime(time(1_000))));
     assert!(output.contains(update_text), "{output}");
     assert_eq!(

@@ -84,7 +84,7 @@ impl TestFile {
     }
 
     fn open(&self) -> Result<Journal, Error> {
-        Journal::open(&self.0, &small(), Shard::ALL)
+        Journal::open_unless_locked(&self.0, &small(), Shard::ALL)
             .map(|journal| journal.expect("no other process writes it"))
     }
 
@@ -186,8 +186,8 @@ fn other_files_are_rejected_and_not_changed() {
     let mixed =
         [header(&other, Shard::ALL), bytes[header(&small(), Shard::ALL).len()..].to_vec()].concat();
     fs::write(&file.0, mixed).expect("the file can be written");
-    let (_, _, journal) = Journal::read::<Experiment>(&file.0).expect("a file").expect("a header");
-    assert_eq!(journal.runs().len(), 0);
+    let stored = Journal::read::<Experiment>(&file.0).expect("a file").expect("a header");
+    assert_eq!(stored.journal.runs().len(), 0);
 }
 
 #[test]

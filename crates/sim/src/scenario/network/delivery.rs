@@ -13,20 +13,20 @@ hbsim_base::table! {
     pub struct DeliveryConfig(context: NetworkReadContext<'_>) {
         /// How long a message travels in one direction.
         pub latency: LatencyDistribution = optional::<LatencyDistribution>().or("1 ms")
-            => latency.unwrap_or_else(|| context.default.latency.clone()),
+            => latency.unwrap_or_else(|| context.inherited.latency.clone()),
         /// The probability that a packet is lost.
         pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`")
-            => loss.unwrap_or(context.default.loss),
+            => loss.unwrap_or(context.inherited.loss),
         /// Additional losses that come in bursts.
         pub(crate) bursts: Option<BurstLoss> = optional::<BurstLoss>()
-            => bursts.or(context.default.bursts),
+            => bursts.or(context.inherited.bursts),
         /// Lost messages are gone, or are sent again.
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
-            => transport.unwrap_or(context.default.transport),
+            => transport.unwrap_or(context.inherited.transport),
         /// The first retransmission timeout. Only with `"tcp"`.
         rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`")
             => (transport == TransportKind::Tcp)
-            .then_some(rto.or(context.default.rto).unwrap_or(USUAL_RTO)),
+            .then_some(rto.or(context.inherited.rto).unwrap_or(USUAL_RTO)),
     }
     check DeliveryConfig::check;
 }
@@ -55,7 +55,7 @@ impl DeliveryConfig {
 
     fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
         // If `[network]` has errors, the transport that this table inherits is not known.
-        if !context.default_is_valid && !table.has("transport") {
+        if !context.inherited_is_valid && !table.has("transport") {
             return;
         }
         let is_tcp = self.transport == TransportKind::Tcp;
