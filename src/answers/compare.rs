@@ -279,26 +279,34 @@ fn table_of_differences(results: &[CellResult], aspects: &[Aspect]) -> ReportTab
 }
 
 /// Says whether the same nodes crash at the same times in all scenarios. Only then does chance
-/// cancel out between their runs.
+/// cancel out between their runs. As for a difference, only the runs that both have are compared.
 fn remark_on_crashes(results: &[CellResult]) -> Remark {
-    let crashes = |one: &CellResult| {
-        let all = one.records.iter().flat_map(|run| &run.outcome.crashes);
+    let crashes = |one: &CellResult, runs: usize| {
+        let all = one.records.iter().take(runs).flat_map(|run| &run.outcome.crashes);
         Vec::from_iter(all.map(|crash| (crash.node, crash.at)))
     };
-    let mut simulated = results.iter().filter(|one| !one.records.is_empty());
-    let reference = simulated.next().unwrap_or(&results[0]);
-    let reference_crashes = crashes(reference);
-    let different = simulated.find(|other| crashes(other) != reference_crashes);
+    let simulated = Vec::from_iter(results.iter().filter(|one| !one.records.is_empty()));
+    let reference = simulated.first().copied().unwrap_or(&results[0]);
+    let different = simulated.iter().skip(1).find(|other| {
+        crashes(other, reference.records.len()) != crashes(reference, other.records.len())
+    });
+
+    let common_runs = simulated.iter().map(|one| one.records.len()).min().unwrap_or(0);
+    let common_crashes = crashes(reference, common_runs).len();
+    let has_further_runs = simulated.iter().any(|one| one.records.len() > common_runs);
+    let scope = if has_further_runs { " in the runs that all have" } else { "" };
 
     let text = match different {
         None if results.len() == 1 => {
             "There is only one scenario, so there is nothing to compare.".to_owned()
         }
         None if reference.records.is_empty() => "No scenario has a result.".to_owned(),
-        None if reference_crashes.is_empty() => "There are no crashes to detect.".to_owned(),
+        None if simulated.iter().all(|one| crashes(one, one.records.len()).is_empty()) => {
+            "There are no crashes to detect.".to_owned()
+        }
         None => format!(
-            "All scenarios have the same {}.",
-            counted(reference_crashes.len() as f64, "crash")
+            "All scenarios have the same {}{scope}.",
+            counted(common_crashes as f64, "crash")
         ),
         Some(other) => format!(
             "The crashes of {} and {} differ, so small differences are harder to show.",

@@ -55,6 +55,20 @@ fn different_crashes_are_reported_even_with_quiet() {
 }
 
 #[test]
+fn further_runs_do_not_make_the_crashes_differ() {
+    let folder = scratch("compare-further-runs");
+    let small = "duration = '2m'\ncluster.nodes = 5\ntopology.kind = 'centralized'\n\
+                 detector = { kind = 'timeout', timeout = '3s' }\n\
+                 faults = [{ kind = 'crash', nodes = 'n2', at = '1m' }]\n";
+    for (name, runs) in [("a.toml", 3), ("b.toml", 2), ("c.toml", 4)] {
+        let text = format!("replications = {runs}\n{small}");
+        fs::write(folder.join(name), text).expect("the file can be written");
+    }
+    let remarks = hbsim_ok(&["compare", utf8(&folder), "--format", "csv"]).stderr;
+    assert!(remarks.contains("have the same 2 crashes in the runs that all have."), "{remarks}");
+}
+
+#[test]
 fn a_row_equals_the_result_of_run_with_the_same_changes() {
     let changes =
         ["--set", "faults.0.nodes=n3", "--seed", "7", "--replications", "3", "--format", "csv"];
