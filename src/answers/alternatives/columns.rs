@@ -146,10 +146,12 @@ pub(in crate::answers) fn main_columns(table: &Alternatives<'_>) -> Vec<Column> 
     // Each goal gets a column, before the costs.
     let costs = cost_columns(table);
     for goal in table.visible_rows().flat_map(|one| &one.goals) {
-        // `DetectionMean` needs none. It equals the `DetectedMean` of the first column, unless
-        // undetected crashes make it infinite.
-        let has_column = goal.metric == Metric::DetectionMean
-            || columns.iter().chain(&costs).any(|column| column.metric == goal.metric);
+        // A column of `DetectedMean` also serves a goal on `DetectionMean`. The two are equal,
+        // unless undetected crashes make `DetectionMean` infinite.
+        let has_column = columns.iter().chain(&costs).any(|column| {
+            column.metric == goal.metric
+                || (column.metric == Metric::DetectedMean && goal.metric == Metric::DetectionMean)
+        });
         if !has_column {
             columns.push(Column::of(goal.metric));
         }

@@ -59,6 +59,15 @@ fn the_sweep_of_any_built_in_scenario_marks_a_row_with_its_own_results() {
 }
 
 #[test]
+fn a_goal_on_the_mean_detection_time_has_a_column_beside_a_goal_on_a_quantile() {
+    let goals = "{metric='detection_s_mean',below='4s'},{metric='detection_s_p99',below='9s'}";
+    let crash = "--set faults=[{kind='crash',nodes='n1',at='30s'}] --set loss=0";
+    let text = answer(&format!("sweep - --set expect=[{goals}] {crash} --sweep timeout=3s,5s"));
+    let table = text.split("\n\n").nth(1).expect("a table");
+    assert!(table.contains("p99 of") && table.contains("mean"), "{text}");
+}
+
+#[test]
 fn each_row_of_a_sweep_says_whether_it_meets_the_goals() {
     let goal =
         "--set expect=[{metric='false_positives_per_run',below=0.5},{metric='flaps',below=9}]";
