@@ -1,6 +1,7 @@
 //! `hbsim tune`: reviews an interval and a timeout, and changes them as little as the goals require.
 //!
-//! - A [`question`] has the settings that may be tried, and the [`goals`].
+//! - A [`question`] has the settings that may be tried, with their [`restrictions`], and the
+//!   [`goals`].
 //! - [`trials`] are short runs with one [`node_fault`] each, on all [`workers`]. They make the
 //!   table of faults: how soon each fault is detected, and up to which length it does no harm.
 //! - A [`review`] compares that table with the goals, and [`recommendation`] searches along
@@ -20,9 +21,12 @@ mod goals;
 mod independence;
 mod lines;
 mod node_fault;
+mod other_timeouts;
 mod question;
 mod recommendation;
+mod restrictions;
 mod review;
+mod stalls;
 mod trials;
 mod workers;
 

@@ -9,7 +9,7 @@ use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::{Estimates, Metric};
 use hbsim_sim::scenario::Scenario;
 
-use super::lines;
+use super::other_timeouts;
 use crate::analysis::settings::{Setting, Settings};
 use crate::answers::Finding;
 
@@ -102,7 +102,7 @@ impl FollowUpSweep {
         for assignment in &setting.assignments {
             set.push(Assignment::parse("--set", assignment).expect("it has been applied"));
         }
-        let axis = match lines::timeout_and_twice_that(settings, setting) {
+        let axis = match other_timeouts::once_and_twice(settings, setting) {
             Some(timeouts) => {
                 set.push(duration);
                 timeouts

@@ -12,12 +12,13 @@ use super::answer::{Advice, HarmCurve, OtherTimeout};
 use super::cascade::CascadeRisk;
 use super::count::{Count, FollowUpSweep};
 use super::goals::Goals;
-use super::lines;
 use super::node_fault::NodeFault;
 use super::recommendation::tune;
 use super::review::{Reviewer, Steps};
-use super::trials::{Effort, KnownLengths, Trials};
+use super::trials::survival::{self, KnownLengths};
+use super::trials::{Effort, Trials};
 use super::workers::Workers;
+use super::{other_timeouts, restrictions, stalls};
 use crate::analysis::settings::Settings;
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
@@ -82,12 +83,12 @@ impl Question {
             Err(reason) => main_key(key).map(str::to_owned).ok_or(Error::invalid(reason)),
         };
         for key in keep {
-            lines::keep(&mut settings, &full_key(key)?)?;
+            restrictions::keep(&mut settings, &full_key(key)?)?;
         }
         for choice in over {
             let choice = Assignment::new(&full_key(&choice.key)?, &choice.value);
-            lines::restrict(&mut settings, &choice)?;
-            lines::restrict(&mut unrestricted, &choice)?;
+            restrictions::restrict(&mut settings, &choice)?;
+            restrictions::restrict(&mut unrestricted, &choice)?;
         }
         Ok(Question { settings, unrestricted, goals })
     }
@@ -124,7 +125,7 @@ impl Question {
             count,
             sweep,
             cascade,
-            assumes_worse_stall: lines::leaves_stalls_open(&self.settings),
+            assumes_worse_stall: stalls::leaves_stalls_open(&self.settings),
             has_chosen_values: self.settings.has_chosen_values(),
             curves: Vec::new(),
             other_timeouts: Vec::new(),
@@ -141,9 +142,10 @@ impl Question {
         let mut curves = Vec::new();
         for (&fault, &survived) in &review.longest_survived {
             if survived.is_finite() {
-                let scenario = lines::worse_case(&self.settings, &review.setting, fault)?;
+                let scenario = stalls::worse_case(&self.settings, &review.setting, fault)?;
                 let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
-                curves.push(HarmCurve { fault, points: trials.harm_by_length(fault, survived)? });
+                let points = survival::harm_by_length(&mut trials, fault, survived)?;
+                curves.push(HarmCurve { fault, points });
             }
         }
         Ok(curves)
@@ -159,7 +161,7 @@ impl Question {
         let mut reviewer = Reviewer::new(&self.settings, &self.goals, &mut steps);
         let mut others = Vec::new();
         let chosen = &advice.tuning.chosen.setting;
-        for setting in lines::timeouts_around(&self.settings, chosen, &OTHER_TIMEOUTS) {
+        for setting in other_timeouts::around(&self.settings, chosen, &OTHER_TIMEOUTS) {
             // A cluster that does not work can seem fast, and safe from further harm.
             if reviewer.breakdown(&setting, Effort::ROUGH)?.is_some() {
                 continue;
@@ -170,7 +172,8 @@ impl Question {
             let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
             let mut survived = Vec::new();
             for fault in OtherTimeout::FAULTS {
-                survived.push(trials.longest_survived(fault, KnownLengths::default())?);
+                let known = KnownLengths::default();
+                survived.push(survival::longest_survived(&mut trials, fault, known)?);
             }
             others.push(OtherTimeout { setting, detection: detection.time.value, survived });
         }

@@ -18,7 +18,11 @@ use serde::de::DeserializeOwned;
 use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::lines;
 use super::node_fault::NodeFault;
-use super::trials::{Baseline, Detection, Effort, KnownLengths, Takeover, Trials};
+use super::stalls;
+use super::trials::detection::{self, Detection};
+use super::trials::survival::{self, KnownLengths};
+use super::trials::takeover::{self, Takeover};
+use super::trials::{Baseline, Effort, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
 
@@ -214,7 +218,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             }
         }
         self.cell(setting, Effort::FULL, Cell::LongestSurvived(fault), |trials| {
-            trials.longest_survived(fault, known)
+            survival::longest_survived(trials, fault, known)
         })
     }
 
@@ -248,7 +252,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     ) -> Result<Bounds, Error> {
         let mut faults = CRASHES.to_vec();
         faults.push(NodeFault::Pause);
-        if setting.scenario.faults.iter().any(|fault| fault.kind() == "hang") {
+        if setting.scenario_without_conditions.faults.iter().any(|fault| fault.kind() == "hang") {
             // The table has no row for a hang. A trial of the detection time injects a fault that
             // does not end, so a stall can stand in for it: in both, the application does no work.
             faults.push(NodeFault::Stall);
@@ -303,7 +307,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     }
 
     fn takeover(&mut self, setting: &Setting) -> Result<Option<Takeover>, Error> {
-        self.cell(setting, Effort::FULL, Cell::Takeover, |trials| trials.takeover())
+        self.cell(setting, Effort::FULL, Cell::Takeover, takeover::measure)
     }
 
     fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
@@ -321,13 +325,18 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         // say. Trials are added while it is unclear on which side of these times the result lies.
         let thresholds = [1.0, 1.0 - self.goals.margin].map(|share| share * goal.limit.seconds());
         self.cell(setting, effort, Cell::Detection(fault), |trials| {
-            trials.detection(fault, goal.detected_by, goal.statistic, &thresholds)
+            detection::measure(trials, fault, goal.detected_by, goal.statistic, &thresholds)
         })
     }
 
     /// Whether a restarted node can finish its start before it is killed again.
     fn can_start(&mut self, setting: &Setting, effort: Effort) -> Result<bool, Error> {
-        self.is_harmless_up_to(setting, effort, NodeFault::Start, setting.scenario.members.startup)
+        self.is_harmless_up_to(
+            setting,
+            effort,
+            NodeFault::Start,
+            setting.scenario_without_conditions.members.startup,
+        )
     }
 
     fn is_harmless_up_to(
@@ -338,7 +347,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         length: Span,
     ) -> Result<bool, Error> {
         self.cell(setting, effort, Cell::IsHarmlessUpTo(fault, length), |trials| {
-            trials.is_harmless_up_to(fault, length.seconds())
+            survival::is_harmless_up_to(trials, fault, length.seconds())
         })
     }
 
@@ -360,7 +369,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
 
         let scenario = match cell {
             Cell::IsHarmlessUpTo(fault, _) | Cell::LongestSurvived(fault) => {
-                lines::worse_case(self.settings, setting, fault)?
+                stalls::worse_case(self.settings, setting, fault)?
             }
             _ => self.settings.with(&setting.assignments)?,
         };

@@ -1,21 +1,27 @@
-//! The settings that a search can try: those of a real system, or else the scenario's own keys.
+//! The settings that a search can try. It varies the parameters of a real system, or else hbsim's
+//! own keys.
 //!
 //! `why`, `compare --topologies` and `tune` all vary a timeout in this way.
 //!
+//! - [`Settings`] is the space of a search. It has the axes, and makes lines and their settings.
 //! - An [`Axis`] has the values to try for one key, such as all timeouts.
 //! - A [`Line`] varies one axis, while the interval and any other changes stay fixed.
-//! - A [`Setting`] is one point on a line: the changes for `--set`, and the resulting scenario.
+//! - A [`Setting`] is the candidate at one [`Point`] of a line: the changes for `--set`, and the
+//!   resulting scenario.
 //!
 //! For example, take the axis `detector.timeout` with the values 2, 3 and 4, and a line along it
 //! with an interval of 0.5. Its setting at 3 has the assignments `topology.interval=0.5s` and
 //! `detector.timeout=3s`. Intervals and other durations are in seconds.
 //!
-//! A *parameter* is a setting of a real system under that system's name, such as Kafka's
+//! A *parameter* is a key of a real system under that system's name, such as Kafka's
 //! `session.timeout.ms`. hbsim's *own keys*, such as `detector.timeout`, are derived from it.
 
 pub(crate) mod axis;
 
-use hbsim_base::config::{Document, InputFiles};
+use std::f64::consts::SQRT_2;
+
+use hbsim_base::config::formula::{FormulaValue, PathLookup};
+use hbsim_base::config::{Document, InputFiles, parse_path};
 use hbsim_base::error::Error;
 use hbsim_base::units::{Span, precise_number, round_with};
 use hbsim_sim::scenario::{ParameterRole, Scenario};
@@ -26,7 +32,7 @@ use axis::Axis;
 
 pub(crate) const INTERVAL: &str = "topology.interval";
 
-/// A scenario with all its possible intervals and timeouts.
+/// The space of a search: a scenario, and the values that its interval and timeout may take.
 #[derive(Clone)]
 pub(crate) struct Settings {
     /// The scenario as it is.
@@ -62,14 +68,23 @@ impl Line {
     }
 }
 
+/// A place on the axis of a line.
+#[derive(Clone, Copy, PartialEq)]
+enum Point {
+    /// The key of the axis is not assigned.
+    Unchanged,
+    At(f64),
+}
+
 /// One candidate of a search: the scenario with another interval, timeout or other value.
 #[derive(Clone, Debug)]
 pub(crate) struct Setting {
     /// The changes to the scenario, as for `--set`.
     pub assignments: Vec<String>,
-    /// The scenario with these changes, but without its conditions.
-    pub scenario: Scenario,
-    /// Its value on the axis of its line.
+    /// For reading its values. [`Settings::with`] gives the scenario to simulate.
+    pub scenario_without_conditions: Scenario,
+    /// Its value on the axis of its line, by which a search aims. Zero on a fixed axis, whose line
+    /// has no other setting.
     pub value: f64,
     /// Whether people would choose that number.
     pub is_round: bool,
@@ -77,20 +92,30 @@ pub(crate) struct Setting {
 
 impl Setting {
     pub(crate) fn interval(&self) -> Span {
-        self.scenario.heartbeat_timing().interval
+        self.scenario_without_conditions.heartbeat_timing().interval
     }
 
     /// The longest silence until a verdict, as far as the keys state it. A search takes it as its
     /// first guess of the detection time.
     pub(crate) fn longest_timeout(&self) -> f64 {
-        self.scenario.time_scale().longest_timeout
+        self.scenario_without_conditions.time_scale().longest_timeout
+    }
+
+    /// Whether its timeout is longer than the other's. If they are equal, the limit for stalls
+    /// decides, and any limit counts as longer than none.
+    fn waits_longer_than(&self, other: &Setting) -> bool {
+        let waits = |one: &Setting| {
+            let process = one.scenario_without_conditions.topology_properties().process;
+            (one.longest_timeout(), process.stall_limit)
+        };
+        waits(self) > waits(other)
     }
 
     /// Why the setting cannot work. Overload is calculated instead of simulated, because the queue
     /// of an overloaded monitor may take longer to fill than any trial lasts.
     pub(crate) fn timing_problems(&self) -> Vec<String> {
-        let mut problems = self.scenario.timeout_warnings();
-        if is_overloaded(&self.scenario) {
+        let mut problems = self.scenario_without_conditions.timeout_warnings();
+        if is_overloaded(&self.scenario_without_conditions) {
             problems.push("there are more heartbeats than the monitor can process".to_owned());
         }
         problems
@@ -194,15 +219,11 @@ impl Settings {
         helps: impl Fn(&Setting) -> bool,
     ) -> Result<Option<Setting>, Error> {
         let current = self.unchanged()?;
-        // A setting waits longer if its timeout is longer, or else its limit for stalls.
-        let waits = |one: &Setting| {
-            (one.longest_timeout(), one.scenario.topology_properties().process.stall_limit)
-        };
 
         let mut found = Vec::new();
         for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
             let mut longer = self.along(&line, silence);
-            longer.retain(|one| one.is_round && waits(one) > waits(&current));
+            longer.retain(|one| one.is_round && one.waits_longer_than(&current));
             let values = Vec::from_iter(longer.iter().map(|one| one.value));
             let first_guess = 0.0;
             let first =
@@ -212,9 +233,9 @@ impl Settings {
         }
 
         // Prefer the setting that changes the fewest parameters.
-        Ok(found
-            .into_iter()
-            .min_by_key(|one| one.scenario.parameters_unlike(&self.current).count()))
+        Ok(found.into_iter().min_by_key(|one| {
+            one.scenario_without_conditions.parameters_unlike(&self.current).count()
+        }))
     }
 
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
@@ -224,34 +245,35 @@ impl Settings {
         const LARGEST_FACTOR: f64 = 32.0;
         /// The seconds that the usual faults of a machine last.
         const USUAL_FAULT: f64 = 4.0;
+        /// A line reaches at least this multiple of `needed`: about 5.7.
+        const FACTOR_BEYOND_NEEDED: f64 = 4.0 * SQRT_2;
 
-        // Without an axis, a line is a single setting, which only counts if it changes something.
-        let mut values = Vec::from_iter(line.axis.with_two_digits().map(Some));
-        if line.axis.values.is_empty() {
-            values.push(None);
+        let mut points = Vec::from_iter(line.axis.worth_trying().map(Point::At));
+        if line.axis.is_fixed() {
+            points.push(Point::Unchanged);
         }
 
-        // The limit is 32 times the current timeout, but at least about 6 times what is needed.
         let current = self.current.time_scale();
         let usual_limit = LARGEST_FACTOR * current.longest_timeout.max(USUAL_FAULT);
-        let limit = usual_limit.max(LARGEST_FACTOR.sqrt() * needed);
+        let limit = usual_limit.max(FACTOR_BEYOND_NEEDED * needed);
 
         let mut settings = Vec::new();
-        for value in values {
-            let Ok(setting) = self.setting(line, value) else { continue };
+        for point in points {
+            let Ok(setting) = self.setting(line, point) else { continue };
 
             // The line ends when the value itself, the timeout or the added recovery gets too long.
-            let new = setting.scenario.time_scale();
+            let new = setting.scenario_without_conditions.time_scale();
             let seconds = if line.axis.unit.is_some() { setting.value } else { 0.0 };
             let longest = seconds.max(new.longest_timeout).max(new.recovery - current.recovery);
             if longest > limit && !line.axis.is_chosen {
                 break;
             }
 
-            let changes_nothing = value.is_none() && setting.assignments.is_empty();
+            // The single setting on a fixed axis only counts if it changes something else.
+            let changes_nothing = point == Point::Unchanged && setting.assignments.is_empty();
             if !changes_nothing
                 && self.is_usable(&setting)
-                && self.took_effect(&setting, line, value)
+                && self.took_effect(&setting, line, point)
             {
                 settings.push(setting);
             }
@@ -265,7 +287,7 @@ impl Settings {
         /// least this share of the interval.
         const SHARE_TO_REPLY: f64 = 0.25;
 
-        let scenario = &setting.scenario;
+        let scenario = &setting.scenario_without_conditions;
         let old = self.current.heartbeat_timing();
         let new = scenario.heartbeat_timing();
         let can_reply = old.probe_timeout.is_none_or(|old_timeout| {
@@ -288,9 +310,10 @@ impl Settings {
 
     /// Whether the setting really has the values that were asked for. A system may round a
     /// parameter, or another key may overrule it.
-    fn took_effect(&self, setting: &Setting, line: &Line, value: Option<f64>) -> bool {
-        self.changed_keys(line, value).into_iter().all(|(name, value)| {
-            let parameter = setting.scenario.parameters.iter().find(|one| one.name == name);
+    fn took_effect(&self, setting: &Setting, line: &Line, point: Point) -> bool {
+        self.changed_keys(line, point).into_iter().all(|(name, value)| {
+            let parameter =
+                setting.scenario_without_conditions.parameters.iter().find(|one| one.name == name);
             // The low precision ignores errors of floating-point arithmetic.
             parameter.and_then(|one| one.value).is_none_or(|actual| actual as f32 == value as f32)
         })
@@ -298,40 +321,43 @@ impl Settings {
 
     /// The keys that a setting changes, with their new values as the real system counts them. For
     /// example, 45 s become `("session.timeout.ms", 45000)`.
-    fn changed_keys<'a>(&'a self, line: &'a Line, value: Option<f64>) -> Vec<(&'a str, f64)> {
+    fn changed_keys<'a>(&'a self, line: &'a Line, point: Point) -> Vec<(&'a str, f64)> {
         let mut changes = Vec::new();
-        for (axis, value) in [(&self.intervals, line.interval), (&line.axis, value)] {
-            if let Some(value) = value {
-                changes.push((&*axis.key, axis.in_own_unit(value)));
-            }
+        if let Some(interval) = line.interval {
+            changes.push((&*self.intervals.key, self.intervals.in_own_unit(interval)));
+        }
+        if let Point::At(value) = point {
+            changes.push((&*line.axis.key, line.axis.in_own_unit(value)));
         }
         changes
     }
 
     /// The current scenario as a setting without assignments.
     pub(crate) fn unchanged(&self) -> Result<Setting, Error> {
-        self.setting(&Line::only(Vec::new()), None)
+        self.setting(&Line::only(Vec::new()), Point::Unchanged)
     }
 
     /// The current interval with this timeout.
     pub(crate) fn with_timeout(&self, value: f64) -> Result<Setting, Error> {
-        self.setting(&self.timeout_line(None, &[]), Some(value))
+        self.setting(&self.timeout_line(None, &[]), Point::At(value))
     }
 
-    /// The setting at one value of a line. With `None`, the key of the axis stays as it is.
-    fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
+    fn setting(&self, line: &Line, point: Point) -> Result<Setting, Error> {
         // The current value needs no assignment, unless the interval changes, because a timeout
         // can depend on the interval.
-        let is_current = line.interval.is_none() && value == line.axis.current;
-        let assignments = self.assignments(line, if is_current { None } else { value });
+        let is_current = line.interval.is_none() && line.axis.current.map(Point::At) == Some(point);
+        let assignments = self.assignments(line, if is_current { Point::Unchanged } else { point });
 
-        let scenario = self.read(&self.without_conditions, &assignments)?;
-        let is_round = value.is_none_or(|value| line.axis.is_round(value));
-        Ok(Setting { assignments, scenario, value: value.unwrap_or_default(), is_round })
+        let scenario_without_conditions = self.read(&self.without_conditions, &assignments)?;
+        let (value, is_round) = match point {
+            Point::At(value) => (value, line.axis.is_round(value)),
+            Point::Unchanged => (0.0, true),
+        };
+        Ok(Setting { assignments, scenario_without_conditions, value, is_round })
     }
 
-    /// The arguments of `--set` for a line, and for a new value on its axis if there is one.
-    fn assignments(&self, line: &Line, new_value: Option<f64>) -> Vec<String> {
+    /// The arguments of `--set` for one point of a line.
+    fn assignments(&self, line: &Line, point: Point) -> Vec<String> {
         let mut assignments = Vec::new();
         if let Some(interval) = line.interval {
             assignments.push(self.intervals.assignment(interval));
@@ -339,12 +365,16 @@ impl Settings {
 
         // Some timeouts consist of several keys. With an interval of 1 s, for example, a detector
         // that counts misses gets a timeout of 3.5 s as 3 misses and a margin of 500 ms.
-        if let Some(value) = new_value {
+        if let Point::At(value) = point {
+            let timeout = Span::from_seconds(value);
+            let interval = line.interval.map(Span::from_seconds);
+            // With `--over detector.margin=…`, the user means only the margin.
+            let is_literal = line.axis.is_chosen;
             let several_keys = self.current.keys_of_timeout(
                 &line.axis.key,
-                Span::from_seconds(value),
-                line.interval.map(Span::from_seconds),
-                line.axis.is_chosen,
+                timeout,
+                interval,
+                is_literal,
                 self.round,
             );
             match several_keys {
@@ -354,7 +384,7 @@ impl Settings {
         }
 
         // Some parameters must change with others, such as the deadline for renewing a lease.
-        let changed = self.changed_keys(line, new_value);
+        let changed = self.changed_keys(line, point);
         let mut further = Vec::new();
         for (name, value) in self.current.following_parameters(&changed) {
             further.push(format!("{name}={}", precise_number(value)));
@@ -372,7 +402,7 @@ impl Settings {
         assignments
     }
 
-    /// The complete scenario with changes.
+    /// The complete scenario with changes, including its conditions.
     pub(crate) fn with(&self, assignments: &[String]) -> Result<Scenario, Error> {
         self.read(&self.document, assignments)
     }
@@ -397,6 +427,15 @@ pub(crate) fn own_axes(scenario: &Scenario) -> [Axis; 2] {
         None => Axis::of_durations(key.path, None),
     };
     [Axis::of_durations(INTERVAL, Some(scenario.heartbeat_timing().interval)), timeouts]
+}
+
+/// The value of a key with its unit, if it is a number or a duration.
+pub(crate) fn value_of(scenario: &Scenario, key: &str) -> Option<(f64, &'static str)> {
+    match scenario.to_document().ok()?.root().lookup(&parse_path(key).ok()?)? {
+        FormulaValue::Number(number) => Some((number, "")),
+        FormulaValue::Duration(nanos) => Some((nanos / 1e9, "s")),
+        _ => None,
+    }
 }
 
 fn key_of(assignment: &str) -> &str {

@@ -12,7 +12,9 @@ use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::{Digest, Metric};
 
 use super::alternatives::columns::{COSTS, main_columns};
-use super::alternatives::{Alternative, Alternatives, Key, bar_charts};
+use super::alternatives::{
+    Alternative, Alternatives, Key, bar_charts, below_table, setup_sentence, table_of,
+};
 use super::setup::places_text;
 use super::{Summary, caveats, conditions_notes};
 use crate::analysis::topologies::ComparedTopology;
@@ -83,7 +85,7 @@ impl TopologiesReport<'_> {
             data: self.data_table(&summaries),
             ..report
         }
-        .with_subtitle(&topologies.setup_sentence())
+        .with_subtitle(&setup_sentence(&topologies))
     }
 
     /// The detection time at which all topologies aim: that of the scenario itself.
@@ -140,7 +142,7 @@ impl TopologiesReport<'_> {
             columns.extend(COSTS);
         }
 
-        let mut table = topologies.table_of(&columns);
+        let mut table = table_of(topologies, &columns);
         let mut add = |name, cell: fn(&ComparedTopology<'_>) -> Option<String>| {
             table.add_column(name, self.rows.iter().map(|row| cell(row).unwrap_or_default()));
         };
@@ -160,7 +162,7 @@ impl TopologiesReport<'_> {
         for one in topologies.all.iter().filter(|one| !one.notes().is_empty()) {
             notes.push(format!("Note on {}: {}.", one.labels[0], one.notes()));
         }
-        vec![Block::Table(table.transposed()), topologies.notes(&columns, notes)]
+        vec![Block::Table(table.transposed()), below_table(topologies, &columns, notes)]
     }
 
     /// The runs of each row, with its cell in the column `setting`.

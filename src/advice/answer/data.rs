@@ -7,7 +7,10 @@ use hbsim_report::{DataTable, serialize_precisely};
 use hbsim_sim::model::in_one_unit;
 use serde::Serialize;
 
-use super::{Advice, offered_detection_goal, timeout_of_system};
+use super::changes::{lines_to_paste, timeout_of_system};
+use super::options::offered_detection_goal;
+use super::warnings::warnings_of;
+use super::{Advice, Conclusion};
 use crate::advice::cascade::CascadeRisk;
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
@@ -94,7 +97,7 @@ fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16
 /// `recommendation`, or only the `best` if it misses a goal or is in doubt.
 fn named_settings(advice: &Advice) -> [(&'static str, Option<&Review>); 6] {
     let Tuning { chosen, current, faster, slower, excluded, .. } = &advice.tuning;
-    let meets_goals = advice.tuning.meets_goals && !advice.is_in_doubt();
+    let meets_goals = advice.conclusion().is_recommendation();
     [
         ("recommendation", meets_goals.then_some(chosen)),
         ("best", (!meets_goals).then_some(chosen)),
@@ -114,7 +117,7 @@ pub(super) fn object(advice: &Advice) -> impl Serialize {
         scenario: &scenario.name,
         nodes: scenario.cluster().members,
         conditions: scenario.conditions_text(),
-        kept: advice.tuning.meets_goals && !advice.is_in_doubt() && !advice.is_changed(),
+        kept: advice.conclusion() == Conclusion::Keep,
         settings: settings.into(),
         cascade: advice.cascade,
         findings: advice.count.findings.iter().map(|finding| finding.mark()).collect(),
@@ -140,8 +143,8 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
 
     JsonSetting {
         interval: in_one_unit(setting.interval()),
-        timeout: in_one_unit(timeout_of_system(&setting.scenario)),
-        settings: advice.lines_to_paste(review),
+        timeout: in_one_unit(timeout_of_system(&setting.scenario_without_conditions)),
+        settings: lines_to_paste(advice, review),
         set: &setting.assignments,
         detection: JsonDetection {
             goal: goals.detection.map(|goal| goal.to_string()),
@@ -156,7 +159,7 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
         figures: numbers,
         misses: review.misses(goals),
         problem: review.breakdown.map(|breakdown| advice.breakdown_text(breakdown)),
-        warnings: advice.warnings_of(review),
+        warnings: warnings_of(advice, review),
     }
 }
 
@@ -170,7 +173,10 @@ pub(super) fn data_table(advice: &Advice) -> DataTable {
     let mut rows = Vec::new();
     for (name, review) in named_settings(advice) {
         let Some(review) = review else { continue };
-        let times = [review.setting.interval(), timeout_of_system(&review.setting.scenario)];
+        let times = [
+            review.setting.interval(),
+            timeout_of_system(&review.setting.scenario_without_conditions),
+        ];
         let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
         let detection = review.detection;
         numbers.extend([detection.value, detection.low, detection.high].map(Some));

@@ -5,6 +5,8 @@ use hbsim_base::units::{byte_rate, format_seconds, percent, short_duration, shor
 use hbsim_report::ReportTable;
 use hbsim_sim::scenario::Scenario;
 
+use super::changes::timeout_of_system;
+use super::warnings::upper_limit_of_zero_count;
 use super::{Advice, noun};
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
@@ -15,16 +17,55 @@ use crate::answers::uncertainty::format_estimate;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 24;
 
-/// Each row has four cells: a label, the figure of the chosen setting, the goal, and the figure of
-/// the current setting. For example: `detection time (p99)`, `24 s`, `< 30 s: met`, `45 s`.
+/// A row of the table of goals, such as `detection time (p99)`, `24 s`, `< 30 s: met`, `45 s`.
+#[derive(Default)]
+struct Row {
+    label: String,
+    /// The figure of the chosen setting.
+    chosen: String,
+    goal: String,
+    /// The figure of the current setting.
+    before: String,
+}
+
+impl Row {
+    fn without_goal(label: &str, [chosen, before]: [String; 2]) -> Row {
+        Row { label: label.to_owned(), chosen, before, ..Row::default() }
+    }
+}
+
 pub(super) fn goals_table(advice: &Advice) -> ReportTable {
+    let cells = |Row { label, chosen, goal, before }| {
+        if advice.is_changed() {
+            vec![label, chosen, goal, before]
+        } else if advice.tuning.goals.count() > 0 {
+            vec![label, chosen, goal]
+        } else {
+            vec![label, chosen]
+        }
+    };
+    let headings = Row {
+        label: String::new(),
+        chosen: name_of_chosen(advice).to_owned(),
+        goal: "goal".to_owned(),
+        before: "before".to_owned(),
+    };
+    ReportTable::new(&cells(headings), goal_rows(advice).into_iter().map(cells).collect())
+}
+
+fn goal_rows(advice: &Advice) -> Vec<Row> {
     let Tuning { goals, chosen, current, .. } = &advice.tuning;
     // The headline and the lines to paste have named the changes already.
     let mut rows = if advice.has_lines_to_paste() { Vec::new() } else { setting_rows(advice) };
     let row = |label: String, kind: GoalKind, goal: Option<String>| {
         let is_missed = chosen.misses(goals).contains(&kind);
         let goal = goal.map_or(String::new(), |goal| goal_cell(advice, &goal, is_missed));
-        [label, figure_for_goal(advice, kind, chosen), goal, figure_for_goal(advice, kind, current)]
+        Row {
+            label,
+            chosen: figure_for_goal(advice, kind, chosen),
+            goal,
+            before: figure_for_goal(advice, kind, current),
+        }
     };
 
     // Without a goal or a change, the table of faults says enough about detection times.
@@ -38,21 +79,17 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
         let subject = if advice.scenario.is_unmeasured_preset() { "the model " } else { "" };
         let label = format!("{subject}survives {} of", goal.fault.map_or("a silence", noun));
         let is_missed = !chosen.cluster_works() || chosen.survival_shortfall(goal) > 1.0;
-        rows.push([
+        rows.push(Row {
             label,
-            length_text(chosen.longest_survived_for(goal)),
-            goal_cell(advice, &format_seconds(goal.length.seconds()), is_missed),
-            length_text(current.longest_survived_for(goal)),
-        ]);
+            chosen: length_text(chosen.longest_survived_for(goal)),
+            goal: goal_cell(advice, &format_seconds(goal.length.seconds()), is_missed),
+            before: length_text(current.longest_survived_for(goal)),
+        });
     }
 
     if let (Some(new), Some(old)) = (chosen.takeover, current.takeover) {
-        rows.push([
-            "a lost monitor evicts nodes in".to_owned(),
-            percent(new.harmful),
-            String::new(),
-            percent(old.harmful),
-        ]);
+        let shares = [new.harmful, old.harmful].map(percent);
+        rows.push(Row::without_goal("a lost monitor evicts nodes in", shares));
     }
 
     let has_other_interval = chosen.setting.interval() != current.setting.interval();
@@ -62,24 +99,12 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     }
 
     let label = format!("false positives in {}", short_duration(advice.count.simulated_s));
-    let count = match advice.upper_limit_of_zero_count() {
+    let count = match upper_limit_of_zero_count(advice) {
         Some(limit) => format!("0 (at most {limit})"),
         None => with_interval(advice.count.false_positives, short_number),
     };
-    rows.push([label, count, String::new(), String::new()]);
-
-    // Without a change, the column "before" is dropped. If there are no goals either, so is "goal".
-    let columns = if advice.is_changed() {
-        4
-    } else if goals.count() > 0 {
-        3
-    } else {
-        2
-    };
-    ReportTable::new(
-        &["", name_of_chosen(advice), "goal", "before"][..columns],
-        rows.iter().map(|row| row[..columns].to_vec()).collect(),
-    )
+    rows.push(Row { label, chosen: count, ..Row::default() });
+    rows
 }
 
 /// A goal, and whether the chosen setting meets it: `< 30 s: met`.
@@ -103,25 +128,40 @@ pub(super) fn name_of_chosen(advice: &Advice) -> &'static str {
     }
 }
 
-/// The parameters that change, the settings of a protocol with its own timeout, or else the
-/// interval and the timeout.
-fn setting_rows(advice: &Advice) -> Vec<[String; 4]> {
-    let chosen = &advice.tuning.chosen.setting.scenario;
-    let current = &advice.tuning.current.setting.scenario;
-    let row = |name: &str, [new, old]: [String; 2]| [name.to_owned(), new, String::new(), old];
+/// The values that make up the chosen setting: the parameters of a real system, and the keys of a
+/// protocol of the user's own. If there are neither, the rows are the interval and the timeout.
+fn setting_rows(advice: &Advice) -> Vec<Row> {
+    let Tuning { chosen, current, .. } = &advice.tuning;
+    let scenarios = [chosen, current].map(|one| &one.setting.scenario_without_conditions);
 
+    let mut rows = parameter_rows(scenarios, advice.is_changed());
+    rows.extend(own_protocol_rows(scenarios));
+    if !rows.is_empty() {
+        return rows;
+    }
+
+    let intervals = scenarios.map(|one| format_seconds(one.heartbeat_timing().interval.seconds()));
+    let timeouts = scenarios.map(|one| format_seconds(timeout_of_system(one).seconds()));
+    vec![Row::without_goal("interval", intervals), Row::without_goal("timeout", timeouts)]
+}
+
+/// The parameters that change. Without a change, those that are the interval and the timeout.
+fn parameter_rows([chosen, current]: [&Scenario; 2], is_changed: bool) -> Vec<Row> {
     let mut rows = Vec::new();
     for (new, old) in chosen.parameters.iter().zip(&current.parameters) {
-        // Without a change, list the parameters that are the interval and the timeout.
-        let is_shown =
-            if advice.is_changed() { new.value != old.value } else { new.role.is_some() };
+        let is_shown = if is_changed { new.value != old.value } else { new.role.is_some() };
         if is_shown && new.value.is_some() {
             let values =
                 [new, old].map(|one| one.value.map_or("-".to_owned(), |value| one.format(value)));
-            rows.push(row(short_name(&new.name, chosen), values));
+            rows.push(Row::without_goal(short_name(&new.name, chosen), values));
         }
     }
+    rows
+}
 
+/// All keys of a protocol that has its own timeout, whether they change or not.
+fn own_protocol_rows([chosen, current]: [&Scenario; 2]) -> Vec<Row> {
+    let mut rows = Vec::new();
     if let Some(new) = chosen.topology.own()
         && let Some(old) = current.topology.own()
         && new.own_timeout().is_some()
@@ -129,46 +169,33 @@ fn setting_rows(advice: &Advice) -> Vec<[String; 4]> {
         for key in new.settings.keys() {
             let text = |value: &toml::Value| value.to_string().replace('"', "");
             let values = [new, old].map(|own| own.settings.get(key).map_or("-".into(), text));
-            rows.push(row(key, values));
+            rows.push(Row::without_goal(key, values));
         }
-    }
-
-    if rows.is_empty() {
-        rows.push(row(
-            "interval",
-            [chosen, current].map(|one| format_seconds(one.heartbeat_timing().interval.seconds())),
-        ));
-        rows.push(row(
-            "timeout",
-            [chosen, current].map(|one| format_seconds(super::timeout_of_system(one).seconds())),
-        ));
     }
     rows
 }
 
 /// What each fault does to the chosen setting.
 pub(super) fn faults_table(advice: &Advice) -> ReportTable {
+    // Many systems do not notice that a host closes the connections of a killed process. Then both
+    // kinds of crash have the same detection time, and share a row.
+    let merges_crashes =
+        detection_cell(advice, NodeFault::Kill) == detection_cell(advice, NodeFault::DeadMachine);
+
     let mut rows = Vec::new();
     for fault in NodeFault::ALL {
-        // Without an action, nothing interrupts a start.
-        if fault == NodeFault::Start && advice.scenario.restart_policy().is_none() {
-            continue;
-        }
-        let name = row_name(fault).to_owned();
-        if fault.unsimulated_in(&advice.scenario).is_some() {
-            rows.push(vec![name, "not simulated".to_owned(), String::new()]);
-        } else {
-            rows.push(vec![name, detection_cell(advice, fault), survival_cell(advice, fault)]);
-        }
-    }
-
-    // Many systems do not notice that a host closes the connections of a killed process. Then the
-    // first two rows have the same detection time, and become one.
-    if let [killed, dead_machine, ..] = &mut rows[..]
-        && killed[1] == dead_machine[1]
-    {
-        dead_machine[0] = "killed or switched off".to_owned();
-        rows.remove(0);
+        let name = match fault {
+            NodeFault::Kill if merges_crashes => continue,
+            NodeFault::DeadMachine if merges_crashes => "killed or switched off",
+            // Without an action, nothing interrupts a start.
+            NodeFault::Start if advice.scenario.restart_policy().is_none() => continue,
+            _ => row_name(fault),
+        };
+        rows.push(vec![
+            name.to_owned(),
+            detection_cell(advice, fault),
+            survival_cell(advice, fault),
+        ]);
     }
 
     let detected =
@@ -177,6 +204,9 @@ pub(super) fn faults_table(advice: &Advice) -> ReportTable {
 }
 
 fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
+    if fault.unsimulated_in(&advice.scenario).is_some() {
+        return "not simulated".to_owned();
+    }
     let chosen = &advice.tuning.chosen;
     let Some(detection) = chosen.detections.get(&fault) else { return String::new() };
     // Whether a stall is detected depends on who sends the heartbeats, which the scenario may not
@@ -194,6 +224,7 @@ fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
 
 fn survival_cell(advice: &Advice, fault: NodeFault) -> String {
     match advice.tuning.chosen.longest_survived.get(&fault) {
+        // The fault cannot be survived, or is not simulated.
         None => String::new(),
         Some(&f64::INFINITY) => "any length tried".to_owned(),
         Some(_) if fault == NodeFault::Slow => survived_delay(advice),
@@ -234,6 +265,8 @@ pub(super) fn figure_for_goal(advice: &Advice, kind: GoalKind, review: &Review) 
                 missed.map(|goal| review.longest_survived_for(goal)).fold(f64::INFINITY, f64::min),
             )
         }
+        // Two settings are compared by their messages, which is what the goal limits. The review of
+        // a single setting states its whole cost, with the bytes.
         GoalKind::Messages if advice.is_changed() => {
             format!("{}/s", short_number(review.baseline.messages_per_s))
         }

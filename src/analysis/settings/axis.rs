@@ -4,7 +4,7 @@
 //! three degrees of fineness:
 //!
 //! - all [`Axis::values`]: 1, 1.01, 1.02, …, 2.99, 3, 3.1, …, 9.9, 10, 10.1, …
-//! - those [`Axis::with_two_digits`]: 1, 1.1, 1.2, …, 9.9, 10, 11, …
+//! - those with two digits, which are [`Axis::worth_trying`]: 1, 1.1, 1.2, …, 9.9, 10, 11, …
 //! - the *round* ones, which people would choose: 1, 1.1, …, 2, 2.2, 2.4, 2.5, …, 4, 4.5, 5, …
 
 use hbsim_base::units::{Span, precise_number};
@@ -67,6 +67,16 @@ impl Axis {
         self.values.retain(|value| range.contains(&rounded(value / unit)));
     }
 
+    /// Keeps the key from varying.
+    pub(crate) fn fix(&mut self) {
+        self.values.clear();
+    }
+
+    /// Whether the key keeps its value, or there is no key at all.
+    pub(crate) fn is_fixed(&self) -> bool {
+        self.values.is_empty()
+    }
+
     /// Whether the user has listed so few values that all are tried.
     pub(crate) fn is_list(&self) -> bool {
         self.is_chosen && self.values.len() <= LONGEST_LIST
@@ -81,8 +91,8 @@ impl Axis {
             || digits < 400 && digits.is_multiple_of(20)
     }
 
-    /// The values that are worth a trial.
-    pub(crate) fn with_two_digits(&self) -> impl Iterator<Item = f64> {
+    /// The values with two digits, or all if the user has chosen them.
+    pub(crate) fn worth_trying(&self) -> impl Iterator<Item = f64> {
         self.values
             .iter()
             .copied()

@@ -10,6 +10,14 @@
 //!
 //! The *trade-off* is the chart of false positives against detection time. A *design* is what the
 //! alternatives of one line have in common, such as `gossip`.
+//!
+//! The *varied keys* are the numbers that change along the lines. They decide what is drawn:
+//!
+//! | varied keys                  | [`Shape`] for one metric | a design in the trade-off |
+//! |------------------------------|--------------------------|---------------------------|
+//! | the best applies to all rows | curves along that key    | a curve                   |
+//! | it only applies to some rows | bars                     | a curve                   |
+//! | none, as no key is a number  | bars                     | a single point            |
 
 use std::cmp::Reverse;
 
@@ -58,21 +66,17 @@ pub(super) fn all(table: &Alternatives<'_>) -> Vec<Chart> {
     let mut charts = Vec::new();
     let has_detections = table.all.iter().any(|one| one.finite_estimate(DETECTION).is_some());
     if table.chosen.is_empty() && has_detections && table.has_any(FALSE_POSITIVES.metric) {
-        let mut layout = Layout::new(table, Key::is_timeout);
-        // Designs are compared best in one picture.
-        if layout.lines.len() <= MAX_GROUPS {
-            layout.colour.append(&mut layout.panels);
-        }
-        charts.push(layout.trade_off());
+        charts.push(Layout::for_trade_off(table).trade_off());
     }
-    charts.extend(Layout::new(table, NO_PREFERRED_KEY).charts());
+    let layout = Layout::new(table, NO_PREFERRED_KEY);
+    charts.extend(layout.charts(layout.best_shape()));
     charts.extend(heat_map(table));
     charts
 }
 
 /// The charts of single metrics, with a bar for each alternative.
 pub(in crate::answers) fn bar_charts(table: &Alternatives<'_>) -> Vec<Chart> {
-    Layout { x: None, ..Layout::new(table, NO_PREFERRED_KEY) }.charts()
+    Layout::new(table, NO_PREFERRED_KEY).charts(Shape::Bars)
 }
 
 /// The false positives or the first chosen metric over two numbers, such as interval and
@@ -152,15 +156,21 @@ fn tooltip(table: &Alternatives<'_>, one: &Alternative, columns: &[Column]) -> S
     text
 }
 
+/// How the chart of one metric draws the alternatives.
+#[derive(Clone, Copy)]
+enum Shape<'a> {
+    /// A curve for each line, with this key as the x axis.
+    Curves(&'a Key),
+    /// A bar for each alternative.
+    Bars,
+}
+
 /// What each key becomes in a chart.
 struct Layout<'a> {
     table: &'a Alternatives<'a>,
-    /// The numbers that change along the lines. No alternative has more than one of them, as with
-    /// the timeout of one detector and the threshold of another.
+    /// The numbers that change along the lines, with the best first. No alternative has more than
+    /// one of them, as with the timeout of one detector and the threshold of another.
     varied_keys: Vec<&'a Key>,
-    /// The key in `varied_keys` that all alternatives have. Without such a key, each alternative
-    /// is drawn as a bar.
-    x: Option<&'a Key>,
     /// The keys that tell the lines of a panel apart.
     colour: Vec<&'a Key>,
     /// The keys that tell the panels apart.
@@ -173,22 +183,51 @@ impl<'a> Layout<'a> {
     /// `is_preferred` says which keys should vary along the lines, if there is a choice.
     fn new(table: &'a Alternatives<'a>, is_preferred: fn(&Key) -> bool) -> Layout<'a> {
         let varied_keys = varied_keys(table, is_preferred);
-        let best_key = varied_keys.first().copied();
-        let x = best_key.filter(|key| table.simulated().all(|one| key.applies_to(one)));
 
-        // Sort the other keys by how well they suit the colour: words before numbers, then the
-        // topology before other words, then keys with more values first.
+        // The best key for the colour comes first. A word wins over a number; then the topology
+        // over other words; then the key with most values.
         let mut others = Vec::from_iter(&table.keys);
         others.retain(|key| varied_keys.iter().all(|varied| varied.name != key.name));
-        others
-            .sort_by_key(|key| (key.is_numeric, key.name != "topology", Reverse(key.values.len())));
+        others.sort_by_key(|key| {
+            Reverse((!key.is_numeric, key.name == "topology", key.values.len()))
+        });
 
         // The best one becomes the colour, and the rest make panels.
         let colour = if others.is_empty() { Vec::new() } else { vec![others.remove(0)] };
         let panels = others;
 
         let lines = split_into_lines(table, &panels, &colour, &varied_keys);
-        Layout { table, varied_keys, x, colour, panels, lines }
+        Layout { table, varied_keys, colour, panels, lines }
+    }
+
+    /// Designs are compared best in one picture, so this has no panels unless it has many lines.
+    fn for_trade_off(table: &'a Alternatives<'a>) -> Layout<'a> {
+        let layout = Layout::new(table, Key::is_timeout);
+        if layout.lines.len() > MAX_GROUPS {
+            return layout;
+        }
+        // The lines stay valid, because they are split by the colour and by the panels alike.
+        Layout { colour: [layout.colour, layout.panels].concat(), panels: Vec::new(), ..layout }
+    }
+
+    fn best_shape(&self) -> Shape<'a> {
+        match self.varied_keys.first() {
+            Some(x) if self.table.simulated().all(|one| x.applies_to(one)) => Shape::Curves(x),
+            _ => Shape::Bars,
+        }
+    }
+
+    /// Whether no number varies, so that each line is a single point.
+    fn has_single_points(&self) -> bool {
+        self.varied_keys.is_empty()
+    }
+
+    /// The only varied key, if that is a timeout.
+    fn varied_timeout(&self) -> Option<&Key> {
+        match self.varied_keys[..] {
+            [only] if only.is_timeout() => Some(only),
+            _ => None,
+        }
     }
 
     /// The name of a line. Where it is the only one, that is its topology.
@@ -204,9 +243,8 @@ impl<'a> Layout<'a> {
     /// can share a colour.
     fn group(&self, one: &Alternative) -> String {
         match self.colour.first().map(|key| key.name.as_str()) {
-            Some(_) if !self.varied_keys.is_empty() => self.design(one),
-            // The first word of a swept table is its kind, as in `phi threshold=8`.
-            Some("detector" | "latency") => self.design(one).split(' ').take(1).collect(),
+            Some(_) if !self.has_single_points() => self.design(one),
+            Some("detector" | "latency") => kind_in(&self.design(one)),
             _ => one.topology.to_owned(),
         }
     }
@@ -216,13 +254,13 @@ impl<'a> Layout<'a> {
     }
 
     /// A chart for each chosen metric, or else for each of the usual ones.
-    fn charts(&self) -> Vec<Chart> {
+    fn charts(&self, shape: Shape<'_>) -> Vec<Chart> {
         let table = self.table;
         if !table.chosen.is_empty() {
             return table
                 .chosen
                 .iter()
-                .map(|metric| self.chart(Column::for_chart(*metric)))
+                .map(|metric| self.chart(Column::for_chart(*metric), shape))
                 .collect();
         }
 
@@ -236,11 +274,11 @@ impl<'a> Layout<'a> {
         if table.all.iter().any(spreads_messages) {
             columns.push(BUSIEST);
         }
-        columns.into_iter().map(|column| self.chart(column)).collect()
+        columns.into_iter().map(|column| self.chart(column, shape)).collect()
     }
 
     /// The chart of one metric.
-    fn chart(&self, column: Column) -> Chart {
+    fn chart(&self, column: Column, shape: Shape<'_>) -> Chart {
         let usual =
             COLUMNS.iter().find(|(_, usual)| *usual == column && self.table.chosen.is_empty());
         let name = usual.map_or(column.metric.name(), |(name, _)| name);
@@ -261,14 +299,14 @@ impl<'a> Layout<'a> {
         }
 
         let axis = axis(self.table, column);
-        let drawing = match self.x {
-            Some(x) => Drawing::Curves {
+        let drawing = match shape {
+            Shape::Curves(x) => Drawing::Curves {
                 x: x.axis(),
                 y: axis,
                 curves: self.lines.iter().map(|line| self.curve(line, x, column)).collect(),
                 vertical_lines: Vec::new(),
             },
-            None => Drawing::ErrorBars {
+            Shape::Bars => Drawing::ErrorBars {
                 x: axis,
                 bars: self.lines.iter().flatten().filter_map(|one| self.bar(one, column)).collect(),
             },
@@ -334,18 +372,8 @@ impl<'a> Layout<'a> {
 
         // A single point among curves, such as the scenario's own setting, takes little room.
         let curve_count =
-            self.lines.iter().filter(|line| line.len() > 1 || self.varied_keys.is_empty()).count();
+            self.lines.iter().filter(|line| line.len() > 1 || self.has_single_points()).count();
         let is_crowded = curve_count > MAX_LABELLED_CURVES;
-        // The text beside a point. Without varied keys, each design is a single point.
-        let label = |one: &Alternative| match &self.varied_keys[..] {
-            // Many single points are told apart faster by their names than by a legend.
-            [] if is_crowded => self.design(one),
-            [] => one.timeout_text(),
-            _ if is_crowded => String::new(),
-            // The label of the axis names the key.
-            [varied] if varied.is_timeout() => varied.label(one).to_owned(),
-            varied_keys => name_of(varied_keys.iter().copied(), one),
-        };
 
         let mut curves = Vec::new();
         for line in &self.lines {
@@ -355,8 +383,8 @@ impl<'a> Layout<'a> {
                 let Some(y) = one.finite_estimate(FALSE_POSITIVES) else { continue };
                 let mut mark = self.mark(one, x.value, y, &columns);
                 mark.x_range = finite_interval(x.interval);
-                mark.label = label(one);
-                if self.varied_keys.is_empty() {
+                mark.label = self.point_label(one, is_crowded);
+                if self.has_single_points() {
                     mark.tooltip += &format!("\n{}", one.timeout_text());
                 }
                 marks.push(mark);
@@ -368,10 +396,8 @@ impl<'a> Layout<'a> {
 
         let mut x = axis(self.table, DETECTION);
         let y = axis(self.table, FALSE_POSITIVES);
-        if let [varied] = &self.varied_keys[..]
-            && varied.is_timeout()
-        {
-            x.label += &format!(", with a point for each {}", varied.name);
+        if let Some(timeout) = self.varied_timeout() {
+            x.label += &format!(", with a point for each {}", timeout.name);
         }
         self.titled(
             "trade-off",
@@ -379,6 +405,21 @@ impl<'a> Layout<'a> {
             &columns,
             Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
         )
+    }
+
+    /// The text beside a point of the trade-off.
+    fn point_label(&self, one: &Alternative, is_crowded: bool) -> String {
+        if self.has_single_points() {
+            // Many single points are told apart faster by their names than by a legend.
+            if is_crowded { self.design(one) } else { one.timeout_text() }
+        } else if is_crowded {
+            String::new()
+        } else if let Some(timeout) = self.varied_timeout() {
+            // The label of the axis names the key.
+            timeout.label(one).to_owned()
+        } else {
+            name_of(self.varied_keys.iter().copied(), one)
+        }
     }
 
     /// The title says if something is left out, because it lacks a value or there is no room.
@@ -402,19 +443,25 @@ impl<'a> Layout<'a> {
     }
 }
 
+/// The label of a swept table begins with its kind: `phi` in `phi threshold=8`.
+fn kind_in(label: &str) -> String {
+    label.split(' ').take(1).collect()
+}
+
 /// The number that suits the x axis best, and those that take its place where it does not apply.
 fn varied_keys<'a>(table: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) -> Vec<&'a Key> {
-    let mut numbers = Vec::from_iter(table.keys.iter().filter(|key| key.is_numeric));
-    // The best key comes last. A preferred key wins; then any key but the interval, which is read
-    // best as a line for each value; then the key with most values; and in a tie the timeout.
+    // The best key comes first. A preferred key wins; then any key but the interval, which is read
+    // best as a line for each value; then the key with most values; then the timeout; and in a tie
+    // the later key.
+    let mut numbers = Vec::from_iter(table.keys.iter().rev().filter(|key| key.is_numeric));
     numbers.sort_by_key(|key| {
-        (is_preferred(key), key.name != "interval", key.values.len(), key.name == "timeout")
+        Reverse((is_preferred(key), !key.is_interval(), key.values.len(), key.name == "timeout"))
     });
 
     // Take each key that shares no row with a better one. In a sweep over detectors, that can be
     // the `timeout` of one detector and the `threshold` of another.
     let mut varied_keys: Vec<&Key> = Vec::new();
-    for key in numbers.into_iter().rev() {
+    for key in numbers {
         let mut rows = table.all.iter().filter(|one| key.applies_to(one));
         if !rows.any(|one| varied_keys.iter().any(|varied| varied.applies_to(one))) {
             varied_keys.push(key);

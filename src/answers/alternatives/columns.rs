@@ -78,6 +78,19 @@ impl Column {
             _ => request_count(value),
         }
     }
+
+    /// Whether [`Self::format`] chooses seconds for this value, and not milliseconds or minutes.
+    pub(super) fn writes_in_seconds(self, value: f64) -> bool {
+        self.format(value).ends_with(" s")
+    }
+
+    pub(super) fn is_per_run(self) -> bool {
+        self.metric.formula().is_total() || self.metric == Metric::FalsePositivesPerRun
+    }
+
+    pub(super) fn is_detection_time(self) -> bool {
+        DETECTION_TIMES.iter().any(|time| time.metric == self.metric)
+    }
 }
 
 /// One undetected crash would make the mean of all infinite, so this leaves those crashes out.
@@ -271,7 +284,7 @@ pub(super) fn cost_columns(table: &Alternatives<'_>) -> Vec<Column> {
         }
     }
 
-    let has_row_without_result = table.all.iter().any(|one| one.runs == 0);
+    let has_row_without_result = table.all.iter().any(|one| !one.has_runs());
     if has_row_without_result
         || !columns.is_empty()
         || table.shared(|one| one.cell(MESSAGES)).is_none()

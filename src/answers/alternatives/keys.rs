@@ -48,6 +48,10 @@ impl Key {
             .any(|word| self.name.contains(word))
     }
 
+    pub(super) fn is_interval(&self) -> bool {
+        self.name == "interval"
+    }
+
     /// Its value in a row; empty if the key does not apply there.
     pub(super) fn label<'a>(&self, row: &'a Alternative) -> &'a str {
         &row.labels[self.position]

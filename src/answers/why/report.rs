@@ -42,7 +42,7 @@ pub(crate) struct IncidentReport {
 impl IncidentReport {
     /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.
     pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
-        let Some(Setting { scenario: changed, assignments, .. }) = remedy else {
+        let Some(Setting { scenario_without_conditions: changed, assignments, .. }) = remedy else {
             if self.settings.is_empty() {
                 let none = "No single longer timeout that was tried would have prevented it.";
                 self.explanation.push(none.to_owned());

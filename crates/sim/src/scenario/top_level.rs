@@ -67,7 +67,12 @@ pub(super) fn declaration() -> TableDeclaration {
     let none = DefaultValue::None;
     let without_detector = "required, except for topologies that detect failures themselves";
     ScenarioKeys::declaration()
-        .with_key("cluster", "The nodes.", <ClusterConfig as FromValue>::value_type(), required.clone())
+        .with_key(
+            "cluster",
+            "The nodes.",
+            <ClusterConfig as FromValue>::value_type(),
+            required.clone(),
+        )
         .with_key(
             "topology",
             "Who sends messages to whom, and who watches whom.",

@@ -13,7 +13,7 @@ use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, 
 use hbsim_base::error::{Diagnostics, SourceLocation, printable};
 
 use super::axis::SweepAxis;
-use super::reading::{argument_that_set, expand_short_name};
+use super::reading::{argument_that_set, full_steps};
 
 /// A name and its settings.
 #[derive(Clone, Debug)]
@@ -105,11 +105,14 @@ fn read_case(
         return None;
     };
 
+    let mut written = Vec::new();
+    collect_settings(entries, &[], &mut written, diagnostics);
     let mut settings = Vec::new();
-    collect_settings(entries, &[], &mut settings, diagnostics);
-    settings.retain_mut(|PathSetting { steps, key, value }| {
-        expand_short_name(steps, value, key, document, diagnostics)
-    });
+    for PathSetting { steps, key, value } in written {
+        if let Some(steps) = full_steps(&steps, &value, &key, document, diagnostics) {
+            settings.push(PathSetting { steps, key, value });
+        }
+    }
     report_duplicates(&settings, &case, diagnostics);
     Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
 }

@@ -1,9 +1,10 @@
 //! An iterator over the cells of a sweep that match the conditions of `where`.
 //!
 //! A *cell* is one combination of the swept values. The iterator skips a cell if a condition
-//! excludes it, or if it is *impossible*, which means that its values contradict each other.
+//! excludes it, or if it is *impossible*, which means that its values contradict each other. All
+//! other cells are *valid*.
 //!
-//! Three mistakes only show after the last cell, so the iterator keeps track of them on its way:
+//! Three mistakes only show after the last cell, so a [`WholeSweepCheck`] keeps track of them:
 //!
 //! - No cell is left to simulate.
 //! - A key applies to no cell, such as `topology.fanout` if no cell uses gossip.
@@ -18,22 +19,40 @@ use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 use super::{Cell, Combination, Sweep};
 use crate::scenario::Scenario;
 
-/// All selected cells with their positions. The iterator ends after the first error.
+/// All valid cells with their positions. The iterator ends after the first error.
 pub struct SweepCells<'a> {
     sweep: &'a Sweep,
     base: &'a Document,
     input_files: &'a InputFiles,
     next_position: u64,
     has_ended: bool,
-    /// Whether any cell so far can be simulated.
+    check: WholeSweepCheck,
+}
+
+/// What the cells so far have shown about the three mistakes.
+#[derive(Default)]
+struct WholeSweepCheck {
     has_valid_cell: bool,
-    path_search: PathSearch,
     /// The error of the first impossible cell.
     first_contradiction: Option<Error>,
-    /// The keys that have made a cell impossible, and so apply to it.
-    contradicted_keys: BTreeSet<String>,
     /// The keys that have applied to no valid cell so far, each with its error.
     unused_keys: Vec<(String, Error)>,
+    /// The keys that the errors of impossible cells blame. Such a key does apply somewhere, so it
+    /// is no mistake if it is among `unused_keys`. For example, sweep the topology with a quorum
+    /// of 3. Gossip has no quorum, but the quorum makes the cell with one monitor impossible.
+    contradicted_keys: BTreeSet<String>,
+    path_search: PathSearch,
+}
+
+/// What all conditions together say about the document of a cell.
+#[derive(PartialEq)]
+enum Match {
+    /// All are true.
+    Holds,
+    /// At least one is false.
+    Fails,
+    /// None is false, but one needs a path that is not written, or has an error.
+    Unknown,
 }
 
 /// Looks for the paths of the conditions in one cell after the other. The default looks for none.
@@ -57,17 +76,14 @@ impl<'a> SweepCells<'a> {
         base: &'a Document,
         input_files: &'a InputFiles,
     ) -> SweepCells<'a> {
+        let path_search = PathSearch::new(&sweep.conditions);
         SweepCells {
             sweep,
             base,
             input_files,
             next_position: 0,
             has_ended: false,
-            has_valid_cell: false,
-            path_search: PathSearch::new(&sweep.conditions),
-            first_contradiction: None,
-            contradicted_keys: BTreeSet::new(),
-            unused_keys: Vec::new(),
+            check: WholeSweepCheck { path_search, ..WholeSweepCheck::default() },
         }
     }
 
@@ -77,7 +93,7 @@ impl<'a> SweepCells<'a> {
         while let Some(cell) = self.next() {
             cell?;
             // This cell is valid, which rules out the first mistake.
-            if self.unused_keys.is_empty() && self.path_search.is_done() {
+            if self.check.unused_keys.is_empty() && self.check.path_search.is_done() {
                 break;
             }
         }
@@ -88,63 +104,26 @@ impl<'a> SweepCells<'a> {
         while self.next_position < self.sweep.combinations {
             let position = self.next_position;
             self.next_position += 1;
-            let search = &mut self.path_search;
+            let search = &mut self.check.path_search;
             let cell = selected_cell(self.sweep, self.base, self.input_files, position, search)?;
             let Some(cell) = cell else { continue };
 
             match cell.scenario {
                 Ok(scenario) => {
-                    self.record_valid_cell(cell.unused_keys);
+                    self.check.record_valid_cell(cell.unused_keys);
                     return Ok(Some((position, scenario)));
                 }
                 Err(error) => {
-                    self.contradicted_keys.extend(error.misfits().map(|key| key.path.clone()));
-                    self.first_contradiction
+                    let blamed_keys = error.misfits().map(|key| key.path.clone());
+                    self.check.contradicted_keys.extend(blamed_keys);
+                    self.check
+                        .first_contradiction
                         .get_or_insert_with(|| self.sweep.with_cell_name(error, position));
                 }
             }
         }
-        self.check_whole_sweep()?;
+        self.check.finish(self.sweep, self.base)?;
         Ok(None)
-    }
-
-    /// A key only remains unused if every valid cell leaves it unused.
-    fn record_valid_cell(&mut self, unused_here: Vec<(String, Error)>) {
-        if self.has_valid_cell {
-            self.unused_keys.retain(|(path, _)| unused_here.iter().any(|(other, _)| other == path));
-        } else {
-            self.unused_keys = unused_here;
-        }
-        self.has_valid_cell = true;
-    }
-
-    /// Reports the three mistakes that only show after the last cell.
-    fn check_whole_sweep(&self) -> Result<(), Error> {
-        let diagnostics = Diagnostics::default();
-        if !self.has_valid_cell {
-            if let Some(error) = &self.first_contradiction {
-                return Err(error.clone());
-            }
-            // No cell is valid and none is impossible, so conditions have excluded them all.
-            let reason =
-                format!("none of the {} cells matches the conditions", self.sweep.combinations);
-            let help = Some("relax a condition".to_owned());
-            diagnostics.add(&self.sweep.conditions[0].source.origin, reason, help);
-            return Err(self.base.error(diagnostics));
-        }
-
-        for (path, error) in &self.unused_keys {
-            if !self.contradicted_keys.contains(path) {
-                return Err(error.about_key(path));
-            }
-        }
-
-        for path in &self.path_search.missing {
-            let name = path.steps.join(".");
-            let help = self.path_search.suggestion(&name);
-            diagnostics.add(&path.location, format!("no cell has `{name}`"), Some(help));
-        }
-        if diagnostics.count() > 0 { Err(self.base.error(diagnostics)) } else { Ok(()) }
     }
 }
 
@@ -161,12 +140,59 @@ impl Iterator for SweepCells<'_> {
     }
 }
 
+impl WholeSweepCheck {
+    /// A key only remains unused if every valid cell leaves it unused.
+    fn record_valid_cell(&mut self, unused_here: Vec<(String, Error)>) {
+        if self.has_valid_cell {
+            self.unused_keys.retain(|(path, _)| unused_here.iter().any(|(other, _)| other == path));
+        } else {
+            self.unused_keys = unused_here;
+        }
+        self.has_valid_cell = true;
+    }
+
+    /// Reports the three mistakes that only show after the last cell.
+    fn finish(&self, sweep: &Sweep, base: &Document) -> Result<(), Error> {
+        let diagnostics = Diagnostics::default();
+        if !self.has_valid_cell {
+            if let Some(error) = &self.first_contradiction {
+                return Err(error.clone());
+            }
+            // No cell is valid and none is impossible, so conditions have excluded them all.
+            let reason = format!("none of the {} cells matches the conditions", sweep.combinations);
+            let help = Some("relax a condition".to_owned());
+            diagnostics.add(&sweep.conditions[0].source.origin, reason, help);
+            return Err(base.error(diagnostics));
+        }
+
+        for (path, error) in &self.unused_keys {
+            if !self.contradicted_keys.contains(path) {
+                return Err(error.about_key(path));
+            }
+        }
+
+        for path in &self.path_search.missing {
+            let name = path.steps.join(".");
+            let help = self.path_search.suggestion(&name);
+            diagnostics.add(&path.location, format!("no cell has `{name}`"), Some(help));
+        }
+        if diagnostics.count() > 0 { Err(base.error(diagnostics)) } else { Ok(()) }
+    }
+}
+
 /// The cell at a position; `None` if a condition excludes it. The cell's paths are ticked off in
 /// `search`.
 ///
-/// The conditions are tried on the *document*, which only has the written keys, and if necessary
-/// again on the *resolved* scenario, which also has all defaults. A condition gives `Ok(None)` if
-/// it depends on a path that is not there, and that does not exclude the cell.
+/// The conditions are first tried on the *document*, which only has the written keys. So a cell
+/// that they exclude may even have errors. If necessary, they are tried again on the *resolved*
+/// scenario, which also has all defaults.
+///
+/// | on the document | the cell is | result                                                 |
+/// |-----------------|-------------|--------------------------------------------------------|
+/// | `Fails`         | anything    | excluded                                               |
+/// | otherwise       | impossible  | selected, because it has no resolved scenario          |
+/// | `Holds`         | possible    | selected; but as `Unknown` while `search` lacks a path |
+/// | `Unknown`       | possible    | the resolved scenario decides                          |
 pub(super) fn selected_cell(
     sweep: &Sweep,
     base: &Document,
@@ -181,15 +207,11 @@ pub(super) fn selected_cell(
         return read().map(Some);
     }
 
-    // First try the conditions on the document, so that an excluded cell need not be valid.
     let document = sweep.document(base, combination).map_err(in_cell)?;
     search.tick_off_written(document.root());
-    let results: Vec<_> =
-        sweep.conditions.iter().map(|condition| condition.matches(document.root())).collect();
-    let any_fails = results.contains(&Ok(Some(false)));
-    if any_fails {
-        // The cell is excluded. But a path that is still missing may be among its defaults, and is
-        // then not misspelt.
+    let on_document = match_document(&sweep.conditions, &document);
+    if on_document == Match::Fails {
+        // A path that is still missing may be among this cell's defaults, and is then not misspelt.
         if !search.is_done()
             && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
         {
@@ -199,31 +221,47 @@ pub(super) fn selected_cell(
     }
 
     let cell = read()?;
-    // An impossible cell has no defaults on which the conditions could be tried.
     let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
-    let all_hold = results.iter().all(|result| *result == Ok(Some(true)));
-    if all_hold && search.is_done() {
+    if on_document == Match::Holds && search.is_done() {
         return Ok(Some(cell));
     }
 
-    // A condition can also be about a default, which only the whole scenario has.
     let resolved = resolved_toml(scenario).map_err(in_cell)?;
     search.tick_off_resolved(&resolved);
+    let is_selected = selects_resolved(&sweep.conditions, &resolved, base).map_err(in_cell)?;
+    Ok(is_selected.then_some(cell))
+}
 
+/// This reports no error in a condition. That is left to [`selects_resolved`].
+fn match_document(conditions: &[Formula], document: &Document) -> Match {
+    let mut result = Match::Holds;
+    for condition in conditions {
+        match condition.matches(document.root()) {
+            Ok(Some(true)) => (),
+            Ok(Some(false)) => return Match::Fails,
+            Ok(None) | Err(_) => result = Match::Unknown,
+        }
+    }
+    result
+}
+
+/// Whether no condition is false. One that needs a path which the scenario lacks excludes nothing.
+fn selects_resolved(
+    conditions: &[Formula],
+    resolved: &toml::Value,
+    base: &Document,
+) -> Result<bool, Error> {
     let mut is_selected = true;
     let diagnostics = Diagnostics::default();
-    for condition in &sweep.conditions {
-        match condition.matches(&resolved) {
+    for condition in conditions {
+        match condition.matches(resolved) {
             Ok(holds) => is_selected &= holds != Some(false),
             Err(FormulaError { span, reason, help }) => {
                 diagnostics.add(&condition.source.location_of(&span), reason, help);
             }
         }
     }
-    if diagnostics.count() > 0 {
-        return Err(in_cell(base.error(diagnostics)));
-    }
-    Ok(is_selected.then_some(cell))
+    if diagnostics.count() > 0 { Err(base.error(diagnostics)) } else { Ok(is_selected) }
 }
 
 /// The scenario with all defaults.

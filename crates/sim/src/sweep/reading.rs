@@ -13,6 +13,7 @@
 //! are only parsed after that, because an argument can still replace an axis of the file.
 
 use std::collections::BTreeSet;
+use std::mem::take;
 
 use hbsim_base::config::formula::Formula;
 use hbsim_base::config::{Assignment, Document, TableEntry, Value, ValueKind, parse_path};
@@ -20,8 +21,19 @@ use hbsim_base::error::{Diagnostics, SourceLocation, printable};
 use hbsim_engine::topologies::TopologyConfig;
 
 use super::axis::{SweepAxis, normalized};
-use super::{Sweep, cases, ranges};
+use super::cases::{self, NamedCase};
+use super::{Sweep, ranges};
 use crate::scenario::{DETECTOR_KIND, TOPOLOGY_KIND, TriedKinds, full_path, with_kind};
+
+/// What has been collected from the file and the arguments so far.
+struct RawSweep<'a> {
+    /// The scenario in which names are looked up; see [`without_swept_topology`].
+    name_context: Document,
+    axes: Vec<RawAxis>,
+    conditions: Vec<Formula>,
+    cases: Vec<NamedCase>,
+    diagnostics: &'a Diagnostics,
+}
 
 /// An axis whose values are not parsed yet.
 struct RawAxis {
@@ -46,103 +58,161 @@ pub(super) fn extract_sweep(
     diagnostics: &Diagnostics,
 ) -> Option<Sweep> {
     let table = document.remove("sweep");
-    let document = &without_swept_topology(document, table.as_ref(), sweep_arguments);
+    let mut raw = RawSweep {
+        name_context: without_swept_topology(document, table.as_ref(), sweep_arguments),
+        axes: Vec::new(),
+        conditions: Vec::new(),
+        cases: Vec::new(),
+        diagnostics,
+    };
 
-    // Read the table `[sweep]` of the file.
-    let mut raw_axes = Vec::new();
-    let mut conditions = Vec::new();
-    let mut named_cases = Vec::new();
-    if let Some(TableEntry { key, value, .. }) = &table {
-        match &value.kind {
-            ValueKind::Table(entries) => {
-                let axes =
-                    entries.iter().filter(|(key, _)| !["where", "cases"].contains(&key.as_str()));
-                collect_axes(axes, &[], &mut raw_axes, diagnostics);
-                if let Some(entry) = entries.get("where") {
-                    read_conditions(&entry.value, &mut conditions, diagnostics);
-                }
-                if let Some(entry) = entries.get("cases") {
-                    named_cases = cases::read_sweep_cases(entry, document, diagnostics);
-                }
-            }
-            other => {
-                let reason = format!("[sweep] must be a table, found {}", other.describe());
-                diagnostics.add(key, reason, Some("write [sweep] with single brackets".to_owned()));
-            }
-        }
+    // The file comes first, because an argument replaces its axis with the same path.
+    if let Some(table) = &table {
+        raw.read_table(table);
     }
-
-    // The keys of a table are sorted by name, so the order of the file is restored here.
-    raw_axes.sort_by_key(|axis| match axis.value.origin {
-        SourceLocation::File { start, .. } => (0, start),
-        // Axes that are not written in the file come after all that are.
-        _ => (1, 0),
-    });
-    raw_axes.retain_mut(|axis| axis.expand_short_name(document, diagnostics));
-    remove_duplicates(&mut raw_axes, diagnostics);
-
-    // Add `--sweep` and `--where`.
     for argument in sweep_arguments {
-        add_argument(argument, document, &mut raw_axes, diagnostics);
+        raw.add_sweep_argument(argument);
     }
     for argument in where_arguments {
-        let origin = SourceLocation::Argument(format!("--where {argument}").into());
-        let value = Value { kind: ValueKind::Text(argument.clone()), origin };
-        read_conditions(&value, &mut conditions, diagnostics);
+        raw.add_where_argument(argument);
     }
 
-    // Expand the short names in conditions, but only to keys that exist. Any other word may be a
-    // text that lacks its quotes, which has an error of its own.
-    for path in conditions.iter_mut().flat_map(|condition| &mut condition.paths) {
-        if let Ok(full) = full_path(document, &path.steps.join("."))
-            && let Ok(steps) = parse_path(&full)
-            && (raw_axes.iter().any(|axis| axis.steps == steps)
-                || document.root().get(&steps).is_some())
-        {
-            path.steps = steps;
+    // These steps need all axes.
+    raw.expand_condition_paths();
+    raw.select_cases();
+    raw.report_if_empty(table.as_ref());
+    raw.into_sweep(table.as_ref())
+}
+
+impl RawSweep<'_> {
+    /// Reads the table `[sweep]` of the file.
+    fn read_table(&mut self, table: &TableEntry) {
+        let diagnostics = self.diagnostics;
+        let ValueKind::Table(entries) = &table.value.kind else {
+            let reason = format!("[sweep] must be a table, found {}", table.value.kind.describe());
+            let help = "write [sweep] with single brackets";
+            return diagnostics.add(&table.key, reason, Some(help.to_owned()));
+        };
+
+        let mut axes = Vec::new();
+        let of_axes = entries.iter().filter(|(key, _)| !["where", "cases"].contains(&key.as_str()));
+        collect_axes(of_axes, &[], &mut axes, diagnostics);
+        if let Some(entry) = entries.get("where") {
+            read_conditions(&entry.value, &mut self.conditions, diagnostics);
+        }
+        if let Some(entry) = entries.get("cases") {
+            self.cases = cases::read_sweep_cases(entry, &self.name_context, diagnostics);
+        }
+
+        // The keys of a table are sorted by name, so the order of the file is restored here.
+        axes.sort_by_key(|axis| match axis.value.origin {
+            SourceLocation::File { start, .. } => (0, start),
+            // Axes that are not written in the file come after all that are.
+            _ => (1, 0),
+        });
+        self.axes = axes.into_iter().filter_map(|axis| self.with_full_path(axis)).collect();
+        remove_duplicates(&mut self.axes, diagnostics);
+    }
+
+    /// Adds the axis of an argument `path=values`, or replaces the one with the same path.
+    fn add_sweep_argument(&mut self, argument: &Assignment) {
+        let key = SourceLocation::Argument(format!("--sweep {argument}").into());
+        let Assignment { key: path, value: text } = argument;
+        let (steps, value) = match (parse_path(path), values_of_argument(text, &key)) {
+            (Ok(steps), Ok(value)) => (steps, value),
+            (Err(reason), _) | (_, Err(reason)) => return self.diagnostics.add(&key, reason, None),
+        };
+
+        let Some(axis) = self.with_full_path(RawAxis { steps, key, value }) else { return };
+        match self.axes.iter_mut().find(|other| other.steps == axis.steps) {
+            Some(other) => *other = axis,
+            None => self.axes.push(axis),
         }
     }
 
-    // `--sweep case=a,b` is not an axis, but selects among the named cases.
-    if let Some(index) = raw_axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]) {
-        let RawAxis { key, value, .. } = raw_axes.remove(index);
-        named_cases = cases::select_cases(named_cases, &key, &value, diagnostics);
+    fn add_where_argument(&mut self, argument: &str) {
+        let origin = SourceLocation::Argument(format!("--where {argument}").into());
+        let value = Value { kind: ValueKind::Text(argument.to_owned()), origin };
+        read_conditions(&value, &mut self.conditions, self.diagnostics);
     }
 
-    // `[sweep]` or `--where` without any axis is a mistake. Having neither is fine.
-    if raw_axes.is_empty() && named_cases.is_empty() && diagnostics.count() == 0 {
-        let of_table = table.as_ref().map(|table| &table.key);
-        let of_condition = conditions.first().map(|condition| &condition.source.origin);
+    /// Expands the short name of an axis. `None` after it has reported an error.
+    fn with_full_path(&self, axis: RawAxis) -> Option<RawAxis> {
+        let RawAxis { steps, key, value } = &axis;
+        // The step `0` leads to the first item of a list. A range has no items.
+        let first_value = value.get(&["0".to_owned()]).unwrap_or(value);
+        let steps = full_steps(steps, first_value, key, &self.name_context, self.diagnostics)?;
+        Some(RawAxis { steps, ..axis })
+    }
+
+    /// Expands the short names in conditions, but only to keys that exist. Any other word may be a
+    /// text that lacks its quotes, which has an error of its own.
+    fn expand_condition_paths(&mut self) {
+        for path in self.conditions.iter_mut().flat_map(|condition| &mut condition.paths) {
+            if let Ok(full) = full_path(&self.name_context, &path.steps.join("."))
+                && let Ok(steps) = parse_path(&full)
+                && (self.axes.iter().any(|axis| axis.steps == steps)
+                    || self.name_context.root().get(&steps).is_some())
+            {
+                path.steps = steps;
+            }
+        }
+    }
+
+    /// `--sweep case=a,b` is not an axis, but selects among the named cases.
+    fn select_cases(&mut self) {
+        let is_selection = |axis: &RawAxis| axis.steps == [SweepAxis::CASE_COLUMN];
+        if let Some(index) = self.axes.iter().position(is_selection) {
+            let RawAxis { key, value, .. } = self.axes.remove(index);
+            self.cases = cases::select_cases(take(&mut self.cases), &key, &value, self.diagnostics);
+        }
+    }
+
+    /// `[sweep]` or `--where` without any axis is a mistake. Having neither is fine.
+    fn report_if_empty(&self, table: Option<&TableEntry>) {
+        if !self.axes.is_empty() || !self.cases.is_empty() || self.diagnostics.count() > 0 {
+            return;
+        }
+        let of_table = table.map(|table| &table.key);
+        let of_condition = self.conditions.first().map(|condition| &condition.source.origin);
         if let Some(location) = of_table.or(of_condition) {
             let help = "write a path and its values: \"topology.interval\" = [\"1s\", \"2s\"]";
-            diagnostics.add(location, "the sweep has no values", Some(help.to_owned()));
+            self.diagnostics.add(location, "the sweep has no values", Some(help.to_owned()));
         }
     }
-    report_invalid_paths(&raw_axes, document, diagnostics);
 
-    let mut axes: Vec<SweepAxis> =
-        raw_axes.into_iter().filter_map(|axis| axis.read(diagnostics)).collect();
-    report_overlaps(&axes, diagnostics);
+    /// Parses the values, and checks the axes against each other. `None` if there are too many
+    /// combinations.
+    fn into_sweep(self, table: Option<&TableEntry>) -> Option<Sweep> {
+        let diagnostics = self.diagnostics;
+        report_invalid_paths(&self.axes, &self.name_context, diagnostics);
+        let mut axes =
+            Vec::from_iter(self.axes.into_iter().filter_map(|one| one.read(diagnostics)));
+        report_overlaps(&axes, diagnostics);
 
-    // The named cases are the first axis.
-    for case in &named_cases {
-        case.report_overlaps(&axes, diagnostics);
+        // The named cases are the first axis.
+        for case in &self.cases {
+            case.report_overlaps(&axes, diagnostics);
+        }
+        if let Some(first) = self.cases.first() {
+            let key = first.key.clone();
+            axes.insert(0, SweepAxis::of_cases(self.cases, key));
+        }
+
+        let combinations = count_combinations(&axes, table, diagnostics)?;
+        Some(Sweep { kinds: tried_kinds(&axes), axes, conditions: self.conditions, combinations })
     }
-    if let Some(first) = named_cases.first() {
-        let key = first.key.clone();
-        axes.insert(0, SweepAxis::of_cases(named_cases, key));
-    }
-    let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
+}
 
-    let [topologies, detectors] = [TOPOLOGY_KIND, DETECTOR_KIND]
-        .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
-    let swept = axes.iter().map(|axis| axis.path.clone()).collect();
-    Some(Sweep {
-        axes,
-        conditions,
-        combinations,
-        kinds: TriedKinds { topologies, detectors, swept },
-    })
+/// The kinds of topologies and detectors that the axes try, and the paths of all axes. A cell needs
+/// them, because a key of an option only has to fit one of these kinds.
+fn tried_kinds(axes: &[SweepAxis]) -> TriedKinds {
+    let words_at = |path| axes.iter().flat_map(|axis| axis.words_at(path)).collect();
+    TriedKinds {
+        topologies: words_at(TOPOLOGY_KIND),
+        detectors: words_at(DETECTOR_KIND),
+        swept: axes.iter().map(|axis| axis.path.clone()).collect(),
+    }
 }
 
 /// A copy of the document in which to look up short names. If the topology is swept, the copy lacks
@@ -156,11 +226,14 @@ fn without_swept_topology(
         sweep_arguments.iter().any(|axis| axis.key == key)
             || table.is_some_and(|table| table.value.get(&[key.to_owned()]).is_some())
     };
+    // A kind from an option such as `--set` stays.
+    let is_from_option = document.is_given(TOPOLOGY_KIND);
+    // So does the name of a protocol of the user's own, through which its keys are found.
+    let is_built_in =
+        document.text_at(TOPOLOGY_KIND).is_some_and(|kind| TopologyConfig::KINDS.contains(&kind));
+
     let mut document = document.clone();
-    if (is_swept("topology") || is_swept(TOPOLOGY_KIND))
-        && !document.is_given(TOPOLOGY_KIND)
-        && document.text_at(TOPOLOGY_KIND).is_some_and(|kind| TopologyConfig::KINDS.contains(&kind))
-    {
+    if (is_swept("topology") || is_swept(TOPOLOGY_KIND)) && !is_from_option && is_built_in {
         document.remove(TOPOLOGY_KIND);
     }
     document
@@ -232,30 +305,6 @@ fn read_conditions(value: &Value, conditions: &mut Vec<Formula>, diagnostics: &D
     }
 }
 
-/// Adds the axis of an argument `path=values`, or replaces the one with the same path.
-fn add_argument(
-    argument: &Assignment,
-    document: &Document,
-    raw_axes: &mut Vec<RawAxis>,
-    diagnostics: &Diagnostics,
-) {
-    let key = SourceLocation::Argument(format!("--sweep {argument}").into());
-    let Assignment { key: path, value: text } = argument;
-    let (steps, value) = match (parse_path(path), values_of_argument(text, &key)) {
-        (Ok(steps), Ok(value)) => (steps, value),
-        (Err(reason), _) | (_, Err(reason)) => return diagnostics.add(&key, reason, None),
-    };
-
-    let mut axis = RawAxis { steps, key, value };
-    if !axis.expand_short_name(document, diagnostics) {
-        return;
-    }
-    match raw_axes.iter_mut().find(|other| other.steps == axis.steps) {
-        Some(other) => *other = axis,
-        None => raw_axes.push(axis),
-    }
-}
-
 /// The values in an argument: a TOML list, a range, or plain values with commas between them.
 fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
     let value = match Value::from_argument(text, origin) {
@@ -322,33 +371,26 @@ pub(super) fn argument_that_set(value: &Value) -> Option<&str> {
     }
 }
 
-/// Replaces a short name in `steps` by its full path. The path can depend on the `value` that is
-/// set there: with a text such as `gossip`, `topology` becomes `topology.kind`. Returns false after
-/// it has reported an error.
-pub(super) fn expand_short_name(
-    steps: &mut Vec<String>,
+/// The full path for `steps`, which may be a short name. The path can depend on the `value` that is
+/// set there: with a text such as `gossip`, `topology` becomes `topology.kind`. `None` after it has
+/// reported an error.
+pub(super) fn full_steps(
+    steps: &[String],
     value: &Value,
     origin: &SourceLocation,
     document: &Document,
     diagnostics: &Diagnostics,
-) -> bool {
+) -> Option<Vec<String>> {
     match full_path(document, &steps.join(".")).and_then(|path| parse_path(&path)) {
-        Ok(path) => *steps = with_kind(path, value),
+        Ok(path) => Some(with_kind(path, value)),
         Err(reason) => {
             diagnostics.add(origin, reason, None);
-            return false;
+            None
         }
     }
-    true
 }
 
 impl RawAxis {
-    fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
-        // The step `0` leads to the first item of a list. A range has no items.
-        let first_value = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
-        expand_short_name(&mut self.steps, first_value, &self.key, document, diagnostics)
-    }
-
     /// Parses the values. Reports an error if there are none, too many, or duplicates.
     fn read(self, diagnostics: &Diagnostics) -> Option<SweepAxis> {
         let RawAxis { steps, key, value } = self;

@@ -19,7 +19,7 @@ pub(super) struct HeartbeatGap {
     /// gap more often than into a short one, so this is E(G²) / 2 E(G).
     pub(super) mean_age: f64,
     /// Whether all gaps are equal to the configured interval.
-    pub(super) is_interval: bool,
+    pub(super) equals_interval: bool,
 }
 
 impl HeartbeatGap {
@@ -75,12 +75,18 @@ impl HeartbeatGap {
         MinMeanMax { min, mean, max }: MinMeanMax,
         variance: f64,
     ) -> HeartbeatGap {
-        let is_interval = min == interval && max == interval;
-        HeartbeatGap { min, mean, max, mean_age: mean / 2.0 + variance / (2.0 * mean), is_interval }
+        let equals_interval = min == interval && max == interval;
+        HeartbeatGap {
+            min,
+            mean,
+            max,
+            mean_age: mean / 2.0 + variance / (2.0 * mean),
+            equals_interval,
+        }
     }
 
     /// Its name in formulas.
     pub(super) fn name(&self) -> &'static str {
-        if self.is_interval { "interval" } else { "gap" }
+        if self.equals_interval { "interval" } else { "gap" }
     }
 }

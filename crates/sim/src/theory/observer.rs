@@ -104,7 +104,7 @@ impl Observer<'_> {
         let topology = scenario.topology_model();
         let arrivals_vary = self.loss > 0.0 || self.latency.varies();
         let observed_gaps_vary = arrivals_vary
-            || !self.gap.is_interval
+            || !self.gap.equals_interval
             || scenario.detector.timestamp == HeartbeatTimestamp::NextScan;
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
         // A handshake adds a round trip to that of the probe.
@@ -134,7 +134,7 @@ impl Observer<'_> {
             Some("the latency of a probe also delays its reply")
         } else if topology.heartbeat_schedule.phase == Phase::Aligned {
             Some("all nodes send heartbeats at the same time")
-        } else if !self.gap.is_interval && scenario.faults.iter().any(has_planned_time) {
+        } else if !self.gap.equals_interval && scenario.faults.iter().any(has_planned_time) {
             Some("crashes come at planned times, so the age of the last heartbeat is not random")
         } else {
             None
@@ -198,19 +198,35 @@ impl Observer<'_> {
     pub(super) fn trusts_living_nodes(&self) -> bool {
         /// Less than the nanosecond by which `at_deadline = "late"` shortens the timeout.
         const ROUNDING_ERROR: f64 = 0.5e-9;
-        // Suppose that a node crashes just as its next heartbeat is due. It is suspected `earliest`
-        // later, so the heartbeat of a living node has that long to arrive.
+        // In the worst case, a heartbeat with the shortest latency starts the timeout, and the next
+        // one follows after the longest gap and has the longest latency. It is still in time if
+        //
+        //     timeout + shortest latency − longest gap ≥ longest latency
+        //
+        // The left side is `earliest`, which also has the terms for probes and for a confirmation.
         self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
     /// The time from the sending of the last heartbeat to the start of the timeout. It is negative
     /// if the timeout starts with a probe, which is sent one latency before its reply.
+    ///
+    /// A handshake delays the last answered probe by a round trip, but at a fixed rate the next
+    /// probe does not begin any later. So the start of the timeout moves two latencies back:
+    ///
+    /// ```text
+    /// latencies    −3          −2          −1           0           1
+    /// observer   connects              sends probe              gets reply
+    /// node                   accepts                 replies
+    ///
+    /// ProbeSent     ●◄──────────────────────○
+    /// HeartbeatArrived                      ●◄──────────────────────○
+    /// ```
     fn latency_term(&self) -> MinMeanMax {
+        const LATENCIES_OF_HANDSHAKE: f64 = 2.0;
+
         let MinMeanMax { min, mean, max } = self.latency;
-        if self.scenario.has_handshakes() && self.gap.is_interval {
-            // The handshake delays the last answered probe by a round trip, but the next probe does
-            // not start any later.
-            let latencies = self.timeout.start.latencies_after_heartbeat() - 2.0;
+        if self.scenario.has_handshakes() && self.gap.equals_interval {
+            let latencies = self.timeout.start.latencies_after_heartbeat() - LATENCIES_OF_HANDSHAKE;
             return MinMeanMax::constant(latencies * mean);
         }
 
@@ -221,7 +237,8 @@ impl Observer<'_> {
         }
     }
 
-    /// What jitter adds for a detector that counts missed probes.
+    /// What jitter adds for a detector that counts missed probes. The three fields are corrections
+    /// to `earliest`, `mean` and `latest`, so `min` need not be the smallest.
     ///
     /// Its timeout assumes whole intervals from the last answered probe to the *deciding* probe,
     /// whose failure causes the suspicion. With jitter, that time is longer if the answered probe
@@ -238,8 +255,11 @@ impl Observer<'_> {
         let mean_shift = self.gap.mean_age - self.gap.mean / 2.0;
         let jitter_range = self.gap.max - self.gap.mean;
         if misses == Some(1) {
-            // The probe right after the crash decides, so both shifts count. `earliest` assumes the
-            // longest gap, and in that gap the two probes are the whole range further apart.
+            // The probe right after the crash decides, so both shifts count in the mean.
+            //
+            // For `min`, take an interval of 1 s, gaps of up to 1.2 s and a probe timeout of 0.3 s.
+            // A crash just before a probe is detected after 0.3 s. But `earliest` subtracts the
+            // longest gap from a timeout of 1.3 s, which leaves 0.1 s. The range adds the rest.
             MinMeanMax { min: jitter_range, mean: 2.0 * mean_shift, max: jitter_range }
         } else {
             // A later probe decides. Its jitter has nothing to do with the time of the crash.
@@ -321,8 +341,11 @@ impl Observer<'_> {
             return Err("every heartbeat arrives after its timeout".to_owned());
         }
 
-        let age =
-            if self.gap.is_interval { "interval / 2" } else { "mean age of the last heartbeat" };
+        let age = if self.gap.equals_interval {
+            "interval / 2"
+        } else {
+            "mean age of the last heartbeat"
+        };
         let (check, wait) = match self.wait_after_tick() {
             Some(wait) => ("time from a tick to the next check", wait),
             None => ("check interval / 2", self.check_interval / 2.0),

@@ -1,0 +1,234 @@
+//! How soon a fault that lasts is detected. Times are in seconds.
+//!
+//! [`measure`] has three stages: it tests whether the check is *blind* to the fault, looks for
+//! stale news in a *pilot* run, and then samples detection times until the result is clear.
+//!
+//! All lengths follow from the *wait*, in which a verdict is expected:
+//!
+//! | what                                  | length             |
+//! |---------------------------------------|--------------------|
+//! | the pilot                             | 8 waits            |
+//! | a run at first                        | 1 wait             |
+//! | that run again, if it lacks a verdict | 8 waits: long wait |
+//! | an injected fault                     | 2 long waits       |
+//!
+//! If the pilot finds stale news, the wait itself becomes 8 times as long. A run can then measure
+//! for 64 of the original waits.
+
+use hbsim_base::error::Error;
+use hbsim_base::statistics::{self, Bounds, ENOUGH_RUNS};
+use hbsim_base::units::{Span, Time};
+use hbsim_sim::model::{FaultConfig, FaultTarget};
+use hbsim_sim::results::{DetectedBy, EngineOutput, Statistic, Status};
+use serde::{Deserialize, Serialize};
+
+use super::run::{Injection, Run};
+use super::series::{RunId, Series};
+use super::{Role, Setup, Trials};
+use crate::advice::independence::faults_that_delay_verdicts;
+use crate::advice::node_fault::NodeFault;
+
+const WAITS_IN_PILOT: f64 = 8.0;
+const WAITS_IN_LONG_WAIT: f64 = 8.0;
+/// Stale news makes the wait this many times as long.
+const STALE_NEWS_FACTOR: f64 = 8.0;
+/// A fault that returns less often than once in so many reaction times cannot move a p99.
+const TOO_RARE_TO_DELAY: f64 = 100.0;
+
+/// How soon a fault that lasts is detected.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Detection {
+    pub time: Bounds,
+    /// The share of the trials in which it never was.
+    pub undetected: f64,
+}
+
+/// The detection time of a member, or of the leader if there is one. Trials are added until it is
+/// clear whether the time is below each of the `thresholds`.
+pub(crate) fn measure(
+    Trials { setup, series }: &mut Trials<'_>,
+    fault: NodeFault,
+    by: DetectedBy,
+    statistic: Statistic,
+    thresholds: &[f64],
+) -> Result<Detection, Error> {
+    let mut recurring = faults_that_delay_verdicts(setup.scenario);
+    recurring.retain(|one| {
+        one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * setup.reaction
+    });
+    let roles = setup.roles(fault);
+    let mut experiment = Experiment {
+        setup: setup.clone(),
+        fault,
+        role: &roles[0],
+        by,
+        recurring,
+        wait: setup.time_unnoticed(fault) + setup.scale.cycle + setup.reaction,
+    };
+
+    if experiment.is_blind(series)? {
+        return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
+    }
+
+    // The pilot uses up a number in every scenario, also where it need not be simulated.
+    let has_stale_news = experiment.has_stale_news(series.next_id())?;
+    if has_stale_news {
+        experiment.wait *= STALE_NEWS_FACTOR;
+        experiment.setup.warmup += experiment.wait;
+    }
+
+    let mut detection = experiment.sample_until_decided(series, statistic, thresholds)?;
+    if has_stale_news && detection.time.value > experiment.wait / 2.0 {
+        // The verdicts need more than half of the lengthened wait, so even longer runs would
+        // probably show later revivals. No upper limit can be promised.
+        detection.time.high = f64::INFINITY;
+    }
+    Ok(detection)
+}
+
+/// What the runs for one detection time have in common.
+struct Experiment<'a> {
+    /// A copy, because stale news lengthens the warm-up.
+    setup: Setup<'a>,
+    fault: NodeFault,
+    /// The members, or the leader if they elect one.
+    role: &'a Role,
+    by: DetectedBy,
+    /// The scenario's recurring faults stay, because they delay real verdicts, too.
+    recurring: Vec<FaultConfig>,
+    /// How long a run waits for the verdicts at first.
+    wait: f64,
+}
+
+impl Experiment<'_> {
+    /// Whether the check cannot see the fault at all. This is tried without packet loss and
+    /// recurring faults, because a false positive could pass for a detection.
+    fn is_blind(&self, series: &mut Series<'_>) -> Result<bool, Error> {
+        let runs = ENOUGH_RUNS.div_ceil(self.setup.trials_per_run(self.role));
+        let detected = series.try_until_true(runs, |id| {
+            let times = self.detection_times(Run::quiet(&self.setup, id))?;
+            Ok(times.into_iter().any(f64::is_finite))
+        })?;
+        Ok(detected.is_none())
+    }
+
+    /// After a false positive, nodes tell each other that the node is alive. TCP can deliver such
+    /// *stale news* minutes later, and so revive a node that has died since.
+    fn has_stale_news(&self, id: RunId) -> Result<bool, Error> {
+        let scenario = self.setup.scenario;
+        if !scenario.network.has_tcp() || !scenario.topology_properties().heartbeats.are_relayed {
+            return Ok(false);
+        }
+        let length = WAITS_IN_PILOT * self.wait;
+        let pilot = Run::new(&self.setup, id, length, &self.recurring);
+        Ok(pilot.simulate_until(pilot.start + length)?.outcome.false_positives > 0)
+    }
+
+    /// Adds batches of trials until the result has an upper limit and no threshold lies between its
+    /// value and that limit, or until the effort is used up.
+    fn sample_until_decided(
+        &self,
+        series: &mut Series<'_>,
+        statistic: Statistic,
+        thresholds: &[f64],
+    ) -> Result<Detection, Error> {
+        let simulate =
+            |id| self.detection_times(Run::new(&self.setup, id, self.long_wait(), &self.recurring));
+        let per_run = self.setup.trials_per_run(self.role);
+        let batch = self.setup.effort.batch_size(statistic);
+        let most_trials = self.setup.effort.most_batches * batch;
+
+        let mut times_by_run = Vec::new();
+        let mut trials_done = 0;
+        let time = loop {
+            // Trials come in whole runs, so the last batch may have done some of this one.
+            let missing_trials = batch - trials_done % batch;
+            let new_runs = missing_trials.div_ceil(per_run);
+            times_by_run.extend(series.try_all(new_runs, simulate)?);
+            trials_done += new_runs * per_run;
+            // A run has no times if there was no leader for its fault to hit.
+            times_by_run.retain(|times| !times.is_empty());
+
+            // More trials narrow the interval. For example, an estimate of 29 s with an upper limit
+            // of 31 s does not yet decide a goal of 30 s.
+            let time = statistic_of(&times_by_run, statistic);
+            let lacks_upper_limit = time.value.is_finite() && time.high.is_infinite();
+            let is_near_threshold =
+                thresholds.iter().any(|one| (time.value..=time.high).contains(one));
+            let is_decided = !lacks_upper_limit && !is_near_threshold;
+            if is_decided || trials_done >= most_trials {
+                break time;
+            }
+        };
+
+        let undetected = times_by_run.iter().flatten().filter(|time| time.is_infinite()).count();
+        Ok(Detection { time, undetected: undetected as f64 / trials_done as f64 })
+    }
+
+    /// Injects the faults into a run, and returns their detection times. A time is infinite if
+    /// there is no verdict.
+    fn detection_times(&self, mut run: Run<'_>) -> Result<Vec<f64>, Error> {
+        // The faults must outlast even the longer of the two attempts below.
+        let count = self.setup.trials_per_run(self.role);
+        run.inject(self.fault, self.role, 2.0 * self.long_wait(), count);
+
+        // A short run usually has all verdicts. If one is missing, repeat the run for longer.
+        let mut times = Vec::new();
+        for length in [self.wait, self.long_wait()] {
+            let output = run.simulate_until(run.start + length)?;
+            let of_fault = |one: &Injection| {
+                detection_time(&output, one.target, run.time(one.during.start), self.by)
+            };
+            times = run.injected.iter().filter_map(of_fault).collect();
+            if times.iter().all(|time| time.is_finite()) {
+                break;
+            }
+        }
+        Ok(times)
+    }
+
+    fn long_wait(&self) -> f64 {
+        WAITS_IN_LONG_WAIT * self.wait
+    }
+}
+
+/// How long it took until a fault that began at this time was detected. `None` if it hit nobody,
+/// because there was no leader.
+fn detection_time(
+    output: &EngineOutput,
+    target: FaultTarget,
+    start: Time,
+    by: DetectedBy,
+) -> Option<f64> {
+    let seconds = |time: Option<Span>| Some(time.map_or(f64::INFINITY, Span::seconds));
+    if let Some(crash) = output.outcome.crashes.iter().find(|crash| crash.at == start) {
+        return seconds(crash.detection(by.detection_time(crash)));
+    }
+
+    // Other faults than crashes leave no record, so look for the verdict in the history.
+    let history = output.history.as_ref()?;
+    let node = if let FaultTarget::Node(node) = target {
+        node
+    } else {
+        // Who leads or follows is only decided in the run. So look for the node whose fault began
+        // at this time.
+        let (node, _) = history.nodes().find(|(_, periods)| {
+            periods
+                .iter()
+                .any(|(status, period)| *status != Status::MarkedDown && period.start == start)
+        })?;
+        node
+    };
+    let verdict = history.marked_down(node).find(|period| period.end > start);
+    seconds(verdict.map(|verdict| verdict.start.max(start) - start))
+}
+
+fn statistic_of(runs: &[Vec<f64>], statistic: Statistic) -> Bounds {
+    Bounds::from(match statistic {
+        Statistic::Quantile(level) => statistics::quantile(runs, level),
+        Statistic::Mean if runs.concat().contains(&f64::INFINITY) => None,
+        Statistic::Mean => statistics::ratio(&Vec::from_iter(
+            runs.iter().map(|run| (run.iter().sum(), run.len() as f64)),
+        )),
+    })
+}

@@ -1,0 +1,172 @@
+//! One run with its injected faults. Times are in seconds.
+//!
+//! ```text
+//! 0                       start
+//! │ warm-up │ random phase │ up to a cycle │ injected fault │ TCP backoff │ reaction │
+//!                          ╰──────────────────── measured ───────────────────────────╯
+//!                                                                     end_of_recovery
+//! ```
+//!
+//! A run has no fixed end. The caller says until when it is simulated, and may simulate it twice:
+//!
+//! | experiment        | made by        | simulated until                        |
+//! |-------------------|----------------|----------------------------------------|
+//! | baseline, pilot   | [`Run::new`]   | the horizon                            |
+//! | detection time    | [`Run::new`]   | the first wait, and then the horizon   |
+//! | test of blindness | [`Run::quiet`] | the first wait, and then the long wait |
+//! | harm              | [`Run::quiet`] | [`Run::end_of_recovery`] or later      |
+//!
+//! The *horizon* is the time up to which the scenario's own faults are planned. Recurring faults
+//! stop there, so a run that has them must not be simulated for longer. A quiet run may go on for
+//! any time, because it only has the permanent faults, which begin at time 0 and have no end.
+
+use std::ops::Range;
+
+use hbsim_base::error::Error;
+use hbsim_base::units::{Span, Time};
+use hbsim_sim::model::{
+    FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, Random, RandomPurpose,
+    RandomStreams, RestartPolicy, plan_all,
+};
+use hbsim_sim::results::EngineOutput;
+use hbsim_sim::single_run::{PlannedRun, run_planned};
+
+use super::series::RunId;
+use super::{Role, Setup, TIMER_ERROR};
+use crate::advice::node_fault::NodeFault;
+
+pub(super) struct Run<'a> {
+    setup: &'a Setup<'a>,
+    streams: RandomStreams,
+    /// For the choice of its faults.
+    pub random: Random,
+    /// When the measured time begins.
+    pub start: f64,
+    network: Network<'a>,
+    /// How long a node needs to start.
+    pub startup: Span,
+    pub restart: Option<RestartPolicy>,
+    /// What the faults of the scenario do in it.
+    planned: Vec<(Time, FaultEvent)>,
+    /// The faults under trial, one for each trial in this run.
+    pub injected: Vec<Injection>,
+}
+
+/// An effect on one target.
+pub(super) struct Injection {
+    /// Counted from [`Run::start`].
+    pub during: Range<f64>,
+    pub target: FaultTarget,
+    effect: FaultEffect,
+}
+
+impl<'a> Run<'a> {
+    /// A run whose horizon is `length` after its start. It starts in a random phase of the
+    /// heartbeats, of the checks, of the push-pulls, and of the `recurring` faults.
+    pub(super) fn new(
+        setup: &'a Setup<'a>,
+        id: RunId,
+        length: f64,
+        recurring: &[FaultConfig],
+    ) -> Run<'a> {
+        let scenario = setup.scenario;
+        let streams = RandomStreams::new(scenario.seed, setup.effort.seed() ^ id.number);
+        let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
+
+        // Faults at fixed times only show their long-term effect in a whole period.
+        let period =
+            recurring.iter().filter_map(FaultConfig::fixed_period).max().map_or(0.0, Span::seconds);
+        let start = setup.warmup
+            + period
+            + random.fraction() * period.max(setup.scale.push_pull)
+            + random.fraction() * setup.scale.cycle;
+
+        let horizon = time_in_run(start + length);
+        let faults = [recurring, &setup.permanent].concat();
+        let numbered_faults = Vec::from_iter(faults.iter().enumerate());
+        Run {
+            setup,
+            streams,
+            random,
+            start,
+            network: scenario.network.to_network(),
+            startup: scenario.members.startup,
+            restart: scenario.restart_policy(),
+            planned: plan_all(&numbered_faults, &scenario.cluster(), horizon, streams),
+            injected: Vec::new(),
+        }
+    }
+
+    /// A run without recurring faults, in which no packet is lost by chance.
+    pub(super) fn quiet(setup: &'a Setup<'a>, id: RunId) -> Run<'a> {
+        let mut run = Run::new(setup, id, 0.0, &[]);
+        run.network = run.network.without_loss();
+        run.planned.retain(|(_, event)| !event.begins_chance_loss());
+        run
+    }
+
+    /// Gives the fault to `count` nodes that are far apart, each in a phase of its own.
+    pub(super) fn inject(&mut self, fault: NodeFault, role: &Role, length: f64, count: usize) {
+        // A delay stays until the cluster has had time to react to the first late reply.
+        let extension = if fault == NodeFault::Slow { self.setup.reaction } else { 0.0 };
+
+        let first = self.random.below(role.len() as u32) as usize;
+        for number in 0..count {
+            let target = role[(first + number * role.len() / count) % role.len()];
+            let begin = self.random.fraction() * self.setup.scale.cycle;
+            // Timers that all run 3 % fast act like a fault that is 3 % longer. So the length
+            // varies instead of the timers.
+            let from_minus_one_to_one = 2.0 * self.random.fraction() - 1.0;
+            let length = length * (1.0 + TIMER_ERROR * from_minus_one_to_one);
+            let during = begin..begin + length + extension;
+            self.injected.push(Injection { during, target, effect: fault.effect(length) });
+        }
+    }
+
+    /// When the cluster has got over all injected faults.
+    pub(super) fn end_of_recovery(&self) -> f64 {
+        let reaction = self.setup.reaction;
+        let mut end = self.start;
+        for Injection { during, effect, .. } in &self.injected {
+            // TCP doubles its timeouts, so it can wait as long again as packets were lost.
+            let backs_off =
+                self.setup.scenario.network.has_tcp() && !matches!(effect, FaultEffect::Pause(_));
+            let backoff = if backs_off { (during.end - during.start).min(reaction) } else { 0.0 };
+            end = end.max(self.start + during.end + backoff + reaction);
+        }
+        end
+    }
+
+    /// The time so many seconds after [`Run::start`].
+    pub(super) fn time(&self, seconds: f64) -> Time {
+        time_in_run(self.start + seconds)
+    }
+
+    /// Simulates the run from time 0, and measures from its start to `end`.
+    pub(super) fn simulate_until(&self, end: f64) -> Result<EngineOutput, Error> {
+        /// Far above the ids of the planned faults, so that none is used twice.
+        const FIRST_ID: u64 = u64::MAX / 2;
+
+        let mut faults = self.planned.clone();
+        for (fault_id, Injection { during, target, effect }) in (FIRST_ID..).zip(&self.injected) {
+            let begin = FaultEvent::Begin { fault_id, target: *target, effect: effect.clone() };
+            faults.push((self.time(during.start), begin));
+            faults.push((self.time(during.end), FaultEvent::End { fault_id }));
+        }
+        faults.sort_by_key(|(time, _)| *time);
+
+        let planned = PlannedRun {
+            faults,
+            measured: time_in_run(self.start)..time_in_run(end),
+            network: &self.network,
+            random_streams: self.streams,
+            restart: self.restart.clone(),
+            startup: self.startup,
+        };
+        run_planned(self.setup.scenario, planned, self.setup.control)
+    }
+}
+
+fn time_in_run(seconds: f64) -> Time {
+    Time::ZERO + Span::from_seconds(seconds)
+}

@@ -1,0 +1,95 @@
+//! The sentences above a table of alternatives: the answer, and what was simulated.
+
+use std::collections::BTreeSet;
+
+use hbsim_base::units::{counted, format_number, short_duration};
+use hbsim_report::MET;
+
+use super::columns::{BYTES, MESSAGES, cost_columns};
+use super::{Alternative, Alternatives};
+use crate::answers::expectations::Grade;
+use crate::answers::findings::Finding;
+use crate::answers::rare_faults::too_short_sentence;
+use crate::answers::setup::{list_text, range_text};
+
+/// A sentence for each mark that occurs, in their fixed order.
+pub(super) fn finding_sentences(rows: &Alternatives<'_>) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for finding in rows.findings() {
+        let mark = finding.mark();
+        let marked = rows.all.iter().filter(|one| one.finding.map(Finding::mark) == Some(mark));
+        let count = counted(marked.count() as f64, rows.noun);
+        sentences.push(format!("In {count} ({mark}), {}.", finding.meaning()));
+    }
+    sentences
+}
+
+pub(super) fn goals_sentence(rows: &Alternatives<'_>) -> Option<String> {
+    let grades = Vec::from_iter(rows.all.iter().filter_map(|one| Grade::of_all(&one.goals)));
+    if grades.is_empty() {
+        return None;
+    }
+
+    let met = grades.iter().filter(|grade| **grade == Grade::Met).count();
+    let verb = if met == 1 { "is" } else { "are" };
+    let goals =
+        rows.shared(|one| list_text(&Vec::from_iter(one.goals.iter().map(|one| &one.goal))));
+    Some(format!(
+        "{met} of {} {verb} shown to meet the goals ({MET}){}.",
+        counted(grades.len() as f64, rows.noun),
+        goals.map_or(String::new(), |goals| format!(": {goals}"))
+    ))
+}
+
+/// What was simulated: `200 nodes, 20 runs of 30 min each, with pauses.`
+pub(in crate::answers) fn setup_sentence(rows: &Alternatives<'_>) -> String {
+    // `10 to 200`. The zero of a row that had no runs does not count as the lowest value.
+    let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
+        let values = rows.all.iter().filter(|one| one.has_scenario()).map(value);
+        let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
+        range_text(low, values.fold(0.0, f64::max), format)
+    };
+    let plural = |count: &str| if count == "1" { "" } else { "s" };
+    let nodes = range(|one| one.nodes.into(), format_number);
+    let runs = range(|one| one.runs.into(), format_number);
+    let duration = range(|one| one.duration.seconds(), short_duration);
+
+    // Describe the conditions as exactly as all rows agree on them.
+    let conditions = rows.shared(|one| one.conditions.clone());
+    let conditions =
+        conditions.or_else(|| rows.shared(|one| one.conditions_without_lengths.clone()));
+    format!(
+        "{nodes} node{}, {runs} run{} of {duration} for each {}, {}.",
+        plural(&nodes),
+        plural(&runs),
+        rows.noun,
+        conditions.unwrap_or_else(|| different_conditions(rows))
+    )
+}
+
+fn different_conditions(rows: &Alternatives<'_>) -> String {
+    let faults = BTreeSet::from_iter(rows.all.iter().flat_map(|one| &one.faults));
+    if faults.is_empty() {
+        return "in different conditions".to_owned();
+    }
+    format!("with {} in some or all of them", list_text(&Vec::from_iter(faults)))
+}
+
+/// The cost, if it needs no column.
+pub(super) fn common_cost_sentence(rows: &Alternatives<'_>) -> Option<String> {
+    if !rows.chosen.is_empty() || !cost_columns(rows).is_empty() {
+        return None;
+    }
+    let first = rows.visible_rows().next()?;
+    Some(format!(
+        "Each {} sends {} messages/s, or about {}.",
+        rows.noun,
+        first.cell(MESSAGES),
+        first.cell(BYTES)
+    ))
+}
+
+/// Names the faults for which the runs of any alternative are too short.
+pub(super) fn rare_faults_sentence(rows: &Alternatives<'_>) -> Option<String> {
+    too_short_sentence(rows.all.iter().flat_map(|one| &one.rare_faults))
+}

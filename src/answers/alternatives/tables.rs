@@ -1,0 +1,129 @@
+//! The tables of alternatives. Each begins with the keys, which are followed by metrics.
+//!
+//! In a [`ReportTable`], a heading that begins with `#` marks a column of numbers. A column whose
+//! cells are all empty is not added.
+
+use hbsim_base::units::short_number;
+use hbsim_report::{Block, ReportTable, Section, TableColumn};
+use hbsim_sim::results::Metric;
+
+use super::columns::{COSTS, Column, FAILED_REQUESTS, main_columns};
+use super::notes::column_notes;
+use super::{Alternative, Alternatives, MAX_ROWS, OWN_SETTING};
+use crate::answers::expectations::Grade;
+
+/// The table below the answer.
+pub(super) fn main_table(rows: &Alternatives<'_>) -> Block {
+    let mut table = table_of(rows, &main_columns(rows));
+    table.add_notes(rows.all.iter().map(Alternative::notes));
+    Block::Table(table)
+}
+
+/// The keys, the marks for goals, and these columns.
+pub(in crate::answers) fn table_of(rows: &Alternatives<'_>, columns: &[Column]) -> ReportTable {
+    let mut table = table_of_keys(rows);
+    let marks = rows.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
+    table.add_column("", marks.map(str::to_owned));
+    add_columns(rows, &mut table, columns);
+    table
+}
+
+/// All further metrics that are not the same in all rows.
+pub(super) fn details(rows: &Alternatives<'_>) -> Section {
+    let shown = main_columns(rows);
+    let mut columns = Vec::new();
+    for &metric in Metric::ALL {
+        // Per run, `false_positives` is the same as `false_positives_per_run`.
+        let is_shown =
+            metric == Metric::FalsePositives || shown.iter().any(|column| column.metric == metric);
+        let mut neighbours = rows.visible_rows().zip(rows.visible_rows().skip(1));
+        if !is_shown && neighbours.any(|(a, b)| a.value(metric) != b.value(metric)) {
+            columns.push(Column::of(metric));
+        }
+    }
+
+    let mut blocks = Vec::new();
+    if !columns.is_empty() {
+        let mut table = table_of_keys(rows);
+        add_columns(rows, &mut table, &columns);
+        blocks = vec![Block::Table(table), Block::Note(column_notes(rows, &columns).join(" "))];
+    }
+    Section::new("All other metrics that differ", blocks)
+}
+
+/// A table with the keys of the first alternatives.
+fn table_of_keys(rows: &Alternatives<'_>) -> ReportTable {
+    let empty_rows = vec![Vec::new(); MAX_ROWS.min(rows.all.len())];
+    let mut table = ReportTable { rows: empty_rows, ..ReportTable::default() };
+    for (number, key) in (1..).zip(&rows.keys) {
+        let alignment = if key.is_numeric { "#" } else { "" };
+        // The first key is not repeated in each row, so the mark goes with the last.
+        let has_mark = number == rows.keys.len() && rows.visible_rows().any(|one| one.is_own);
+        let labels = rows.all.iter().map(|one| {
+            let label = key.label(one);
+            if has_mark && one.is_own {
+                format!("{OWN_SETTING} {label}")
+            } else if has_mark && !key.is_numeric {
+                // Words are aligned to the left, so they need the room of the mark.
+                format!("  {label}")
+            } else {
+                label.to_owned()
+            }
+        });
+        table.add_column(&format!("{alignment}{}", key.name), labels);
+    }
+
+    // If only the interval is swept, the timeout can still change with it, through a formula or
+    // a number of misses. Then it gets a column, too.
+    if matches!(&rows.keys[..], [only] if only.is_interval())
+        && rows.shared(|one| one.timeout).is_none()
+    {
+        let timeouts = rows
+            .all
+            .iter()
+            .map(|one| one.timeout.map_or(String::new(), |timeout| timeout.to_string()));
+        table.add_column("#timeout", timeouts);
+    }
+    ReportTable { key_columns: table.columns.len(), ..table }
+}
+
+/// Adds these columns, and the main causes beside a count that has causes.
+fn add_columns(rows: &Alternatives<'_>, table: &mut ReportTable, columns: &[Column]) {
+    for column in columns {
+        if let Some(added) = add_metric(rows, table, *column) {
+            added.omits_repeats = COSTS.contains(column);
+            // If the table is too wide, the costs move below it together. So each column may
+            // start a new part of the table, except for the costs after the first.
+            added.starts_part = !COSTS[1..].contains(column);
+        }
+
+        // Failed requests only get the room for their causes if these tell rows apart.
+        let has_same_causes = rows.shared(|one| one.causes(*column)).is_some();
+        if !(FAILED_REQUESTS.contains(column) && has_same_causes) {
+            table.add_column("mostly from", rows.all.iter().map(|one| one.causes(*column)));
+        }
+    }
+}
+
+/// Adds the column of one metric, and returns it. `None` if no row has a value.
+fn add_metric<'t>(
+    rows: &Alternatives<'_>,
+    table: &'t mut ReportTable,
+    column: Column,
+) -> Option<&'t mut TableColumn> {
+    // If any cell is in seconds, all are. Otherwise 750 ms would look longer than 2 s.
+    let mut values = rows.visible_rows().filter_map(|one| one.value(column.metric));
+    let in_seconds = values.any(|value| value > 0.0 && column.writes_in_seconds(value));
+    let format = |value: f64| {
+        if in_seconds && value.is_finite() {
+            format!("{} s", short_number(value))
+        } else {
+            column.format(value)
+        }
+    };
+
+    let position = table.columns.len();
+    let cells = rows.all.iter().map(|one| one.cell_with(column, format));
+    table.add_column(&format!("#{}", column.heading()), cells);
+    table.columns.get_mut(position)
+}
