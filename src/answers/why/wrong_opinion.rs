@@ -257,7 +257,7 @@ impl Investigation<'_> {
     }
 
     /// Names a stall, if one has silenced the subject. The engine has no cause for that, and counts
-    /// it as a pause or as latency.
+    /// it as a pause.
     fn stall_summary(&self) -> Option<String> {
         let is_silenced = self.silencing_stall().is_some() || self.stall_beyond_limit().is_some();
         is_silenced.then(|| format!("the application of {} stalled", self.subject))
@@ -426,12 +426,7 @@ impl Investigation<'_> {
             return Diagnosis::new(summary, reason);
         }
 
-        let mut reason = self.latency_reason();
-        if let Some(stall) = self.stall_reason() {
-            reason = format!("{stall} {reason}");
-        }
-        Diagnosis::new(self.stall_summary().as_deref().unwrap_or(summary), reason)
-            .with_advice(self.end_of_silence())
+        Diagnosis::new(summary, self.latency_reason()).with_advice(self.end_of_silence())
     }
 
     /// Says why no heartbeat arrived in time, although none was lost.

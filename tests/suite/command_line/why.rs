@@ -236,7 +236,7 @@ fn the_answer_names_a_stall_only_if_the_explanation_is_about_it() {
 /// The stall begins just after a heartbeat, and has stopped none when the timeout expires. So the
 /// recorded cause is latency.
 #[test]
-fn a_stall_during_late_heartbeats_is_in_the_answer_and_in_the_explanation() {
+fn a_stall_that_has_stopped_no_heartbeat_is_not_blamed() {
     let scenario = "duration = '60s'\n\
         cluster = { nodes = 1, heartbeats_by = 'application' }\n\
         topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
@@ -244,9 +244,7 @@ fn a_stall_during_late_heartbeats_is_in_the_answer_and_in_the_explanation() {
         faults = [{ kind = 'degrade', nodes = 'n0', at = '10.5s', added_latency = '5s' },\n\
         { kind = 'pause', scope = 'application', nodes = 'n0', at = '13.0005s', for = '6s' }]";
     let output = hbsim_with_input(scenario, &["why", "-"]).stdout.replace('\n', " ");
-    for words in ["because the application of n0", "The application of n0 stalled", "took 5"] {
-        assert!(output.contains(words), "{output}");
-    }
+    assert!(output.contains("took 5") && !output.contains("application of n0"), "{output}");
 }
 
 #[test]
