@@ -169,7 +169,8 @@ impl Runner<'_> {
         loop {
             let Some((position, (unit, scenarios))) = lock(state).units.next() else { return };
             let simulated = self.simulate_unit(unit, position, &scenarios, control);
-            let has_protocol_failed = simulated.is_err() && control.failed_run().is_some();
+            let has_protocol_failed = control.failed_run().is_some()
+                && simulated.as_ref().is_err_and(|error| *error == control.reason_to_stop());
             if has_protocol_failed {
                 // The other threads finish the earlier runs.
                 return;
@@ -192,8 +193,9 @@ impl Runner<'_> {
         shared: &SharedScenarios,
         control: &RunControl,
     ) -> Result<Vec<RunRecord>, Error> {
+        // `get_or_init` cannot return an error. If two threads read the scenarios at once, the
+        // first `set` wins. Either way they are there afterwards, so `wait` never blocks.
         if shared.get().is_none() {
-            // Another thread may have read them meanwhile.
             _ = shared.set(self.plan.scenarios_of(unit.group)?);
         }
         let scenarios = Vec::from_iter(shared.wait());
