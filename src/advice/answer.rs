@@ -8,13 +8,8 @@
 //! The *current* setting is the user's. The *chosen* one is the recommendation, or else the setting
 //! nearest to the goals.
 //!
-//! A preset lists what it does not simulate, and which results that affects ([`Affected`]). An
-//! *ignored setting* is a key of the real system that the user has given, but that has no effect in
-//! hbsim. An *omission* is such a key, or something else that only the real system does. The result
-//! is *in doubt* in two cases:
-//!
-//! - There is any goal, and an omission affects all verdicts.
-//! - A goal is about outages or late replies, and an ignored setting affects outages.
+//! The result is *in doubt* if the goals depend on something that the real system does, but the
+//! preset does not simulate. [`Advice::is_in_doubt`] has the two cases.
 
 mod changes;
 mod charts;
@@ -59,6 +54,7 @@ enum Conclusion {
 }
 
 impl Conclusion {
+    /// Stricter than `Tuning::meets_goals`, which also holds for `InDoubt`.
     fn is_recommendation(self) -> bool {
         matches!(self, Conclusion::Keep | Conclusion::Change)
     }
@@ -137,7 +133,8 @@ impl Advice {
         .with_object(&data::object(self))
     }
 
-    /// Writes the result to a folder, with the recommended scenario if there is one.
+    /// Writes the result to a folder. If the chosen setting meets the goals in the simulation, its
+    /// scenario becomes `recommended.toml`, even if that result is in doubt.
     pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> io::Result<()> {
         folder.write("result.json", &report.to_json())?;
         folder.write("settings.csv", &report.to_csv(true))?;
@@ -177,19 +174,23 @@ impl Advice {
         self.tuning.meets_goals && self.is_changed() && !lacks_settings(&self.scenario)
     }
 
-    /// Whether the goals depend on something that is not simulated.
+    /// Whether the goals depend on something that is not simulated. A preset lists such things,
+    /// each with the results that it affects ([`Affected`]).
     fn is_in_doubt(&self) -> bool {
         let goals = &self.tuning.goals;
-        // An ignored setting about outages also matters for late replies.
+
+        // A goal is about outages or late replies, and the user has given an *ignored setting*
+        // about outages: a key of the real system that has no effect in hbsim.
         let longest_network_fault =
             goals.length_of(NodeFault::Outage).max(goals.length_of(NodeFault::Slow));
         if !longest_network_fault.is_zero() && self.scenario.ignores_setting_for(Affected::Outage) {
             return true;
         }
 
-        // A restart loop would only add omissions about restarts, which do not count here.
-        let has_restart_loop = false;
-        let omissions = self.scenario.omissions(has_restart_loop);
+        // There is any goal, and an *omission* affects all verdicts. That is an ignored setting, or
+        // a behaviour of the real system that has no key. `has_restart_loop` makes no difference
+        // here, because it only adds omissions that affect restarts.
+        let omissions = self.scenario.omissions(/* has_restart_loop */ false);
         goals.count() > 0 && omissions.iter().any(|one| one.affects == Affected::Verdicts)
     }
 
@@ -204,6 +205,8 @@ impl Advice {
             sentences.push(self.sentences_without_goals());
         }
         if let Some(breakdown) = current.breakdown {
+            // "Present" sets them apart from the chosen ones: "Use a timeout of 9 s. That meets the
+            // goal. Your present settings do not work: restarts loop, because …"
             let present = if *meets_goals { "present " } else { "" };
             let reason = self.breakdown_text(breakdown);
             sentences.push(format!("Your {present}settings do not work: {reason}."));
@@ -230,12 +233,15 @@ impl Advice {
                 self.goals_text()
             ),
             Conclusion::Unreachable => {
-                // An `excluded` setting meets the goals, but may not be recommended.
-                let which = match &self.tuning.excluded {
-                    _ if self.has_chosen_values => "setting among the values of --over",
-                    Some(excluded) if excluded.is_inadvisable() => "advisable setting",
-                    Some(_) => "setting within the limits of --keep",
-                    None => "setting",
+                let which = if self.has_chosen_values {
+                    "setting among the values of --over"
+                } else {
+                    // An `excluded` setting meets the goals, but may not be recommended.
+                    match &self.tuning.excluded {
+                        Some(excluded) if excluded.is_inadvisable() => "advisable setting",
+                        Some(_) => "setting within the limits of --keep",
+                        None => "setting",
+                    }
                 };
                 format!("No {which} is shown to {}.", self.goals_text())
             }
@@ -248,8 +254,9 @@ impl Advice {
         let mut survived = Vec::new();
         for (&fault, &length) in &review.longest_survived {
             if length == 0.0 {
-                let without_article = noun(fault).rsplit(' ').next().unwrap_or_default();
-                survived.push(format!("no {without_article}"));
+                // "an outage" becomes "no outage".
+                let (_article, word) = noun(fault).split_once(' ').unwrap_or_default();
+                survived.push(format!("no {word}"));
             } else if length.is_finite() {
                 survived.push(format!("{} of {}", noun(fault), format_seconds(length)));
             }
@@ -308,8 +315,11 @@ impl Advice {
             _ => "all goals",
         };
 
-        // Detecting in 24 s instead of 30 s is a margin of 20 %, and so is surviving 12 s instead
-        // of 10 s.
+        // A shortfall below 1 beats the goal. A margin is a share of the goal, which is the
+        // denominator of one shortfall and the numerator of the other:
+        //
+        //     detected in 24 s, goal 30 s:  shortfall 24/30,  margin 1 - 24/30 = 20 %
+        //     survives 12 s,    goal 10 s:  shortfall 10/12,  margin 12/10 - 1 = 20 %
         let detection_margin =
             chosen.shortfall(GoalKind::Detection, goals).map(|factor| 1.0 - factor);
         let survival_margin =
@@ -345,7 +355,7 @@ impl Advice {
     }
 }
 
-/// What a sentence calls a fault.
+/// What a sentence calls a fault: an article and one word.
 fn noun(fault: NodeFault) -> &'static str {
     match fault {
         NodeFault::Kill | NodeFault::DeadMachine => "a crash",

@@ -44,10 +44,10 @@ impl CascadeRisk {
         detection_s: f64,
         workers: Workers<'_>,
     ) -> Result<Option<CascadeRisk>, Error> {
-        // Requests can only pile up at nodes with a capacity.
-        if with_backlog(scenario).clients.is_none_or(|clients| clients.backlog.is_none())
-            || detection_s.is_infinite()
-        {
+        // `with_backlog` gives no backlog to clients without a capacity or with a breaker.
+        let requests_can_pile_up =
+            with_backlog(scenario).clients.is_some_and(|clients| clients.backlog.is_some());
+        if !requests_can_pile_up || detection_s.is_infinite() {
             return Ok(None);
         }
 
@@ -60,6 +60,8 @@ impl CascadeRisk {
         Ok(None)
     }
 
+    /// Simulates one length of the pause. `find` has checked that the clients can have a backlog,
+    /// so one is assumed whenever the scenario states none.
     fn of_pause(
         scenario: &Scenario,
         pause_s: f64,
@@ -81,12 +83,13 @@ impl CascadeRisk {
         // No result ends these runs early.
         for record in workers.until(RUNS as usize, simulate, |_| false)? {
             let outcome = &record.outcome;
-            if outcome.false_positives > 1
-                && outcome.wrong_opinions.iter().any(is_about_overloaded_peer)
-            {
+            // The verdict on the paused node is itself the first false positive.
+            let has_first_verdict = outcome.false_positives > 0;
+            let has_further_verdicts = outcome.false_positives > 1;
+            if has_further_verdicts && outcome.wrong_opinions.iter().any(is_about_overloaded_peer) {
                 risk.cascades += 1;
             }
-            if outcome.false_positives > 0 && record.collapse().is_final {
+            if has_first_verdict && record.collapse().is_final {
                 risk.lasting_collapses += 1;
             }
         }
@@ -94,15 +97,20 @@ impl CascadeRisk {
     }
 }
 
-/// The scenario with a backlog, and with a pause as its only fault.
+/// The result of [`with_backlog`], with a pause as its only fault.
 fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let scale = scenario.time_scale();
+
+    // After the pause, the node must be trusted again (`recovery`), an action may restart it, and
+    // the clients need time until their requests succeed again.
     let delay = scenario.clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
     let away = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
 
-    // The pause begins after the warm-up, in a random phase of all periodic work.
-    let phases = scale.cycle.max(scale.push_pull);
-    let [min, max] = [scale.warmup, scale.warmup + phases].map(Span::from_seconds);
+    // The pause begins after the warm-up, in a random phase of all periodic work. Heartbeats
+    // and checks go through all their phases in one `cycle`, and `push_pull` is the time between
+    // two push-pulls of a member.
+    let longest_period = scale.cycle.max(scale.push_pull);
+    let [min, max] = [scale.warmup, scale.warmup + longest_period].map(Span::from_seconds);
     Scenario {
         faults: vec![FaultConfig::single_pause(
             PAUSED_NODE,
@@ -115,7 +123,8 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     }
 }
 
-/// The scenario with an unlimited backlog of requests, unless it states a limit itself.
+/// The scenario with an unlimited backlog of requests, unless it states a limit itself. Clients
+/// without a capacity or with a breaker cannot have a backlog, and silently get none.
 fn with_backlog(scenario: &Scenario) -> Scenario {
     let clients =
         scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(u32::MAX))));

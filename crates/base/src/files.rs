@@ -21,7 +21,7 @@
 //! | within step 3             | no      | yes     | yes    | deletes earlier                   |
 //! | unable to undo its step 2 | no      | yes     | no     | restores earlier                  |
 //!
-//! If the earlier results cannot be restored, nothing is deleted.
+//! If the earlier results cannot be restored, they are kept for as long as `out` does not exist.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};

@@ -6,7 +6,7 @@
 //!
 //! To add a fault:
 //!
-//! 1. Create a file beside this one. `faults/crash.rs` is a short example.
+//! 1. Create a file in the folder `faults/`. `faults/crash.rs` is a short example.
 //! 2. Add a line to the list `hbsim_base::family! { … }` below.
 //! 3. Optionally, name it in `failure_timing` or `disturbance_timing`, and in `target` and
 //!    `with_timing`. Without that it is simulated, but has no timing and no rate in the formulas,

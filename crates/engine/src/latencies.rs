@@ -2,8 +2,8 @@
 //!
 //! To add a distribution:
 //!
-//! 1. Create a file beside this one that implements `DurationDistribution`. `latencies/constant.rs`
-//!    is the shortest example.
+//! 1. Create a file in the folder `latencies/` that implements `DurationDistribution`.
+//!    `latencies/constant.rs` is the shortest example.
 //! 2. Add a line to the list `distributions! { … }` below.
 //!
 //! `CONTRIBUTING.md` contains a complete example.

@@ -57,7 +57,7 @@ pub(crate) fn measure(
         one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * setup.reaction
     });
     let roles = setup.roles(fault);
-    let mut experiment = Experiment {
+    let mut measurement = Measurement {
         setup: setup.clone(),
         fault,
         role: &roles[0],
@@ -66,19 +66,19 @@ pub(crate) fn measure(
         wait: setup.time_unnoticed(fault) + setup.scale.cycle + setup.reaction,
     };
 
-    if experiment.is_blind(series)? {
+    if measurement.is_blind(series)? {
         return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
     }
 
     // The pilot uses up a number in every scenario, also where it need not be simulated.
-    let has_stale_news = experiment.has_stale_news(series.next_id())?;
+    let has_stale_news = measurement.has_stale_news(series.next_id())?;
     if has_stale_news {
-        experiment.wait *= STALE_NEWS_FACTOR;
-        experiment.setup.warmup += experiment.wait;
+        measurement.wait *= STALE_NEWS_FACTOR;
+        measurement.setup.warmup += measurement.wait;
     }
 
-    let mut detection = experiment.sample_until_decided(series, statistic, thresholds)?;
-    if has_stale_news && detection.time.value > experiment.wait / 2.0 {
+    let mut detection = measurement.sample_until_decided(series, statistic, thresholds)?;
+    if has_stale_news && detection.time.value > measurement.wait / 2.0 {
         // The verdicts need more than half of the lengthened wait, so even longer runs would
         // probably show later revivals. No upper limit can be promised.
         detection.time.high = f64::INFINITY;
@@ -87,7 +87,7 @@ pub(crate) fn measure(
 }
 
 /// What the runs for one detection time have in common.
-struct Experiment<'a> {
+struct Measurement<'a> {
     /// A copy, because stale news lengthens the warm-up.
     setup: Setup<'a>,
     fault: NodeFault,
@@ -100,7 +100,7 @@ struct Experiment<'a> {
     wait: f64,
 }
 
-impl Experiment<'_> {
+impl Measurement<'_> {
     /// Whether the check cannot see the fault at all. This is tried without packet loss and
     /// recurring faults, because a false positive could pass for a detection.
     fn is_blind(&self, series: &mut Series<'_>) -> Result<bool, Error> {

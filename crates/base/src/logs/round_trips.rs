@@ -5,6 +5,10 @@
 //!
 //! Both become events, which a simulation replays. [`super::losses`] interprets the lost pings. All
 //! times are in seconds.
+//!
+//! The [`Position`] of a ping has two clocks. `at` is the log's own: it starts at 0 and advances by
+//! the interval of each ping. `time.unix` is the wall clock, which only pings with a date have.
+//! Between two `ping` commands, only the wall clock goes on; `add_time_between` accounts for that.
 
 use std::collections::BTreeMap;
 
@@ -84,7 +88,8 @@ impl PingLog {
         /// Among fewer breaks, the median does not tell a usual one from an unusual one.
         const MIN_BREAKS_FOR_USUAL_WAIT: usize = 3;
 
-        // Only the wall clock of a single machine can show breaks.
+        // A log has no `period` if it lacks dates, or joins the pings of several machines. In both
+        // cases, the wall clock cannot show breaks.
         if self.period.is_none() {
             return;
         }
@@ -97,10 +102,15 @@ impl PingLog {
         let mut added = 0.0;
         let mut skipped = 0.0;
         for (index, ping) in self.entries.iter_mut().enumerate() {
+            // What was added for earlier breaks makes this ping later.
             ping.sent.at += added;
+
+            // If a break follows, find how much of it counts.
             let Some(&length) = breaks.get(&index) else { continue };
             let has_reply = ping.round_trip.is_some();
             let extra_time = if has_reply { length - usual_wait } else { length };
+
+            // Skip that time, or add it to the interval. Too short a time is ignored.
             if has_reply && extra_time > LONGEST_FREEZE_SECONDS {
                 skipped += extra_time;
             } else if extra_time >= SHORTEST_BREAK_SECONDS {
@@ -161,8 +171,11 @@ impl PingLog {
     /// The round trip above which a reply is slow. It is raised until at most `limit` replies are.
     pub(super) fn slow_threshold(&self, limit: usize) -> f64 {
         let times = sorted(self.round_trips());
-        let longest_of_rest = times[(times.len() - 1).saturating_sub(limit)];
-        longest_of_rest.max(self.usual_round_trip() + SLOW_SECONDS)
+        // Only the last `limit` times can exceed the one before them. With 100 replies and a limit
+        // of 3, that is `times[96]`. With too few replies, it is the shortest time.
+        let last = times.len() - 1;
+        let lowest_threshold = times[last.saturating_sub(limit)];
+        lowest_threshold.max(self.usual_round_trip() + SLOW_SECONDS)
     }
 
     /// The replies that take longer than `threshold`.
@@ -206,12 +219,15 @@ impl PingLog {
 
         let interval = self.interval();
         // In a gap, at least one whole ping is missing, even if `ping` has waited for the reply.
+        // With a ping every 1 s and a reply after 0.01 s, that takes over 2.01 s plus `tolerance`.
         let is_gap = |ping: &Ping, tolerance: f64| {
             ping.round_trip
                 .is_some_and(|round_trip| ping.interval > 2.0 * interval + round_trip + tolerance)
         };
 
-        // If short gaps fill most of the log, they come from its time stamps.
+        // If short gaps fill most of the log, they come from its time stamps. With a ping every
+        // 0.01 s and stamps in whole seconds, one ping in 100 seems to take 1 s. That is a gap with
+        // a tolerance of 0.1 s, but not with one of 1 s.
         let short = self
             .entries
             .iter()

@@ -143,7 +143,7 @@ mod tests {
         estimates: &'static [ExpectedEstimate],
     }
 
-    const BE_01: [Case; 3] = [
+    const WORKED_EXAMPLES: [Case; 3] = [
         Case {
             interval: 1,
             window: 1000,
@@ -190,8 +190,8 @@ mod tests {
     ];
 
     #[test]
-    fn be_01_the_margin_follows_the_errors() {
-        for Case { interval, window, phi, arrivals, estimates } in BE_01 {
+    fn the_margin_follows_the_errors() {
+        for Case { interval, window, phi, arrivals, estimates } in WORKED_EXAMPLES {
             let detector = bertier(interval, window, phi);
             let mut history = detector.start(Time::ZERO);
             for (number, (arrived, [expected, margin, deadline])) in
@@ -229,7 +229,7 @@ mod tests {
         error: f64,
     }
 
-    const BE_02: [LongRun; 3] = [
+    const LONG_RUNS: [LongRun; 3] = [
         LongRun {
             latency: |stream| -0.02 * libm::log1p(-stream.fraction()),
             phi: 4.0,
@@ -252,11 +252,11 @@ mod tests {
 
     /// The window is so large that the estimate is almost exact.
     #[test]
-    fn be_02_the_margin_in_the_long_run() {
+    fn the_margin_in_the_long_run() {
         const RUNS: u64 = 40;
         const HEARTBEATS: u64 = 30_000;
         const WARMUP: u64 = 10_000;
-        for (row, case) in (0..).zip(BE_02) {
+        for (row, case) in (0..).zip(LONG_RUNS) {
             let LongRun { latency, phi, expected_value, error } = case;
             let detector = bertier(1, 1 << 20, phi);
             let mut spreads = Vec::new();

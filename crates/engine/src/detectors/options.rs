@@ -1,4 +1,8 @@
 //! The keys that all detectors share.
+//!
+//! A [`DetectorKind`] has two views. `implementation()` is the configured detector as a trait
+//! object, for questions about its settings. `detector()` wraps it as the [`Detector`] that the
+//! simulation runs.
 
 use hbsim_base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
@@ -28,7 +32,7 @@ hbsim_base::table! {
         #[serde(skip)]
         disabled: bool => false,
     }
-    check DetectorConfig::check;
+    check DetectorConfig::validate;
 }
 
 impl Keyword for AtDeadline {}
@@ -58,8 +62,10 @@ impl DetectorConfig {
         self.disabled
     }
 
-    fn check(&mut self, table: &TableReader<'_>, _: &HeartbeatTiming) {
+    /// Reports keys that do not fit together. `table!` calls it because of its `check` line.
+    fn validate(&mut self, table: &TableReader<'_>, _: &HeartbeatTiming) {
         let scans = matches!(self.check, CheckSchedule::Scan { .. });
+        // A scenario writes `NextScan` as "noticed".
         if self.timestamp == HeartbeatTimestamp::NextScan && !scans {
             let help = "write check = { every = \"5s\" } too, or leave timestamp out";
             table.report("timestamp", "timestamp = \"noticed\" needs periodic checks", help);
@@ -171,6 +177,8 @@ impl<C> FromValue<C> for CheckSchedule {
                     None => bucket.map(CheckSchedule::Grid),
                 }
             }
+            // Such text is probably a misspelled "timer", and gets the error for keywords. A bare
+            // duration such as "5s" goes to the last arm, whose help shows the tables for it.
             ValueKind::Text(text) if text.parse::<Span>().is_err() => {
                 position.read(value, context).map(|CheckWord::Timer| CheckSchedule::Timer)
             }

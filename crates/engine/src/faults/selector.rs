@@ -3,6 +3,18 @@
 //! A *selector* is a text such as `"n0..n9"`, `"random:5"` or `"leader"`. A [`Target`] can hold any
 //! selector. A [`NodeSet`] only holds a *fixed set*: named nodes that are affected together. Nodes
 //! are numbered with the *members* first, and then monitors and other observers.
+//!
+//! Five selectors sound alike:
+//!
+//! | selector      | nodes       | times          | [`Selection`]            |
+//! |---------------|-------------|----------------|--------------------------|
+//! | `"all"`       | members     | the same start | `Together`               |
+//! | `"each"`      | members     | their own      | `Each`                   |
+//! | `"everybody"` | of any role | their own      | `EveryNode`              |
+//! | `"switch"`    | of any role | the same       | `AllAtOnce`              |
+//! | `"hosts"`     | of any role | by host        | `EveryNode`, `AllAtOnce` |
+//!
+//! `"hosts"` is `AllAtOnce` if all nodes run on one machine, and otherwise `EveryNode`.
 
 mod parser;
 
@@ -28,7 +40,8 @@ pub struct Target {
 #[derive(Clone, Debug, PartialEq)]
 enum Selection {
     /// Nodes with these numbers, affected at the same time. The ranges are sorted and do not touch.
-    /// They are ranges because a scenario is read before its need for memory is checked.
+    /// A huge range must not allocate an item for each node, because a scenario is read before its
+    /// need for memory is checked.
     Together(Vec<Range<u32>>),
     /// This many members, chosen anew each time. Each is affected at its own time.
     Random(u32),
@@ -43,7 +56,8 @@ enum Selection {
     Leader,
 }
 
-/// A regular expression for any selector, in a syntax that every editor supports.
+/// A regular expression for any selector, in a syntax that every editor supports. Both patterns
+/// only go into the JSON schema. [`SelectorParser`] reads the input without them.
 const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals\
     |leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|region:.+\
     |([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
@@ -143,7 +157,10 @@ impl Target {
     }
 
     /// If all selectors are regions, such as `"region:eu"`, removes the monitors and other
-    /// observers of these regions, so that only their members remain.
+    /// observers of these regions, so that only their members remain. Leaves and joins need that.
+    ///
+    /// The ranges are merged, and do not tell which selector a node came from. A mixed list such
+    /// as `["region:eu", "m0"]` therefore stays as it is, and the caller reports its monitor.
     pub(super) fn leave_out_observers_of_regions(&mut self, cluster: Cluster) {
         if let Selection::Together(ranges) = &mut self.selection
             && self.names.iter().all(|name| name.starts_with("region:"))

@@ -19,7 +19,8 @@
 //! | any nodes with `stagger`                  | shared, + offset  | own    | not allowed     |
 //!
 //! In the first two rows, one occurrence affects all the nodes together. In the others, each node
-//! has its own occurrence.
+//! has its own occurrence. `"hosts"` is like `"switch"` if all nodes run on one machine
+//! (`has_one_host`), and otherwise like `"everybody"`.
 
 use std::ops::Range;
 

@@ -130,25 +130,14 @@ impl Direction {
     }
 }
 
-/// A connection begins as `Open`, and `simulation/tcp.rs` moves it on:
-///
-/// | from               | when                                | to                               |
-/// |--------------------|-------------------------------------|----------------------------------|
-/// | `Open`, `Greeting` | stuck for `reconnect_after`         | `Closed`                         |
-/// | `Open`             | the same, while a reply is awaited  | `Abandoned`; successor: `Closed` |
-/// | `Closed`           | `reconnect_delay` is over           | `Handshake`                      |
-/// | `Handshake`        | the client gives up                 | `Closed`                         |
-/// | `Handshake`        | complete                            | `Open`                           |
-/// | `Handshake`        | complete, after a late reply        | `Greeting`                       |
-/// | `Greeting`         | answered                            | `Open`                           |
-/// | not `Abandoned`    | a request needs its own connection  | `Handshake`, or `Open` at once   |
+/// A connection begins as `Open`. `simulation/tcp.rs` moves it on, and has a table of the steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ConnectionPhase {
     /// The client waits before it connects again.
     Closed,
     Handshake,
-    /// After a late reply, the applications exchange one message each before any heartbeat. The
-    /// presets for ZooKeeper and Kafka do that, with `reconnect_on = "late-reply"`.
+    /// After a late reply, the applications exchange one message each before any heartbeat.
+    /// Clients with `reconnect_on = "late-reply"` do that, such as those of ZooKeeper and Kafka.
     Greeting,
     Open,
     /// The client has closed it and opened another. Its kernel still delivers what it has sent.
@@ -172,7 +161,8 @@ pub(crate) struct Connection<M> {
     pub give_up_at: Option<Time>,
     /// Since when the client waits for a reply, if it gives up on late ones. The first request
     /// without a reply sets it. It lasts through `Closed` and `Handshake`, and so tells that a
-    /// greeting must follow. A reply, a refusal, `establish` and `discard_all` clear it.
+    /// greeting must follow. A reply, a refusal, `establish` and `discard_all` clear it. `abandon`
+    /// moves it to the successor.
     pub unanswered_since: Option<Time>,
     streams: [Stream<M>; 2],
     /// Changes when the connection is closed. Packets and timers of earlier epochs do nothing.
@@ -342,14 +332,8 @@ impl<M: Copy> Stream<M> {
     }
 }
 
-/// What a sender has learned about the latency that faults add. `Tcp::departure` in
-/// `simulation/tcp.rs` uses it. Suppose a fault adds 1 s in each direction, and `rto` is 0.2 s:
-///
-/// ```text
-/// 10.0 s   a packet leaves, and `expected` rises from 0 to 2 s
-/// 10.2 s   it times out, although it is not lost: the `silence` begins
-/// 12.0 s   its acknowledgement is back: the `silence` ends, and waiting packets leave
-/// ```
+/// What a sender has learned about the latency that faults add. `departure` in
+/// `simulation/tcp/added_delay.rs` uses it, and that file has an example.
 #[derive(Debug, Default)]
 pub(crate) struct AddedDelay {
     /// The part of the round trip that its retransmission timeout allows for.
@@ -385,7 +369,7 @@ pub(crate) struct TcpConnections<M> {
     free_slots: Vec<u32>,
     /// Pairs of client and server. A monitor that takes over can have a new address, which a client
     /// only looks up after a timeout or a refusal. These clients have done so: see
-    /// `has_old_address` in `simulation/tcp.rs`.
+    /// `has_old_address` in `simulation/tcp/discovery.rs`.
     pub redirected: BTreeSet<[Endpoint; 2]>,
     /// For each direction of the connections that a fault delays, also while they are idle.
     pub delays: BTreeMap<ConnectionKey, [AddedDelay; 2]>,

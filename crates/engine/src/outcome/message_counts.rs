@@ -63,7 +63,8 @@ impl MessageCounts {
         }
     }
 
-    /// Adds all counts to a digest.
+    /// Adds the counts to a digest, except for `between_regions`, `bytes_between_regions`,
+    /// `by_second`, `busiest_node`, `busiest_node_bytes` and `too_large`.
     pub(crate) fn add_to(&self, digest: &mut Digest) {
         for counts in [&self.sent, &self.delivered, &self.lost, &self.dropped, &self.blocked] {
             digest.add_all(counts);

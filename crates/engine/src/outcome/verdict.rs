@@ -24,7 +24,7 @@ use super::run_outcome::{Cause, DurationClass};
 /// The verdict on one subject.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Verdict {
-    state: State,
+    state: VerdictState,
     /// When the subject was last marked down or up.
     changed_at: Time,
     /// When the last episode began.
@@ -36,7 +36,7 @@ pub(super) struct Verdict {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum State {
+enum VerdictState {
     #[default]
     Up,
     RightlyDown,
@@ -47,18 +47,18 @@ enum State {
 impl Verdict {
     #[inline]
     pub(super) fn marked_down_since(&self) -> Option<Time> {
-        (self.state != State::Up).then_some(self.changed_at)
+        (self.state != VerdictState::Up).then_some(self.changed_at)
     }
 
     #[inline]
     pub(super) fn falsely_down_since(&self) -> Option<Time> {
-        if let State::FalselyDown(since) = self.state { Some(since) } else { None }
+        if let VerdictState::FalselyDown(since) = self.state { Some(since) } else { None }
     }
 
     /// The last episode, if the subject is marked up again.
     #[inline]
     pub(super) fn past_episode(&self) -> Option<Range<Time>> {
-        if self.state != State::Up {
+        if self.state != VerdictState::Up {
             return None;
         }
         Some(self.episode_start?..self.changed_at)
@@ -72,19 +72,20 @@ impl Verdict {
 
     #[inline]
     pub(super) fn mark_down(&mut self, is_alive: bool, now: Time) {
-        self.state = if is_alive { State::FalselyDown(now) } else { State::RightlyDown };
+        self.state =
+            if is_alive { VerdictState::FalselyDown(now) } else { VerdictState::RightlyDown };
         self.changed_at = now;
     }
 
     #[inline]
     pub(super) fn mark_up(&mut self, now: Time) {
-        self.state = State::Up;
+        self.state = VerdictState::Up;
         self.changed_at = now;
     }
 
     pub(super) fn subject_works_again(&mut self, now: Time) {
-        if self.state != State::Up {
-            self.state = State::FalselyDown(now);
+        if self.state != VerdictState::Up {
+            self.state = VerdictState::FalselyDown(now);
         }
     }
 
@@ -92,7 +93,7 @@ impl Verdict {
     #[inline]
     pub(super) fn take_false_downtime(&mut self) -> Option<Time> {
         let since = self.falsely_down_since()?;
-        self.state = State::RightlyDown;
+        self.state = VerdictState::RightlyDown;
         Some(since)
     }
 

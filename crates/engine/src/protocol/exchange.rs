@@ -17,7 +17,8 @@ use super::rng::Random;
 /// The rounds that a timer causes as long as no fault occurs and all messages arrive in time.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Exchange {
-    /// The kind of the first message. It is the heartbeat, unless `reply` says otherwise.
+    /// The kind of the first message, as an index into `message_kinds()` of the topology. That
+    /// message is the heartbeat, unless `reply` says otherwise.
     pub kind: usize,
     /// How much larger this message is than others.
     pub extra_bytes: u64,
@@ -29,7 +30,8 @@ pub(crate) struct Exchange {
     pub period: JitteredInterval,
     /// What that time is measured from.
     pub interval_start: IntervalStart,
-    /// The node whose random numbers determine the jitter.
+    /// The node whose random numbers determine the jitter. It is the sender, except that a monitor
+    /// of `pull` takes the jitter from the member that it probes.
     pub jitter_of: NodeId,
     /// A timeout that the protocol has in addition to the detector.
     pub protocol_timeout: Option<RoundDeadline>,
@@ -38,35 +40,39 @@ pub(crate) struct Exchange {
 /// The reply to the first message of a round.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reply {
-    /// Its kind.
+    /// Its kind, as an index into `message_kinds()` of the topology.
     pub kind: usize,
     /// What it means for the detector.
     pub meaning: ReplyMeaning,
-    /// How long the sender waits for it. All timers of a round have expired just after that time.
+    /// How long the sender waits for it. The topology must choose this so that all timers of a
+    /// round have expired just after that time, because the fast path relies on it. So `leader`
+    /// sets it, although a leader waits for no reply.
     pub timeout: Option<Span>,
 }
 
 /// What a reply means for the detector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ReplyMeaning {
-    /// Nothing: it acknowledges a heartbeat.
+    /// Nothing: it acknowledges a heartbeat, as in `centralized` with `acknowledge`.
     Acknowledgement,
-    /// It is the reply to a probe. After the timeout, it counts as missed.
+    /// It is the reply to a probe, as in `pull`. After the timeout, it counts as missed.
     Reply,
-    /// It is the heartbeat.
+    /// It is the heartbeat, as the reply of a follower is in `leader`.
     Heartbeat,
 }
 
-/// What the time until the next round is measured from.
+/// What the time until the next round is measured from. With a fixed rate it is always `Due`. The
+/// others occur with a fixed delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum IntervalStart {
-    /// The time at which the previous round was due.
+    /// The time at which the previous round was due, as in any topology with a fixed rate.
     Due,
-    /// This long after the first message was sent.
+    /// This long after the first message was sent: zero in `hierarchical`, and just over the probe
+    /// timeout if `peers` probe each other.
     AfterSending(Span),
-    /// The arrival of the first reply, or else the timeout.
+    /// The arrival of the first reply, or else the timeout, as in `pull`.
     Reply,
-    /// The arrival of the reply, which announces the period.
+    /// The arrival of the reply, which announces the period, as in `centralized` with `announce`.
     Announcement,
 }
 
@@ -153,6 +159,7 @@ pub(crate) struct RoundTimes {
 
 impl RoundTimes {
     /// Prepares the lists for these receivers. Those of earlier rounds are reused, and not cleared.
+    /// `Stretch::advance` overwrites them when it calculates the next rounds.
     #[inline]
     pub(crate) fn reuse_for(&mut self, receivers: &[NodeId]) {
         self.receivers.truncate(receivers.len());
@@ -170,7 +177,9 @@ impl RoundTimes {
 /// The messages between the sender and one receiver, by round.
 ///
 /// Unless a detector learns or the protocol has its own timeout, the arrival that ends a round may
-/// be an upper bound within the same second.
+/// be later than the true one, because an upper bound is cheaper to calculate. It still shows that
+/// the round is in time. It lies in the same second of the run as the true arrival, so the counts
+/// of messages per second stay exact.
 #[derive(Debug)]
 pub(crate) struct ReceiverTimes {
     /// The receiver.

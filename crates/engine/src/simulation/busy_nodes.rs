@@ -7,6 +7,10 @@
 //! Such a message or timer is a *task*. It remembers its place in the backlog, not a time, because
 //! the node can be paused while the task waits. For example, a node has done 50 s of work, and
 //! requests for another 2 s wait. A new task is served when the node has done 52 s of work.
+//!
+//! The backlogs follow from the history of the run, which includes the verdicts of a detector. They
+//! delay heartbeats in turn, so a second detector would need a run of its own. That is why this
+//! module can use [`single_detector`].
 
 use std::collections::VecDeque;
 
@@ -30,7 +34,8 @@ const NEGLIGIBLE_SECONDS: f64 = 1e-3;
 /// The backlogs, and the tasks in them by node.
 pub(super) struct BusyNodes<T: FullTopology> {
     backlogs: Box<dyn Backlogs>,
-    /// Nothing iterates over it. A tree for each topology would take much longer to compile.
+    /// Nothing iterates over it, so the order of a hash map cannot affect a run. A `BTreeMap`,
+    /// monomorphized for each topology `T`, would take much longer to compile.
     by_node: FxHashMap<NodeIndex, VecDeque<WaitingTask<T>>>,
 }
 
@@ -47,14 +52,10 @@ struct WaitingTask<T: FullTopology> {
 }
 
 impl<T: FullTopology> BusyNodes<T> {
+    /// Also prepares `state` with [`share_backlogs`], if the applications send the heartbeats.
     pub(super) fn new(load: &dyn Load, state: &mut SimulationState<'_, T, impl Detector>) -> Self {
         if state.properties.process.application_sends {
-            for member in state.setup.cluster.all_members() {
-                let node_index = state.node_order.index_of(member);
-                state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
-            }
-            // A waiting timer is known by its position, which could change in the ring.
-            state.agenda.periodic_timers.disable_ring();
+            share_backlogs(state);
         }
         BusyNodes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
     }
@@ -78,7 +79,10 @@ impl<T: FullTopology> BusyNodes<T> {
             return false;
         }
 
-        if receiver.stops_io().is_some() || receiver.has(NodeFlag::ApplicationPaused) {
+        // The message is only late, but that also counts as missing: the detectors note the reason,
+        // which can explain a wrong opinion. A pause takes precedence over the backlog.
+        let is_io_paused = receiver.stops_io().is_some();
+        if is_io_paused || receiver.has(NodeFlag::ApplicationPaused) {
             state.report_missing(&in_flight, MissingReason::ReceiverPaused);
             state.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
         } else {
@@ -142,6 +146,9 @@ impl<T: FullTopology> BusyNodes<T> {
     }
 
     /// Takes the first task of a node if it is its turn. Otherwise it plans when to look again.
+    ///
+    /// The caller must repeat this until it returns `None`. Only that last call schedules the event
+    /// for the tasks that remain.
     pub(super) fn take_served(
         &mut self,
         state: &mut SimulationState<'_, T, impl Detector>,
@@ -149,6 +156,8 @@ impl<T: FullTopology> BusyNodes<T> {
     ) -> Option<Task<T>> {
         let work = self.work_of(state, node_index)?;
         let tasks = self.by_node.get_mut(&node_index)?;
+        // No more can be ahead than what waits now. `waiting` can fall without a rise of `done`: it
+        // is zero while clients do not reach the node.
         let ahead = (tasks.front()?.place - work.done).min(work.waiting);
         if ahead > NEGLIGIBLE_SECONDS {
             let served_at = state.now + Span::from_seconds(ahead);
@@ -184,4 +193,17 @@ impl<T: FullTopology> BusyNodes<T> {
         let history = single_detector(&mut state.detectors).observers.scorer.history.as_ref()?;
         Some(self.backlogs.work(history, node, state.now))
     }
+}
+
+/// Makes the messages and timers of all members wait in their backlogs. Must be called before any
+/// timer is added, because it disables the [ring](super::periodic_timers).
+fn share_backlogs(state: &mut SimulationState<'_, impl FullTopology, impl Detector>) {
+    for member in state.setup.cluster.all_members() {
+        let node_index = state.node_order.index_of(member);
+        state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
+    }
+
+    // Most periodic timers are usually kept in a sorted list, the *ring*. A waiting timer is known
+    // by its position, which could change there.
+    state.agenda.periodic_timers.disable_ring();
 }

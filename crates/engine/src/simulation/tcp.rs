@@ -32,13 +32,15 @@
 //! | `Handshake` | it takes too long                 | `Closed`    | `give_up`            |
 //! | `Greeting`  | it is complete                    | `Open`      | `continue_handshake` |
 //! | `Greeting`  | it takes too long                 | `Closed`    | `give_up`            |
-//! | any         | a request needs a new connection  | `Handshake` | `open_for_request`   |
-//! | any         | the same, if probes only connect  | `Open`      | `open_for_request`   |
+//! | any ¹       | a request needs a new connection  | `Handshake` | `open_for_request`   |
+//! | any ¹       | the same, if probes only connect  | `Open`      | `open_for_request`   |
+//!
+//! ¹ Except `Abandoned`: a request finds the successor instead.
 //!
 //! A new message only leaves on an `Open` connection. The kernels *have connected* in `Greeting`,
-//! `Open` and `Abandoned`, so lost packets get the usual retransmission timeout there, and not the
-//! one for handshakes. An `Abandoned` connection only finishes what it has begun, while a successor
-//! takes its place as `Closed`.
+//! `Open` and `Abandoned`. So lost packets get the usual retransmission timeout there, and not the
+//! one for handshakes, unless probes only connect. An `Abandoned` connection only finishes what it
+//! has begun, while a successor takes its place as `Closed`.
 //!
 //! `open_for_request` and each step to `Closed` *renew* the connection: it gets a new
 //! [`ConnectionId`], so the packets and timers of the old id do nothing any more. In any phase, the

@@ -25,7 +25,7 @@ const MAX_SYMBOLS: usize = 16;
 const FEW_SYMBOLS: usize = 6;
 /// On a curve without marks, at most this many points have a tooltip.
 const MAX_TOOLTIPS: usize = 40;
-/// On a curve with more points, only every second or third has its label.
+/// A curve has at most this many labels: of n marks, one in every ceil(n / 12) has its label.
 const MAX_LABELS: usize = 12;
 /// With more points in a panel, the lines of their intervals would hide them.
 const MAX_INTERVALS: usize = 60;

@@ -70,7 +70,8 @@ pub(super) fn format_value(axis: &NumberAxis, value: f64) -> String {
 
 /// A duration as a clock would show it: `250 ms`, `12.6 s`, `25 min 10 s`, `2 h`.
 pub(super) fn format_duration(seconds: f64) -> String {
-    // Seconds are shown with four digits. Those that would be shown as `60 s` are a further minute.
+    // Above a minute, seconds that would be shown as `60 s` are a further minute. Seconds are shown
+    // with four digits.
     let rounds_to_minute = seconds > MINUTE && seconds % MINUTE >= 59.995;
     let seconds = if rounds_to_minute { seconds.ceil() } else { seconds };
 

@@ -22,7 +22,11 @@ use super::regions::{RegionNames, Regions};
 //     name: Type => value            no key, but a field that starts with this value
 //
 // `such_as`, `or` and `misnamed` are for messages and the reference. They give an example, say what
-// holds without the key, and name a wrong spelling that users may try.
+// holds without the key, and name a wrong spelling that users may try. `needs` names another key,
+// without which this one has no effect.
+//
+// After the struct, `one_of` demands exactly one of the sets of keys in brackets. `check` names a
+// function that runs if all keys are valid. It reports further errors, and can complete the value.
 hbsim_base::table! {
     /// The nodes.
     pub struct ClusterConfig {
@@ -60,7 +64,7 @@ hbsim_base::table! {
         pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
 
         /// The members that share their coordinators. Only a hierarchy has any.
-        // `Protocol::read` fills this in, once it has read the topology.
+        // `top_level.rs` copies them from the topology, after `Protocol::read`.
         #[serde(skip)]
         pub groups: Vec<(String, Range<u32>)> => Vec::new(),
     }
@@ -83,6 +87,7 @@ impl ClusterConfig {
 
     /// The regions with their machines of all roles. `cluster` says which numbers each role has.
     pub(super) fn machines_by_region(&self, cluster: Cluster) -> Vec<Region> {
+        // If a hierarchy has regions, they are its groups. Other topologies have no groups.
         let coordinators_per_region = self.coordinators_per_group(cluster);
         let mut next_coordinator = cluster.range(NodeRole::Coordinator).start;
 
@@ -112,6 +117,7 @@ impl ClusterConfig {
         self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
     }
 
+    /// The groups of a hierarchy are the regions or, without regions, equal parts of the cluster.
     pub(super) fn coordinators_per_group(&self, cluster: Cluster) -> u32 {
         cluster.coordinators / self.groups.len().max(1) as u32
     }

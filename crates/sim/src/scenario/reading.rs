@@ -12,7 +12,9 @@
 //! verdicts on all nodes.
 //!
 //! If a table is invalid, its error is reported and the reading goes on. The tables that depend on
-//! it are read with values that cause no further errors.
+//! it are read with values that cause no further errors. An invalid table is `None`, a number of
+//! nodes that it would give is [`UNKNOWN_NODE_COUNT`], and other values from it are defaults. So
+//! only the reported errors tell whether the scenario is valid.
 
 use hbsim_base::config::{Document, FileLoader, Table, TableReader, Value, ValueKind};
 use hbsim_base::units::Span;
@@ -59,9 +61,9 @@ pub(super) struct World {
     /// `None` if it is invalid.
     pub network: Option<NetworkConfig>,
     pub faults: Vec<FaultConfig>,
+    /// The numbers of the `[[faults]]` tables with `kind = "none"`, which are not in `faults`.
     pub empty_faults: Vec<usize>,
-    // These three are optional, so `None` means absent or invalid. The caller knows from the
-    // reported errors whether anything is invalid.
+    // These three are optional, so `None` means absent or invalid.
     pub conditions: Option<Conditions>,
     pub clients: Option<Clients>,
     pub actions: Option<Actions>,
@@ -89,19 +91,26 @@ impl Protocol {
         };
         let properties = topology.as_ref().map(|topology| topology.properties(cluster));
 
+        // There are three cases:
+        //
+        //     topology                             has_detector   [detector]
+        //     SWIM                                 no             may give a timeout
+        //     a protocol with an `own_timeout`     no             is refused
+        //     any other                            yes            is required
+        //
         // An invalid topology counts as one with a detector, so that the keys of `[detector]` and
         // `[verdict]` are checked, and not refused.
-        let detects_itself = properties.as_ref().is_some_and(Properties::detects_failures_itself);
+        let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
         let detection = match &topology {
-            Some(topology) if detects_itself || topology.own_timeout().is_some() => {
+            Some(topology) if !has_detector => {
                 let timeout = read_timeout_for_topology(table, document, topology);
                 Some(Detection::ByTopology { timeout })
             }
             _ => read_detector(table, topology.as_ref(), cluster).map(Detection::ByDetector),
         };
 
-        let verdict = table
-            .table_or_defaults("verdict", |table| VerdictConfig::read(table, &!detects_itself));
+        let verdict =
+            table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
         let follows_sample =
             properties.as_ref().is_some_and(|properties| properties.speed.follows_sample);
         let has_limit = verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some();
@@ -184,7 +193,7 @@ fn read_topology(
 ) -> Option<TopologyConfig> {
     table.added_kinds = document.added_kinds.iter().map(|kind| kind.name).collect();
     let context = TopologyReadContext {
-        has_leaves: has_leaves(document),
+        has_leaves: has_leaves_or_joins(document),
         needs_all_verdicts: ["clients", "actions", "verdict.limit"]
             .iter()
             .any(|key| document.at(key).is_some()),
@@ -208,13 +217,15 @@ fn read_conditions(
 }
 
 /// Whether nodes leave or join. The topology must know this before the faults can be read.
-fn has_leaves(document: &Document) -> bool {
-    let is_planned = |fault: &Value| {
-        let kind = fault.get(&["kind".to_owned()]).map(|kind| &kind.kind);
-        matches!(kind, Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join")
+fn has_leaves_or_joins(document: &Document) -> bool {
+    // The key "kind" names the fault. The field `Value::kind` is unrelated: it holds the content of
+    // any value, such as a text or a list.
+    let is_leave_or_join = |fault: &Value| {
+        let content = fault.get(&["kind".to_owned()]).map(|value| &value.kind);
+        matches!(content, Some(ValueKind::Text(name)) if name == "leave" || name == "join")
     };
-    let faults = document.at("faults").map(|faults| &faults.kind);
-    matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
+    let content = document.at("faults").map(|value| &value.kind);
+    matches!(content, Some(ValueKind::List(faults)) if faults.iter().any(is_leave_or_join))
 }
 
 /// Reads `[detector]` beside a topology that needs one, or that is missing or invalid.

@@ -44,7 +44,7 @@ pub(super) fn total(attempts: &[f64]) -> f64 {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Queue {
+pub(super) struct RequestQueue {
     /// The requests at the head of the queue, whose clients have given up.
     abandoned: f64,
     /// The requests behind them, for which clients still wait, the oldest first.
@@ -57,7 +57,7 @@ pub(super) struct Queue {
     done: f64,
 }
 
-impl Queue {
+impl RequestQueue {
     pub(super) fn length(&self) -> f64 {
         self.length
     }

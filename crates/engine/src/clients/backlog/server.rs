@@ -26,7 +26,7 @@
 use smallvec::smallvec;
 
 use super::BAD_NETWORK;
-use super::queue::{AttemptRates, Attempts, Batch, Queue, total};
+use super::queue::{AttemptRates, Attempts, Batch, RequestQueue, total};
 use crate::clients::FailureCause;
 use crate::clients::timeline::{Disruption, Symptom};
 use crate::outcome::history::{Status, StopReason};
@@ -57,7 +57,7 @@ pub(super) struct Server {
     is_removed: bool,
     /// The cause under which requests fail if no node at all is in service.
     pub cause_of_removal: FailureCause,
-    queue: Queue,
+    queue: RequestQueue,
     /// The attempts that arrive.
     arriving_per_s: AttemptRates,
     /// The attempts that are sent to the node, but fail on its degraded links.
@@ -78,7 +78,7 @@ impl Server {
             has_joined: true,
             is_removed: false,
             cause_of_removal: FailureCause::FalsePositive,
-            queue: Queue::default(),
+            queue: RequestQueue::default(),
             arriving_per_s: smallvec![0.0; attempts],
             lost_per_s: smallvec![0.0; attempts],
             to_retry: smallvec![0.0; attempts],

@@ -10,7 +10,7 @@
 //! ```
 //!
 //! A single request waits up to half a step more or less. That is about 2.5 % of a timeout of
-//! 100 ms or more. Shorter timeouts are less exact: 20 ms become 4.5 steps of 5 ms.
+//! 103 ms or more. Shorter timeouts are less exact: 20 ms become 4.5 steps of 5 ms.
 
 use std::ops::Range;
 

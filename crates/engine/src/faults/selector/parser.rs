@@ -1,7 +1,7 @@
 //! Parses selectors such as `"n0..n9"` or `"random:2%"`.
 //!
-//! The help for a wrong selector takes its examples from the nodes of this scenario. Only an
-//! example of two groups can name a node that does not exist, if the cluster has a single one.
+//! The general help for a wrong selector takes its examples from the nodes of this scenario. The
+//! help for a wrong range or a wrong `random:` has fixed examples, which may not fit the cluster.
 
 use std::ops::Range;
 
