@@ -301,7 +301,8 @@ impl<M: Copy> Stream<M> {
     pub(crate) fn pack(&mut self, is_chosen: impl Fn(&Segment<M>) -> bool) -> Packet<M> {
         self.last_packet = self.last_packet.wrapping_add(1);
         let mut first = None;
-        for segment in &mut self.segments {
+        // A slice needs fewer instructions than the iterator of a `VecDeque`.
+        for segment in self.segments.make_contiguous() {
             if !is_chosen(segment) {
                 continue;
             }
@@ -314,6 +315,7 @@ impl<M: Copy> Stream<M> {
 
     pub(crate) fn in_packet(&mut self, packet: u16) -> impl Iterator<Item = &mut Segment<M>> {
         self.segments
+            .make_contiguous()
             .iter_mut()
             .filter(move |segment| segment.state == SegmentState::InTransit(packet))
     }
