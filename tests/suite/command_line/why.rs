@@ -244,7 +244,8 @@ fn a_stall_that_has_stopped_no_heartbeat_is_not_blamed() {
         faults = [{ kind = 'degrade', nodes = 'n0', at = '10.5s', added_latency = '5s' },\n\
         { kind = 'pause', scope = 'application', nodes = 'n0', at = '13.0005s', for = '6s' }]";
     let output = hbsim_with_input(scenario, &["why", "-"]).stdout.replace('\n', " ");
-    assert!(output.contains("took 5") && !output.contains("application of n0"), "{output}");
+    assert!(output.contains("because no heartbeat arrived in time"), "{output}");
+    assert!(output.contains("took 5") && !output.contains("stalled"), "{output}");
 }
 
 #[test]
