@@ -387,7 +387,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             return Some(self.next_simultaneous(self.state.now, None));
         }
 
-        // The loop only repeats to skip a periodic timer whose node has crashed.
+        // The loop only repeats to skip an empty entry in the ring of periodic timers.
         loop {
             // An event in the queue must wait if a fault or a periodic timer is due at the same
             // time.

@@ -1,13 +1,19 @@
 //! Narrows the events of a run down to those that explain an incident.
 //!
-//! 1. [`filter_of_recording`] selects what the run records. The diagram is drawn from these events.
-//! 2. [`events_of_text`] drops what only the diagram needs.
-//! 3. [`IncidentContext::new`] finds the observer, which for a crash only the events can tell. It
-//!    keeps what concerns the subject and that observer.
+//! The events pass four filters, in this order:
+//!
+//! 1. [`filter_of_recording`] selects what the run records: all that the text needs, and some more
+//!    for the diagram, which is drawn from these events.
+//! 2. After the run, [`events_of_text`] drops what only the diagram needs. It applies
+//!    `filter_of_text`, which the first filter is built on.
+//! 3. [`IncidentContext::new`] finds the observer, which for a crash only the events can tell. Its
+//!    closure `concerns` keeps what concerns the subject and that observer.
+//! 4. If the silence that led to the suspicion is known, `drop_events_before_watching` keeps only
+//!    the faults from the time before the observer began to watch the subject.
 //!
 //! The sentences rely on the result. For example, they never check whom an opinion is about.
 //!
-//! | kind of event | recorded | in [`IncidentContext::events`] |
+//! | kind of event | recorded (filter 1) | in the context (after filter 3) |
 //! |---|---|---|
 //! | opinion, verdict, other event of a pair | about the subject, by any observer | the same |
 //! | fault | all | if it affects the subject, the observer or their link |
@@ -16,6 +22,8 @@
 //! | role message that the subject receives | all | all, for a wrong opinion |
 //! | failed message of either node | if `any_loss_matters` | the same |
 //! | new deadline | none | none |
+//!
+//! A *role message* says which monitor is active ([`ROLE_MESSAGE`]).
 //!
 //! For a crash without an observer, the context has all messages of the subject.
 
@@ -142,7 +150,9 @@ impl<'a> IncidentContext<'a> {
             | Event::ElectionRoleChanged { node, .. } => {
                 *node == subject || Some(*node) == observer
             }
-            // Before a crash, the subject may have sent messages to many nodes.
+            // For a crash, `filter_of_text` did not know the observer, and kept the messages
+            // between the subject and any node. So only the observer is left to check. For a wrong
+            // opinion, that filter has already chosen the right messages.
             Event::Message { message, .. } if matches!(incident.kind, IncidentKind::Crash(_)) => {
                 observer.is_none_or(|node| message.from == node || message.to == node)
             }

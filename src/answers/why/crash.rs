@@ -9,10 +9,12 @@
 //! | 65 s | 0.5 s | until the next check |
 //! | 67 s | 2 s | while it was only suspected |
 //!
-//! The code adds every possible step in order, and [`DetectionSteps`] ignores those that took no
-//! time. Each step comes with advice, but only the advice of the longest step is shown.
+//! The code offers every possible step to [`DetectionSteps`], in order. So a call of `add` need not
+//! give a new step: one that took no time is ignored, and those with the same name are merged. Each
+//! step comes with advice, but only the advice of the longest step is shown.
 //!
 //! The *subject* is the crashed node, and the *observer* is the first node that detected the crash.
+//! If no node did, it is a guess at who should have: see `detecting_observer`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -30,8 +32,10 @@ use super::{
 };
 use crate::answers::findings::NO_LIVING_OBSERVER;
 
-/// The observer that first detected the crash. If none did, the node that received most messages
-/// from the crashed node.
+/// The observer that first detected the crash, or else the one that most likely should have.
+///
+/// If the events show no detection, this is the node that received most messages from the crashed
+/// node. So `Some` does not mean that the crash was detected.
 pub(super) fn detecting_observer(
     crash: &CrashRecord,
     event_log: &RecordedEvents,
@@ -358,13 +362,18 @@ impl CrashExplanation<'_, '_> {
         first_detected: Time,
     ) {
         let scenario = self.context.scenario;
-        // A periodic check notices the expired timeout only later, which is a step of its own.
+        // The subject is still trusted at `deadline`, so even a punctual check comes a nanosecond
+        // later. That must not become a step. Only a check that is later still, such as a periodic
+        // one, gets a step of its own.
         let expired = if suspected > deadline.just_after() { deadline } else { suspected };
         let name = "until the timeout expired";
         let advice = self.timeout_advice();
 
-        // A pause of the observer only counts as a step if it has delayed the timeout. A silence
-        // without a length means that the detector counts missed replies instead of time.
+        // A pause of the observer only counts as a step if it has delayed the timeout.
+        //
+        // `Silence` names no detector, but one that counts missed replies gives itself away:
+        // it sets both `since` and `deadline` to the miss that reached the limit. With a `margin`,
+        // its deadline is later, and it is treated like any other timeout.
         let counts_missed_replies = since >= deadline;
         let has_pause_guard =
             scenario.verdict.policy.is_some_and(|policy| policy.local_pause_guard.is_some());

@@ -1,4 +1,12 @@
 //! The duration of a fault, or a latency: fixed, or random.
+//!
+//! [`FaultDuration`] and [`LatencyDistribution`] read each other, but not in a circle, because the
+//! type of the context selects one of two ways to read a distribution:
+//!
+//! 1. With a context that implements [`HasFaultContext`], it is read as a `FaultDuration`, which is
+//!    a plain duration or a table.
+//! 2. `FaultDuration` reads such a table with only the [`FileLoader`] as its context. That selects
+//!    the reader that `table!` generates in `latencies/distribution.rs`, which does not come back.
 
 use hbsim_base::config::{FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType};
 use hbsim_base::units::Span;
@@ -54,6 +62,8 @@ impl FaultDuration {
     }
 }
 
+/// Lets faults and `[network]` write a constant latency as a plain duration, such as `"5ms"`.
+/// [`FileLoader`] does not implement [`HasFaultContext`], so this does not cover that context.
 impl<C: HasFaultContext> FromValue<C> for LatencyDistribution {
     fn value_type() -> ValueType {
         FaultDuration::value_type()

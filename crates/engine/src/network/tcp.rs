@@ -50,8 +50,11 @@ impl ConnectionPolicy {
     };
 }
 
-/// The kind of packets without a message, which selects their random numbers. Their position is the
-/// [`Direction`].
+/// The `kind` in the `MessageKey` of a packet without a message, such as one of a handshake.
+///
+/// That key (time, kind and position) selects the random numbers for the latency and loss of a
+/// packet. It usually comes from the message. These packets use this kind instead, and their
+/// [`Direction`] as the position.
 pub(crate) const CONTROL_KIND: usize = 6;
 /// Losses shrink the congestion window to this many packets. Further messages wait for an
 /// acknowledgement.
@@ -284,7 +287,9 @@ impl<M: Copy> Stream<M> {
     #[inline]
     pub(crate) fn push(&mut self, message: M, now: Time) -> SegmentState {
         let mut segment = Segment::new(Some(message), now);
-        // No message leaves before its `since`. So if it is in transit already, it has left now.
+        // A segment does not store when it was sent, but none leaves before its `since`. So one
+        // that is in transit with `since == now` has left at this very moment, and the new message
+        // can share its packet. An older one that is retransmitted now is not recognized.
         if let Some(last) = self.segments.back()
             && last.message.is_some()
             && matches!(last.state, SegmentState::InTransit(_))
@@ -391,7 +396,9 @@ impl<M> TcpConnections<M> {
     /// The connection with this key. If it had no state, it is open and healthy.
     pub(crate) fn find_or_create(&mut self, key: ConnectionKey) -> ConnectionId {
         let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
-            // `recycle` has left a free slot open and healthy.
+            // A free slot is clean: `release_if_idle` only frees one with no segments, no stall and
+            // no awaited reply, and `recycle` resets its phase and `give_up_at`. The key is set
+            // below, and the packet numbers simply run on.
             if let Some(slot) = self.free_slots.pop() {
                 return slot;
             }

@@ -74,8 +74,7 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
         self.next_planned = next_fault.min(self.periodic_timers.next_time());
     }
 
-    /// Takes what is due at `next_planned`. Returns `None` for the timer of a node that has
-    /// crashed.
+    /// Takes what is due at `next_planned`. Returns `None` for an empty entry of the ring.
     #[inline(always)]
     pub(super) fn take_planned(&mut self) -> Option<NextEvent<'a, T>> {
         let event = match self.planned_faults {

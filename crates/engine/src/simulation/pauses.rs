@@ -11,11 +11,15 @@
 //!   observers that it leaves, and its input and output are blocked until 60 s.
 //! - Otherwise the heartbeats go on.
 //!
-//! In the first two cases, the engine starts a second pause, [`FaultId::Silence`], which ends with
-//! the stall. So no topology needs a state for stalls.
+//! In the first two cases, the engine starts a second pause, [`FaultId::Silence`], so no topology
+//! needs a state for stalls. That pause is ended by `resume` in `resuming`, when the application
+//! runs again.
 //!
-//! A *hang* works like a stall, but counts as a failure. A slow start is a hang, too. Faults can
-//! overlap at a node:
+//! A *hang* works like a stall, but counts as a failure. A slow start is a hang, too.
+//!
+//! Pauses and hangs are *recorded* in the event log and in the history (see `fault_records`).
+//! Pauses also go into `RecentFaults`, in which gossip looks up the cause of a false positive.
+//! Where faults overlap at a node, not all of them are recorded:
 //!
 //! | this fault        | while the node            | has this effect                          |
 //! |-------------------|---------------------------|------------------------------------------|
@@ -28,7 +32,12 @@
 //! | a stall           | hangs                     | its start is not recorded                |
 //!
 //! The application resumes when its last stall or hang ends. The end of a stall during a hang is
-//! not recorded either. `end_hang` makes up for both in the history, but not in `RecentFaults`.
+//! not recorded either. `end_hang` makes up for the missing start or end, but only in the history.
+//!
+//! That leaves a known gap in gossip, if heartbeats need the application. When a stall begins
+//! before a hang and ends during it, `RecentFaults` goes on treating the node as paused, usually
+//! until it crashes. Later false positives by or about that node are then blamed on a pause, unless
+//! a partition explains them.
 
 use hbsim_base::units::Span;
 
@@ -57,7 +66,8 @@ const STALLED_PROCESS: &FaultEffect = &FaultEffect::Pause(PauseEffect {
 /// The pause of a node that has left at its stall limit.
 const BLOCKED_IO: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
-/// Returns false if the node is down, or this part of it is paused already.
+/// Returns false if the node is down, or this part of it is paused already. `start_fault` then
+/// keeps the fault as active, but does not report it to the scorers or look for restarts.
 pub(super) fn start_pause(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -98,7 +108,7 @@ pub(super) fn end_pause(
     resume(run, node_index, scope, paused_node);
 }
 
-/// Returns false if the node is down, or hangs already.
+/// Returns false if the node is down, or hangs already. The caller treats that as in `start_pause`.
 pub(super) fn start_hang(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -144,7 +154,8 @@ pub(super) fn end_hang(
     let observers = state.counted_observers_of(node);
     for scorer in scorers(&mut state.detectors) {
         scorer.close_failure(node, &observers, state.now);
-        // A stall that began or ended during the hang was not recorded.
+        // A stall that began or ended during the hang was not recorded, so correct the history.
+        // No hang is left, so if `remove_pause` has not released the application, a stall holds it.
         let still_stalls = paused_node.is_none();
         scorer.record(node, Status::Paused(PauseScope::Application), still_stalls, state.now);
     }

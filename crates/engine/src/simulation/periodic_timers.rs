@@ -28,7 +28,8 @@ pub(super) struct PeriodicTimers<T> {
     ring: Vec<RingTimer<T>>,
     /// Whether the ring takes no further timers.
     is_ring_closed: bool,
-    /// Timers in the ring whose node has crashed. They are dropped at the end of a round.
+    /// How many entries of the ring are empty. They are dropped at the end of a round, unless
+    /// `keeps_positions` is set.
     removed: usize,
     /// The position in the ring of the timer that expires next.
     cursor: usize,
@@ -43,7 +44,8 @@ pub(super) struct PeriodicTimers<T> {
 #[derive(Clone, Copy)]
 struct RingTimer<T> {
     phase: Span,
-    /// `None` once the node has crashed.
+    /// `None` if the entry is empty: the node has crashed, or the timer has become separate because
+    /// the node's clock drifts. The event loop only notices either when the timer next expires.
     node_index: Option<NodeIndex>,
     timer: T,
 }
@@ -124,7 +126,7 @@ impl<T: Copy> PeriodicTimers<T> {
             .map_or(Time::NEVER, |ring_timer| self.round_start + ring_timer.phase)
     }
 
-    /// Takes the next timer in the ring. Returns `None` if its node has crashed.
+    /// Takes the next timer in the ring. Returns `None` if its entry, or the ring, is empty.
     #[inline]
     pub(super) fn take_next(&mut self) -> Option<(NodeIndex, T)> {
         let ring_timer = self.ring.get(self.cursor)?;

@@ -5,6 +5,10 @@
 //!
 //! The methods here are small steps that several features share. What faults do to this state is in
 //! `faults` and `pauses`.
+//!
+//! "Counted" has two meanings in the names here. The fast path *counts* messages instead of sending
+//! them (`counted_messages`, `counted_link_seconds`). Observers and pairs are *counted* if their
+//! opinions go into the results (`counted_observers_of`, `counted_pairs_of`).
 
 use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,7 +40,9 @@ use crate::run_facts::RunFacts;
 /// All that the event loop and its features share.
 pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) topology: &'a T,
+    /// What the engine knows about the topology, such as who watches whom.
     pub(super) properties: Properties,
+    /// The other inputs of the run, such as the cluster, the network and the planned faults.
     pub(super) setup: &'a RunSetup<'a>,
     pub(super) now: Time,
     pub(super) agenda: Agenda<'a, T>,
@@ -47,9 +53,11 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     /// What nodes keep over a crash.
     pub(super) disks: BTreeMap<NodeId, Vec<u8>>,
     pub(super) faults: ActiveFaults<'a, T>,
+    /// What is shared with the detectors, such as the partitions and the event log.
     pub(super) facts: RunFacts,
     /// The present leaders, if nodes elect one.
     pub(super) leaders: Option<Leaders>,
+    /// Which leader has replaced which. That decides when a former leader is declared dead.
     pub(super) succession: Succession,
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
@@ -102,9 +110,10 @@ pub(super) struct Counters {
     pub(super) traffic: MessageCounts,
     pub(super) peak_load: PeakLoad,
     pub(super) events: u64,
-    /// How many messages the fast path has counted.
+    /// How many messages the fast path has counted instead of sending them.
     pub(super) counted_messages: u64,
-    /// The length of all stretches of the fast path, summed over their links.
+    /// The simulated time that the fast path has covered, for `share_done`. A *stretch* is a series
+    /// of rounds that it counts in one go, and one of 40 s on three links adds 120.
     pub(super) counted_link_seconds: f64,
     /// How many pairs can be watched individually.
     pairs: usize,
@@ -263,7 +272,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         state.update_direct_delivery();
 
         // The fast path postpones timers, which is not possible in the ring. A run that could use
-        // the fast path but does not has no ring either, so that its timers take the same way.
+        // the fast path but does not, such as one with an event log, must do without the ring, too.
+        // Among simultaneous events, timers in the ring are ordered differently from those in the
+        // queue, so the same seed could otherwise give other results with and without a log.
         if allows_fast_path {
             state.agenda.periodic_timers.disable_ring();
         }
@@ -613,6 +624,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         [self.node_order.node_at(in_flight.from), self.node_order.node_at(in_flight.to)]
     }
 
+    /// Identifies the random streams that decide the latency and loss of messages on this link.
     #[inline]
     pub(super) fn link(&self, from: NodeIndex, to: NodeIndex) -> Link {
         Link {

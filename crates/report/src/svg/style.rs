@@ -1,5 +1,6 @@
-//! Colours, patterns and symbols. A colour is never the only difference between two marks: lines
-//! also have symbols, and areas have patterns.
+//! Colours, patterns and symbols. Symbols on lines and patterns on areas help to tell marks apart
+//! without their colours. But there are fewer of them than colours, so two series can share a
+//! symbol and differ only in colour, as `centralized` and `lease` do.
 
 use crate::STYLE_SHEET;
 

@@ -22,7 +22,11 @@
 //! | `Request::requested` | swim        | yes      | yes        | the new kinds, given keys  |
 //! | `Draft::document`    | swim        | yes      | dropped    | the result, as it is built |
 //!
-//! [`Request::new`] compares the first two, and so finds out what happens to the keys of the file:
+//! `Request::old` is not a fourth version, but a few facts about how the scenario ran with the old
+//! kinds, such as its interval and its timeout. The chosen times are derived from them.
+//!
+//! [`Request::new`] compares `written` with `requested`. That decides what happens to the keys of
+//! the file:
 //!
 //! | table    | change            | drops misfits   | chooses                                    |
 //! |----------|-------------------|-----------------|--------------------------------------------|
@@ -34,6 +38,26 @@
 //!
 //! A plain timeout is only chosen if the new topology refuses the detector, or if the old topology
 //! had none. In all cases but the last, a preset also stops being its real system.
+//!
+//! # The example, step by step
+//!
+//! 1. `OldSettings::read` finds an interval of 2 s and a timeout of 6 × 2 s = 12 s.
+//! 2. `Request::new` finds `NewKind` for the topology and `Same` for the detector.
+//! 3. `fit` copies `requested` into the draft. `complete_topology` has nothing to carry over,
+//!    because SWIM has neither `globals` nor an election.
+//! 4. `fit` then repairs the draft in passes. Each calls `complete_detector`, reads the draft as a
+//!    scenario, and repairs the first misfit:
+//!
+//!    | pass | `complete_detector`   | first misfit        | repair            |
+//!    |------|-----------------------|---------------------|-------------------|
+//!    | 1    | nothing               | `topology.monitors` | dropped           |
+//!    | 2    | nothing               | `detector.kind`     | chooses `timeout` |
+//!    | 3    | chooses `timeout=12s` | `detector.misses`   | dropped           |
+//!    | 4    | nothing               | none                |                   |
+//!
+//! 5. `note` tells the user: "for swim: dropped topology.monitors, detector.misses; chose
+//!    detector.kind=timeout, detector.timeout=12s".
+//! 6. `leave_out_absent_roles` drops the faults of monitors, if the file has any.
 
 mod old_settings;
 
@@ -284,6 +308,9 @@ impl<'a> Request<'a> {
 
     /// Drops and chooses keys until they fit the new kinds. `may_drop_given` decides about the
     /// misfits that are given.
+    ///
+    /// In `change_kinds`, that closure calls `is_used_by_any`, which calls `fit` again for a dry
+    /// run. The recursion stops there, because the closure of a dry run just returns true.
     fn fit(&self, may_drop_given: impl Fn(&str) -> bool) -> Result<Draft, Error> {
         let mut draft = Draft {
             document: self.requested.clone(),
@@ -317,15 +344,12 @@ impl<'a> Request<'a> {
                 || (self.has_keys_of_old_detector() && path.starts_with("detector."))
         };
 
-        // Repair one misfit at a time, because the others may only follow from it. The loop ends,
-        // because each pass drops or chooses a key, and never drops a key that was chosen. The
-        // example at the top of this file takes four passes:
+        // Only the reader of scenarios knows which keys fit, so each pass reads the draft anew. It
+        // repairs just one misfit, because the others may only follow from that one. All other
+        // errors are left for the caller to find when it reads the result.
         //
-        //   pass  complete_detector     misfit             repair
-        //   1                           topology.monitors  dropped
-        //   2                           detector.kind      "timeout" instead of "misses"
-        //   3     chooses timeout=12s   detector.misses    dropped
-        //   4                           none
+        // The loop ends, because each pass drops or chooses a key, and never repairs a key that was
+        // chosen. The top of this file has an example.
         loop {
             self.complete_detector(&mut draft);
             let misfit = misfits(&draft.document, self.files)
@@ -348,6 +372,10 @@ impl<'a> Request<'a> {
 
     /// Whether any combination of the requested and the tried kinds gives a valid scenario that
     /// still has this key.
+    ///
+    /// With `--set fanout=2 --sweep topology=gossip,pull`, the fanout is a given misfit in the row
+    /// of pull. The dry run with gossip keeps it, so pull may drop it. Without the sweep, no kind
+    /// would use it, and the user would get an error.
     fn is_used_by_any(&self, path: &str, tried: &TriedKinds) -> bool {
         for with_topology in with_each_kind(self.requested, TOPOLOGY_KIND, &tried.topologies) {
             for requested in with_each_kind(&with_topology, DETECTOR_KIND, &tried.detectors) {
@@ -436,15 +464,19 @@ impl<'a> Request<'a> {
         let Some(old) = self.old else { return };
         let OldSettings { interval, timeout, .. } = *old;
 
-        // The old topology needed no detector, but another one may. `has_new_topology` would also
-        // be true if the file names no topology. Then `old` was read with the given topology.
+        // If the old topology had no detector, another one may need one: start with a timeout.
+        //
+        // "Another" refers to `old` here, whereas `has_new_topology` refers to the file. They
+        // differ if the file names no topology: `old` was then read with the requested one.
         let has_left_old_topology =
             self.requested.text_at(TOPOLOGY_KIND) != Some(&old.topology_kind);
         if !old.has_detector && has_left_old_topology {
             draft.choose_if_missing(DETECTOR_KIND, "timeout");
         }
 
-        // Unlike `self.detector`, this includes a kind that was chosen in the draft.
+        // `self.detector` says what the user asked for, and `is_new_kind` what has become of the
+        // detector so far. With `--set topology=swim`, the first stays `Same`, but the second turns
+        // true once `fit` has replaced "misses" with "timeout".
         let old_kind = self.written.text_at(DETECTOR_KIND).unwrap_or_default();
         let new_kind = draft.document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned();
         let is_new_kind = old_kind != new_kind;
@@ -465,8 +497,8 @@ impl<'a> Request<'a> {
 
             match (key.name, &key.default) {
                 ("timeout", DefaultValue::Required) => draft.choose_if_missing(&path, timeout),
-                // The default of `misses` would not keep the old timeout. It only applies if an
-                // option has replaced the whole table.
+                // The default of `misses` would not keep the old timeout, so it is overridden,
+                // unless the user has given the whole table.
                 ("misses", _) if is_new_kind && self.detector != DetectorChange::NewTable => {
                     draft.choose_if_missing(&path, timeout.nanos().div_ceil(interval.nanos()))
                 }
