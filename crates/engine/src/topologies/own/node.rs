@@ -109,6 +109,48 @@ struct StormCount {
     timers: u64,
 }
 
+impl StormCount {
+    /// Ends the run if the node has sent too many packets, or set too many timers, in one period.
+    /// `packet_sent` is the time of the packet that it is answering, if any.
+    ///
+    /// This is not a method of the generic [`Host`], which is compiled in the user's crate, perhaps
+    /// without optimisation.
+    fn check(&mut self, own: &Own, context: &dyn Context<Own>, packet_sent: Option<Time>) {
+        /// A storm is counted over this time, or over one interval if that is shorter.
+        const STORM_PERIOD: Span = Span::from_secs(1);
+        /// So many packets and timers of one node are a storm. Even a protocol in Python reaches
+        /// that number within seconds.
+        const STORM_SIZE: u64 = 20_000;
+        /// In a large cluster, a node may also send this many packets to each other node.
+        const STORM_SIZE_PER_NODE: u64 = 100;
+
+        let now = context.now();
+        let period = own.interval.min(STORM_PERIOD);
+        if now >= self.until {
+            *self = StormCount { until: now + period, ..StormCount::default() };
+        }
+        if let Some(sent) = packet_sent {
+            self.oldest_packet_age = self.oldest_packet_age.max(now - sent);
+        }
+
+        let StormCount { oldest_packet_age, packets, timers, .. } = *self;
+        if packets + timers < STORM_SIZE {
+            return;
+        }
+
+        // After a pause, a node answers the packets of many periods at once.
+        let periods = 1 + oldest_packet_age.nanos() / period.nanos();
+        let nodes = u64::from(context.cluster().members);
+        let limit_per_period = STORM_SIZE + STORM_SIZE_PER_NODE * nodes;
+        if packets + timers >= limit_per_period.saturating_mul(periods) {
+            fail(format!(
+                "it causes a storm of {packets} packets and {timers} timers within {period}; look \
+                 for a tiny delay, a timer that sets several timers, or packets that multiply"
+            ));
+        }
+    }
+}
+
 /// Ends the run because the protocol has made a mistake. Its caller adds the node and the time.
 pub fn fail(reason: String) -> ! {
     resume_unwind(Box::new(reason))
@@ -181,7 +223,7 @@ impl<N: Node> Host<'_, N> {
     /// The same for a packet that stands for so many bytes.
     pub fn send_with_size(&mut self, to: u32, packet: &[u8], bytes: u32) {
         let to = self.checked_id(to, "sends a packet to");
-        self.check_for_storm();
+        self.state.storm_count.check(self.own, self.context, self.packet_sent);
         self.state.storm_count.packets += 1;
 
         let payload_id = self.context.store_payload(packet);
@@ -197,7 +239,7 @@ impl<N: Node> Host<'_, N> {
 
     /// Sets a timer that expires once. It waits while the process is paused, and ends with a crash.
     pub fn set_timer(&mut self, delay: Span, timer: N::Timer) {
-        self.check_for_storm();
+        self.state.storm_count.check(self.own, self.context, self.packet_sent);
         self.state.storm_count.timers += 1;
 
         let HostState { timers, free_timers, .. } = &mut *self.state;
@@ -307,37 +349,5 @@ impl<N: Node> Host<'_, N> {
             fail(format!("it {action} node {node}, but the numbers go from 0 to {last}"));
         }
         NodeId(node)
-    }
-
-    /// Ends the run if this node has sent too many packets, or set too many timers, in one period.
-    fn check_for_storm(&mut self) {
-        /// A storm is counted over this time, or over one interval if that is shorter.
-        const STORM_PERIOD: Span = Span::from_secs(1);
-        /// So many packets and timers of one node are a storm. Even a protocol in Python reaches
-        /// that number within seconds.
-        const STORM_SIZE: u64 = 20_000;
-        /// In a large cluster, a node may also send this many packets to each other node.
-        const STORM_SIZE_PER_NODE: u64 = 100;
-
-        let now = self.state.last_event;
-        let period = self.own.interval.min(STORM_PERIOD);
-        let storm_count = &mut self.state.storm_count;
-        if now >= storm_count.until {
-            *storm_count = StormCount { until: now + period, ..StormCount::default() };
-        }
-        if let Some(sent) = self.packet_sent {
-            storm_count.oldest_packet_age = storm_count.oldest_packet_age.max(now - sent);
-        }
-
-        // After a pause, a node answers the packets of many periods at once.
-        let StormCount { oldest_packet_age, packets, timers, .. } = *storm_count;
-        let periods = 1 + oldest_packet_age.nanos() / period.nanos();
-        let limit_per_period = STORM_SIZE + STORM_SIZE_PER_NODE * u64::from(self.nodes());
-        if packets + timers >= limit_per_period.saturating_mul(periods) {
-            fail(format!(
-                "it causes a storm of {packets} packets and {timers} timers within {period}; look \
-                 for a tiny delay, a timer that sets several timers, or packets that multiply"
-            ));
-        }
     }
 }
