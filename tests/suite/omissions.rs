@@ -60,6 +60,13 @@ fn tune_says_of_each_ignored_setting_why_it_is_ignored() {
 }
 
 #[test]
+fn tune_says_where_the_handling_of_late_replies_is_unknown() {
+    let (text, _) = answer("tune kubernetes-node --nodes 3 --survive slow=30s");
+
+    assert!(text.contains("late replies were not checked"), "{text}");
+}
+
+#[test]
 fn a_failover_of_sentinel_needs_a_majority_of_all_sentinels() {
     const CRASH: &str = "kind='crash',nodes=['n0','m0','m1']";
     for (sentinels, fault, failovers) in [

@@ -42,7 +42,7 @@ pub enum Affected {
     Restarts,
     /// Those for clients, because more must happen after a verdict until requests succeed.
     Recovery,
-    /// The limits of `tune`, because a shorter fault has harmed the real system.
+    /// The limits of `tune`, because a shorter fault has harmed the real system, or may do so.
     Survival,
 }
 
