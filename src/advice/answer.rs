@@ -243,7 +243,17 @@ impl Advice {
                         None => "setting",
                     }
                 };
-                format!("No {which} is shown to {}.", self.goals_text())
+                let mut text = format!("No {which} is shown to {}.", self.goals_text());
+
+                // Otherwise the table, in which that setting meets the goals, seems to disagree.
+                let Tuning { chosen, excluded, .. } = &self.tuning;
+                if let Some(excluded) = excluded
+                    && excluded.is_inadvisable()
+                    && excluded.setting.assignments == chosen.setting.assignments
+                {
+                    text += " The one in the table does, but it is risky.";
+                }
+                text
             }
         }
     }

@@ -180,5 +180,6 @@ fn tune_recommends_nothing_that_makes_the_loss_of_the_monitor_more_harmful() {
 
     let answer = tune("8s").stdout;
     assert!(answer.replace('\n', " ").contains("real controller outages fenced"), "{answer}");
+    assert!(answer.replace('\n', " ").contains("does, but it is risky"), "{answer}");
     assert!(answer.contains("round trip (was 1.9 s)") && answer.lines().count() <= 24, "{answer}");
 }
