@@ -33,7 +33,7 @@
 //! # The states of a pair
 //!
 //! Options divide the three opinions into further states. There can be millions of pairs, so an
-//! option stores its states outside the [`WatchedSubject`]:
+//! option stores its states outside the `WatchedSubject`:
 //!
 //! | state      | opinion     | told apart by         | the pending check is for                  |
 //! |------------|-------------|-----------------------|-------------------------------------------|
