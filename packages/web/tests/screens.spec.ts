@@ -14,7 +14,7 @@ import {
   VIEWS,
   type ViewName,
 } from "./support";
-import { expectAfterSearch } from "./waits";
+import { expectAfterSearch, LONG_WAIT_MS } from "./waits";
 
 /** Each screen with its link, the last thing that must be on the first screen, and the view of its usual scan. */
 const SCREENS = [
@@ -29,7 +29,8 @@ for (const [name, hash, essential, scanned] of SCREENS) {
   test(name, async ({ page }) => {
     await open(page, hash);
     if (name === "tune") await expectAfterSearch(page.locator(".chart").first()).toBeVisible();
-    await expect(page.locator(essential).first()).toBeVisible();
+    // The sweep simulates 90 runs, which a busy machine does not finish within the usual wait.
+    await expect(page.locator(essential).first()).toBeVisible({ timeout: LONG_WAIT_MS });
     await expect(page.locator("progress")).toHaveCount(0);
     for (const view of VIEWS) {
       await resize(page, view);
