@@ -132,10 +132,10 @@ def test_the_random_numbers_of_the_host_are_repeatable() -> None:
 
 def test_nothing_of_one_run_reaches_the_next() -> None:
     methods = """
-        STARTS = []
         def start(self, host):
-            self.STARTS.append(host.me)
-            assert len(self.STARTS) <= host.nodes
+            starts = globals().setdefault("starts", [])
+            starts.append(host.me)
+            assert len(starts) <= host.nodes
         """
     hbsim.run("small.toml", protocol=protocol(methods), threads=1, replications=3)
 
