@@ -34,7 +34,7 @@
 //!   whole cluster.
 //! - The *authority* says whose votes mark a subject down: any observer's, a majority's, or only
 //!   those that the protocol casts itself.
-//! - A node that *hangs* is up, but does no work. It is *frozen* if its protocol stands still, too.
+//! - A node that *hangs* is up, but does no work. It is *frozen* if its protocol stops, too.
 //! - A *failure* is a crash, a hang or a planned absence. It is *open* until its node works again.
 //! - A detection is *final* once a late heartbeat can no longer withdraw it.
 //! - In gossip, heartbeats arrive in *tables*. A large cluster only *follows* a sample of its

@@ -25,7 +25,7 @@
 //! - `check_quorum`: a leader steps down if it gets no replies from a majority.
 //! - `candidate = "highest"`: the members without a leader find each other through pre-votes, and
 //!   after `election_delay` only the one with the highest id starts an election.
-//! - `tick`: timeouts count ticks instead of reading a clock, so they stand still during a pause.
+//! - `tick`: timeouts count ticks instead of reading a clock, so they do not run during a pause.
 //! - `heartbeats = "all"`: every member sends heartbeats to every other, as in MongoDB.
 //!
 //! With `candidate = "highest"`, n1 wins although the timeout of n0 expires first:
