@@ -13,60 +13,79 @@ use super::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, misfits, set};
 
 /// What the new kinds need to know in order to behave like the old ones.
 pub(super) struct OldSettings {
-    pub topology_kind: String,
-    /// False if the topology detects failures itself, as SWIM does.
-    pub has_detector: bool,
+    /// The kind of topology that the file names, or else an empty text.
+    pub topology: String,
+    /// The same for the detector.
+    pub detector: String,
+    /// The kind of topology, if it detects failures itself, as SWIM does.
+    pub topology_without_detector: Option<&'static str>,
+    /// `None` if the scenario is invalid with the old kinds, as can happen in a file with a sweep.
+    pub timing: Option<Timing>,
+}
+
+impl OldSettings {
+    /// `requested` is the file with the keys that options or a sweep have given.
+    pub(super) fn read(requested: &Document, files: &InputFiles) -> Result<OldSettings, Error> {
+        let mut written = requested.as_written();
+        written.remove("sweep");
+        let scenario = read_with_old_kinds(&written, requested, files)?;
+
+        let without_detector = scenario.as_ref().filter(|old| old.detector.is_disabled());
+        Ok(OldSettings {
+            topology: written.text_at(TOPOLOGY_KIND).unwrap_or_default().to_owned(),
+            detector: written.text_at(DETECTOR_KIND).unwrap_or_default().to_owned(),
+            topology_without_detector: without_detector.map(|old| old.topology.kind()),
+            timing: scenario.map(Timing::of),
+        })
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Timing {
     pub interval: Span,
     pub timeout: Span,
 }
 
-impl OldSettings {
-    /// `written` is the file alone, and `requested` is the file with the given keys.
-    ///
-    /// It is an error if a key of the file does not fit the file's own kinds, because dropping that
-    /// key would hide a mistake. The result is `None` if the scenario is otherwise invalid.
-    pub(super) fn read(
-        written: &Document,
-        requested: &Document,
-        files: &InputFiles,
-    ) -> Result<Option<OldSettings>, Error> {
-        let document = given_keys_with_old_kinds(written, requested, files);
-        let error_with_given_keys = match Scenario::read(&document, files.clone()) {
-            Ok(scenario) => return Ok(Some(OldSettings::of(scenario))),
-            Err(error) => error,
-        };
-
-        // The given keys may only work with the new kinds, such as a crash of a coordinator. So try
-        // the file alone.
-        let error_of_file = match Scenario::read(written, files.clone()) {
-            Ok(scenario) => return Ok(Some(OldSettings::of(scenario))),
-            Err(error) => error,
-        };
-
-        // Only what is refused with and without the given keys is a mistake in the file.
-        let mut mistakes = error_of_file.diagnostics().to_vec();
-        mistakes.retain(|mistake| {
-            mistake.misfit.is_some() && error_with_given_keys.diagnostics().contains(mistake)
-        });
-        if mistakes.is_empty() {
-            return Ok(None);
-        }
-        Err(Error::in_document(&written.file().name, mistakes))
-    }
-
-    fn of(scenario: Scenario) -> OldSettings {
+impl Timing {
+    fn of(scenario: Scenario) -> Timing {
         let interval = scenario.heartbeat_timing().interval;
         // The wait for a confirmation has a key of its own.
         let confirmation =
             scenario.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let timeout = rounded_up(Span::from_seconds(scenario.time_scale().timeout - confirmation));
-        OldSettings {
-            topology_kind: scenario.topology.kind().to_owned(),
-            has_detector: !scenario.detector.is_disabled(),
-            interval,
-            timeout: timeout.max(interval),
-        }
+        Timing { interval, timeout: timeout.max(interval) }
     }
+}
+
+/// It is an error if a key of the file does not fit the file's own kinds, because dropping that key
+/// would hide a mistake. The result is `None` if the scenario is otherwise invalid.
+fn read_with_old_kinds(
+    written: &Document,
+    requested: &Document,
+    files: &InputFiles,
+) -> Result<Option<Scenario>, Error> {
+    let document = given_keys_with_old_kinds(written, requested, files);
+    let error_with_given_keys = match Scenario::read(&document, files.clone()) {
+        Ok(scenario) => return Ok(Some(scenario)),
+        Err(error) => error,
+    };
+
+    // The given keys may only work with the new kinds, such as a crash of a coordinator. So try
+    // the file alone.
+    let error_of_file = match Scenario::read(written, files.clone()) {
+        Ok(scenario) => return Ok(Some(scenario)),
+        Err(error) => error,
+    };
+
+    // Only what is refused with and without the given keys is a mistake in the file.
+    let mut mistakes = error_of_file.diagnostics().to_vec();
+    mistakes.retain(|mistake| {
+        mistake.misfit.is_some() && error_with_given_keys.diagnostics().contains(mistake)
+    });
+    if mistakes.is_empty() {
+        return Ok(None);
+    }
+    Err(Error::in_document(&written.file().name, mistakes))
 }
 
 /// The requested document with the kinds of the file, and without the given keys that these kinds
