@@ -1,14 +1,10 @@
-//! Formulas of the keys of a scenario: the conditions of `where` in a sweep, and the formulas of
-//! parameters.
+//! Formulas of the keys of a scenario, such as `detector.timeout >= 2 * topology.interval`. A sweep
+//! uses them as conditions in `where`, and parameters use them to compute values.
 //!
-//! Not every cell of a sweep has every path: `detector.timeout` is missing if the detector is
-//! `phi`. A comparison with a missing path is neither true nor false, and so is an expression that
-//! depends on it. Only a condition that is false excludes a cell.
-//!
-//! A *cell* is one combination of the swept values. For example,
-//! `detector.timeout >= 2 * topology.interval` excludes the cell with a timeout of 3 s and an
-//! interval of 2 s. Evaluation has three outcomes: `Ok(Some(value))`, `Ok(None)` if a path is
-//! missing, and `Err` for a mistake such as `5s + 1`.
+//! A scenario need not have every path: `detector.timeout` is missing if the detector is `phi`. A
+//! comparison with a missing path is neither true nor false, like one with `NULL` in SQL. So an
+//! evaluation has three outcomes: `Ok(Some(value))`, `Ok(None)` if the value depends on a missing
+//! path, and `Err` for a mistake such as `5s + 1`.
 
 mod parser;
 mod tokens;
@@ -19,9 +15,10 @@ use std::ops::Range;
 
 use super::{FromValue, Value, ValueKind, ValuePosition, ValueType};
 pub use value::FormulaValue;
+use value::FormulaValue::{Bool, Duration, Number};
 
-/// The functions that `FormulaValue::call` implements. Each has two arguments of the same type, and
-/// rounding is to a multiple of the second one: `round_up(7s, 5s)` is `10s`.
+/// The functions that `FormulaValue::apply` implements. Each has two arguments of the same type,
+/// and rounding is to a multiple of the second one: `round_up(7s, 5s)` is `10s`.
 const FUNCTIONS: [&str; 4] = ["min", "max", "round_down", "round_up"];
 
 /// A condition or a calculation.
@@ -68,7 +65,7 @@ enum ExpressionKind {
     Path(usize),
     Not(Box<Expression>),
     /// `and`, `or`, a comparison, arithmetic, or one of the `FUNCTIONS`.
-    Operation(&'static str, Box<[Expression; 2]>),
+    Operation(&'static str, Box<Expression>, Box<Expression>),
 }
 
 /// Looks up the value at a path.
@@ -87,12 +84,14 @@ impl PathLookup for Value {
 /// Looks up values in a scenario with all defaults.
 impl PathLookup for toml::Value {
     fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
-        let found = steps.iter().try_fold(self, |value, step| match value {
-            toml::Value::Table(table) => table.get(step),
-            toml::Value::Array(items) => items.get(step.parse::<usize>().ok()?),
-            _ => None,
-        });
-        found.map(FormulaValue::from_toml)
+        let mut value = self;
+        for step in steps {
+            value = match value {
+                toml::Value::Array(items) => items.get(step.parse::<usize>().ok()?)?,
+                other => other.get(step)?,
+            };
+        }
+        Some(FormulaValue::from_toml(value))
     }
 }
 
@@ -128,7 +127,7 @@ impl Formula {
         context: &dyn PathLookup,
     ) -> Result<Option<bool>, FormulaError> {
         match self.evaluate_part(node, context)? {
-            Some(FormulaValue::Bool(truth)) => Ok(Some(truth)),
+            Some(Bool(truth)) => Ok(Some(truth)),
             None => Ok(None),
             Some(other) => {
                 let reason = format!("expected true or false, found {}", other.describe());
@@ -136,23 +135,6 @@ impl Formula {
                     .with_help("compare it with a value"))
             }
         }
-    }
-
-    /// One side that is true decides an `or`, and one that is false decides an `and`, even if the
-    /// other side depends on missing paths.
-    fn evaluate_and_or(
-        &self,
-        operator: &str,
-        [left, right]: &[Expression; 2],
-        context: &dyn PathLookup,
-    ) -> Result<Option<bool>, FormulaError> {
-        let deciding = Some(operator == "or");
-        let left = self.evaluate_bool(left, context)?;
-        if left == deciding {
-            return Ok(left);
-        }
-        let right = self.evaluate_bool(right, context)?;
-        if right == deciding || left.is_some() { Ok(right) } else { Ok(None) }
     }
 
     /// The value of a part of the formula; `None` if it depends on missing paths.
@@ -166,44 +148,38 @@ impl Formula {
             ExpressionKind::Path(index) => Ok(context.lookup(&self.paths[*index].steps)),
             ExpressionKind::Not(inner) => {
                 let inner = self.evaluate_bool(inner, context)?;
-                Ok(inner.map(|truth| FormulaValue::Bool(!truth)))
+                Ok(inner.map(|truth| Bool(!truth)))
             }
-            ExpressionKind::Operation(operator @ ("and" | "or"), sides) => {
-                let truth = self.evaluate_and_or(operator, sides, context)?;
-                Ok(truth.map(FormulaValue::Bool))
+            ExpressionKind::Operation(operator @ ("and" | "or"), left, right) => {
+                // One true side decides an `or`, and one false side decides an `and`, even if the
+                // other side is unknown.
+                let deciding = *operator == "or";
+                let mut result = Some(!deciding);
+                for side in [left, right] {
+                    match self.evaluate_bool(side, context)? {
+                        Some(truth) if truth == deciding => return Ok(Some(Bool(truth))),
+                        Some(_) => {}
+                        None => result = None,
+                    }
+                }
+                Ok(result.map(Bool))
             }
-            ExpressionKind::Operation(operator, sides) => {
-                let left = self.evaluate_part(&sides[0], context)?;
-                let right = self.evaluate_part(&sides[1], context)?;
+            ExpressionKind::Operation(operator, left, right) => {
+                let left = self.evaluate_part(left, context)?;
+                let right = self.evaluate_part(right, context)?;
                 let (Some(left), Some(right)) = (left, right) else { return Ok(None) };
-                apply(operator, &left, &right, &node.span).map(Some)
+
+                let error = match left.apply(operator, &right) {
+                    Ok(value) => return Ok(Some(value)),
+                    Err(reason) => FormulaError::new(node.span.clone(), reason),
+                };
+                if let (Duration(_), Number(_)) | (Number(_), Duration(_)) = (left, right) {
+                    return Err(error.with_help("write durations with a unit: 5s"));
+                }
+                Err(error)
             }
         }
     }
-}
-
-/// Applies arithmetic, a function or a comparison. `span` is its place in the formula.
-fn apply(
-    operator: &str,
-    left: &FormulaValue,
-    right: &FormulaValue,
-    span: &Range<usize>,
-) -> Result<FormulaValue, FormulaError> {
-    use FormulaValue::{Bool, Duration, Number};
-    let result = match operator {
-        "+" | "-" | "*" | "/" => left.calculate(operator, right),
-        name if FUNCTIONS.contains(&name) => left.call(name, right),
-        _ => left.compare(operator, right).map(Bool),
-    };
-    result.map_err(|reason| {
-        let error = FormulaError::new(span.clone(), reason);
-        match (left, right) {
-            (Duration(_), Number(_)) | (Number(_), Duration(_)) => {
-                error.with_help("write durations with a unit: 5s")
-            }
-            _ => error,
-        }
-    })
 }
 
 impl<C> FromValue<C> for Formula {
@@ -245,10 +221,5 @@ impl FormulaError {
 
     fn with_help(self, help: impl Into<String>) -> FormulaError {
         FormulaError { help: Some(help.into()), ..self }
-    }
-
-    /// The same error, moved by a number of bytes.
-    fn shifted_by(self, offset: usize) -> FormulaError {
-        FormulaError { span: self.span.start + offset..self.span.end + offset, ..self }
     }
 }

@@ -45,6 +45,8 @@ pub(super) fn parse(text: &str) -> Result<(Expression, Vec<FormulaPath>), Formul
     Ok((expression, parser.paths))
 }
 
+type ParseResult = Result<Expression, FormulaError>;
+
 struct Parser<'a> {
     /// The remaining tokens.
     tokens: &'a [(Token, Range<usize>)],
@@ -70,8 +72,8 @@ impl Parser<'_> {
     fn left_associative(
         &mut self,
         operators: &[&str],
-        mut parse_operand: impl FnMut(&mut Self) -> Result<Expression, FormulaError>,
-    ) -> Result<Expression, FormulaError> {
+        parse_operand: fn(&mut Self) -> ParseResult,
+    ) -> ParseResult {
         let mut left = parse_operand(self)?;
         while let Some(operator) = self.take_operator(operators) {
             let right = parse_operand(self)?;
@@ -80,16 +82,16 @@ impl Parser<'_> {
         Ok(left)
     }
 
-    fn disjunction(&mut self) -> Result<Expression, FormulaError> {
+    fn disjunction(&mut self) -> ParseResult {
         self.left_associative(&["or"], Parser::conjunction)
     }
 
-    fn conjunction(&mut self) -> Result<Expression, FormulaError> {
+    fn conjunction(&mut self) -> ParseResult {
         self.left_associative(&["and"], Parser::negation)
     }
 
     /// Parses `not …`, a comparison, or just a sum.
-    fn negation(&mut self) -> Result<Expression, FormulaError> {
+    fn negation(&mut self) -> ParseResult {
         let start = self.next_start();
         if self.take_operator(&["not"]).is_some() {
             let inner = self.nested(Parser::negation)?;
@@ -106,16 +108,16 @@ impl Parser<'_> {
         }
     }
 
-    fn sum(&mut self) -> Result<Expression, FormulaError> {
+    fn sum(&mut self) -> ParseResult {
         self.left_associative(&["+", "-"], Parser::product)
     }
 
-    fn product(&mut self) -> Result<Expression, FormulaError> {
+    fn product(&mut self) -> ParseResult {
         self.left_associative(&["*", "/"], Parser::operand)
     }
 
     /// Parses a negative operand, a call, an expression in parentheses, a value or a path.
-    fn operand(&mut self) -> Result<Expression, FormulaError> {
+    fn operand(&mut self) -> ParseResult {
         let start = self.next_start();
         if self.take_operator(&["-"]).is_some() {
             // `-x` becomes `-1 * x`.
@@ -131,7 +133,7 @@ impl Parser<'_> {
         }
         if self.take_operator(&["("]).is_some() {
             let inner = self.nested(Parser::disjunction)?;
-            let end = self.tokens.first().map_or(self.end, |(_, span)| span.end);
+            let end = self.next_start() + ")".len();
             return match self.take_operator(&[")"]) {
                 Some(_) => Ok(Expression { span: start..end, kind: inner.kind }),
                 None => Err(FormulaError::new(start..start + 1, "this parenthesis is not closed")
@@ -141,7 +143,7 @@ impl Parser<'_> {
         self.value_or_path()
     }
 
-    fn value_or_path(&mut self) -> Result<Expression, FormulaError> {
+    fn value_or_path(&mut self) -> ParseResult {
         let Some(((token, span), rest)) = self.tokens.split_first() else {
             let reason = "the condition is incomplete: a value is missing";
             let help = "write for example detector.timeout >= 2 * topology.interval";
@@ -166,11 +168,7 @@ impl Parser<'_> {
     }
 
     /// Parses `(a, b)` after the name of a function.
-    fn arguments(
-        &mut self,
-        function: &'static str,
-        start: usize,
-    ) -> Result<Expression, FormulaError> {
+    fn arguments(&mut self, function: &'static str, start: usize) -> ParseResult {
         let error = || {
             FormulaError::new(start..start + function.len(), format!("expected {function}(a, b)"))
         };
@@ -188,10 +186,7 @@ impl Parser<'_> {
     }
 
     /// Parses one level deeper. The depth is limited, so that no formula can overflow the stack.
-    fn nested(
-        &mut self,
-        read: impl FnOnce(&mut Self) -> Result<Expression, FormulaError>,
-    ) -> Result<Expression, FormulaError> {
+    fn nested(&mut self, read: impl FnOnce(&mut Self) -> ParseResult) -> ParseResult {
         if self.depth == MAX_DEPTH {
             return Err(FormulaError::new(
                 self.next_start()..self.end,
@@ -207,5 +202,5 @@ impl Parser<'_> {
 
 fn operation(left: Expression, operator: &'static str, right: Expression) -> Expression {
     let span = left.span.start..right.span.end;
-    Expression { span, kind: ExpressionKind::Operation(operator, Box::new([left, right])) }
+    Expression { span, kind: ExpressionKind::Operation(operator, Box::new(left), Box::new(right)) }
 }

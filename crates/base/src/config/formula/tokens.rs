@@ -45,35 +45,34 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, Formula
         if tokens.len() == MAX_TOKENS {
             return Err(FormulaError::new(start..text.len(), "the condition is too long"));
         }
-        let (token, length) =
-            next_token(&text[start..]).map_err(|error| error.shifted_by(start))?;
+        let (token, length) = next_token(&text[start..]).map_err(|error| {
+            let span = start + error.span.start..start + error.span.end;
+            FormulaError { span, ..error }
+        })?;
         at = start + length;
         tokens.push((token, start..at));
     }
     Ok(tokens)
 }
 
-/// The first token of `rest` and its length in bytes.
+/// The first token of `rest` and its length in bytes. The span of an error is within `rest`.
 fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
     let first = rest.chars().next().unwrap_or_default();
     match first {
         '0'..='9' => number_or_duration(rest),
-        '\'' | '"' => quoted_text(rest, first),
+        '\'' | '"' => match rest[1..].split_once(first) {
+            Some((text, after)) => {
+                Ok((Token::Value(FormulaValue::from_text(text)), rest.len() - after.len()))
+            }
+            None => Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
+                .with_help("add the closing quote")),
+        },
         _ if first.is_alphabetic() || first == '_' => {
             let length = path_length(rest);
             Ok((keyword_or_path(&rest[..length]), length))
         }
         _ => symbol(rest, first),
     }
-}
-
-/// Parses the text between the `quote` at the start of `rest` and the next one.
-fn quoted_text(rest: &str, quote: char) -> Result<(Token, usize), FormulaError> {
-    let Some((text, after)) = rest[1..].split_once(quote) else {
-        return Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
-            .with_help("add the closing quote"));
-    };
-    Ok((Token::Value(FormulaValue::from_text(text)), rest.len() - after.len()))
 }
 
 fn keyword_or_path(word: &str) -> Token {
@@ -161,18 +160,14 @@ fn exponent_length(text: &str) -> usize {
 }
 
 /// The length of a duration: numbers with units, with or without spaces between them.
-fn duration_length(rest: &str) -> usize {
-    let mut length = 0;
+fn duration_length(text: &str) -> usize {
+    let mut rest = text;
     loop {
-        let after = &rest[length..];
-        let part = after.trim_start();
-        let spaces = after.len() - part.len();
-        let digits = number_length(part);
-        let unit = &part[digits..];
-        let letters = unit.find(|c: char| !c.is_alphabetic()).unwrap_or(unit.len());
-        if digits == 0 || letters == 0 {
-            return length;
+        let part = rest.trim_start();
+        let (number, unit) = part.split_at(number_length(part));
+        if number.is_empty() || !unit.starts_with(char::is_alphabetic) {
+            return text.len() - rest.len();
         }
-        length += spaces + digits + letters;
+        rest = unit.trim_start_matches(char::is_alphabetic);
     }
 }

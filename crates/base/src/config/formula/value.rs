@@ -1,5 +1,7 @@
 //! The values in a formula: numbers, durations, texts and booleans.
 
+use self::FormulaValue::{Bool, Compound, Duration, Number, Text};
+use super::FUNCTIONS;
 use crate::config::ValueKind;
 use crate::error::printable;
 use crate::units::Span;
@@ -27,49 +29,65 @@ impl FormulaValue {
     /// A duration if the text is one, otherwise a text.
     pub(super) fn from_text(text: &str) -> FormulaValue {
         match text.parse::<Span>() {
-            Ok(span) => FormulaValue::Duration(span.nanos() as f64),
-            Err(_) => FormulaValue::Text(text.to_owned()),
+            Ok(span) => Duration(span.nanos() as f64),
+            Err(_) => Text(text.to_owned()),
         }
     }
 
     /// A value from a document.
     pub(super) fn from_document(kind: &ValueKind) -> FormulaValue {
         match kind {
-            ValueKind::Table(_) => FormulaValue::Compound("a table"),
-            ValueKind::List(_) => FormulaValue::Compound("a list"),
+            ValueKind::Table(_) => Compound("a table"),
+            ValueKind::List(_) => Compound("a list"),
             ValueKind::Text(text) => FormulaValue::from_text(text),
-            ValueKind::Integer(Some(number)) => FormulaValue::Number(*number as f64),
-            ValueKind::Integer(None) => FormulaValue::Compound("a number with too many digits"),
-            ValueKind::Float(number) => FormulaValue::Number(*number),
-            ValueKind::Bool(truth) => FormulaValue::Bool(*truth),
-            ValueKind::Date => FormulaValue::Compound("a date"),
+            ValueKind::Integer(Some(number)) => Number(*number as f64),
+            ValueKind::Integer(None) => Compound("a number with too many digits"),
+            ValueKind::Float(number) => Number(*number),
+            ValueKind::Bool(truth) => Bool(*truth),
+            ValueKind::Date => Compound("a date"),
         }
     }
 
     /// A value from a scenario with all defaults.
     pub(super) fn from_toml(value: &toml::Value) -> FormulaValue {
         match value {
-            toml::Value::Table(_) => FormulaValue::Compound("a table"),
-            toml::Value::Array(_) => FormulaValue::Compound("a list"),
+            toml::Value::Table(_) => Compound("a table"),
+            toml::Value::Array(_) => Compound("a list"),
             toml::Value::String(text) => FormulaValue::from_text(text),
-            toml::Value::Integer(number) => FormulaValue::Number(*number as f64),
-            toml::Value::Float(number) => FormulaValue::Number(*number),
-            toml::Value::Boolean(truth) => FormulaValue::Bool(*truth),
-            toml::Value::Datetime(_) => FormulaValue::Compound("a date"),
+            toml::Value::Integer(number) => Number(*number as f64),
+            toml::Value::Float(number) => Number(*number),
+            toml::Value::Boolean(truth) => Bool(*truth),
+            toml::Value::Datetime(_) => Compound("a date"),
         }
     }
 
     /// The value in words.
     pub(super) fn describe(&self) -> String {
         match self {
-            FormulaValue::Number(number) => format!("the number {number}"),
-            FormulaValue::Duration(nanos) if *nanos >= 0.0 => {
+            Number(number) => format!("the number {number}"),
+            Duration(nanos) if *nanos >= 0.0 => {
                 format!("the duration {}", Span::from_seconds(nanos / 1e9))
             }
-            FormulaValue::Duration(_) => "a duration below zero".to_owned(),
-            FormulaValue::Text(text) => format!("the text '{}'", printable(text)),
-            FormulaValue::Bool(truth) => truth.to_string(),
-            FormulaValue::Compound(what) => (*what).to_owned(),
+            Duration(_) => "a duration below zero".to_owned(),
+            Text(text) => format!("the text '{}'", printable(text)),
+            Bool(truth) => truth.to_string(),
+            Compound(what) => (*what).to_owned(),
+        }
+    }
+
+    /// A number, a duration or a text as the value of a key, or why it cannot be one.
+    pub fn into_toml(self) -> Result<ValueKind, String> {
+        match self {
+            Number(number) if number.fract() == 0.0 => Ok(ValueKind::Integer(Some(number as i64))),
+            // Round to 15 significant digits, so that 1 - 0.85 gives exactly 0.15.
+            Number(number) => {
+                Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
+            }
+            Duration(nanos @ 0.0..) => {
+                Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
+            }
+            Text(text) => Ok(ValueKind::Text(text)),
+            other => Err(format!("the result is {}", other.describe())),
         }
     }
 
@@ -77,13 +95,21 @@ impl FormulaValue {
         format!("`{operator}` cannot be used with {} and {}", self.describe(), other.describe())
     }
 
-    /// The result of `+`, `-`, `*` or `/`, or why there is none.
-    pub(super) fn calculate(
+    /// The result of arithmetic, a function or a comparison, or why there is none.
+    pub(super) fn apply(
         &self,
         operator: &str,
         other: &FormulaValue,
     ) -> Result<FormulaValue, String> {
-        use FormulaValue::{Duration, Number};
+        match operator {
+            "+" | "-" | "*" | "/" => self.calculate(operator, other),
+            name if FUNCTIONS.contains(&name) => self.call(name, other),
+            _ => self.compare(operator, other).map(Bool),
+        }
+    }
+
+    /// The result of `+`, `-`, `*` or `/`, or why there is none.
+    fn calculate(&self, operator: &str, other: &FormulaValue) -> Result<FormulaValue, String> {
         let result = match (self, operator, other) {
             (_, "/", Number(0.0) | Duration(0.0)) => return Err("division by zero".to_owned()),
             (Number(a), "+", Number(b)) => Number(a + b),
@@ -104,14 +130,8 @@ impl FormulaValue {
         }
     }
 
-    /// The result of `function(self, other)`, or why there is none. The function must be one of
-    /// [`FUNCTIONS`](super::FUNCTIONS).
-    pub(super) fn call(
-        &self,
-        function: &str,
-        other: &FormulaValue,
-    ) -> Result<FormulaValue, String> {
-        use FormulaValue::{Duration, Number};
+    /// The result of one of the [`FUNCTIONS`], or why there is none.
+    fn call(&self, function: &str, other: &FormulaValue) -> Result<FormulaValue, String> {
         let result = |a: f64, b: f64| match function {
             "round_down" => libm::floor(a / b) * b,
             "round_up" => libm::ceil(a / b) * b,
@@ -125,27 +145,8 @@ impl FormulaValue {
         }
     }
 
-    /// A number, a duration or a text as the value of a key, or why it cannot be one.
-    pub fn into_toml(self) -> Result<ValueKind, String> {
-        match self {
-            FormulaValue::Number(number) if number.fract() == 0.0 => {
-                Ok(ValueKind::Integer(Some(number as i64)))
-            }
-            // Round to 15 significant digits, so that 1 - 0.85 gives exactly 0.15.
-            FormulaValue::Number(number) => {
-                Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
-            }
-            FormulaValue::Duration(nanos @ 0.0..) => {
-                Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
-            }
-            FormulaValue::Text(text) => Ok(ValueKind::Text(text)),
-            other => Err(format!("the result is {}", other.describe())),
-        }
-    }
-
     /// Whether a comparison holds, or why nothing can be said.
-    pub(super) fn compare(&self, operator: &str, other: &FormulaValue) -> Result<bool, String> {
-        use FormulaValue::{Bool, Compound, Duration, Number, Text};
+    fn compare(&self, operator: &str, other: &FormulaValue) -> Result<bool, String> {
         let order = match (self, other) {
             (Number(a), Number(b)) | (Duration(a), Duration(b)) => {
                 let is_close = (a - b).abs() <= RELATIVE_TOLERANCE * a.abs().max(b.abs());
