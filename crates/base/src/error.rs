@@ -71,12 +71,7 @@ impl Error {
 
     /// An error of this kind that has no place in a file.
     pub fn new(kind: ErrorKind, reason: impl Into<String>) -> Error {
-        let diagnostic = Diagnostic {
-            location: SourceLocation::Document,
-            reason: reason.into(),
-            help: None,
-            misfit: None,
-        };
+        let diagnostic = Diagnostic::new(SourceLocation::Document, reason, None);
         Error { kind, diagnostics: vec![diagnostic], document: None, context: None }
     }
 

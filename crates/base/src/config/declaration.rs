@@ -1,15 +1,10 @@
 //! Declares the tables of a scenario. The reader, its error messages, the JSON schema and the
 //! tables of `docs/reference/scenario.md` follow from the declaration.
 //!
-//! The file has three parts:
-//!
-//! 1. The macro [`table!`](crate::table) turns a struct into an implementation of [`Table`].
-//! 2. [`TableDeclaration`] and [`KeyDeclaration`] describe a table as plain data.
-//! 3. [`Key`], [`KeysOf`] and [`NotAKey`] are the *field readers*, one for each kind of field. All
-//!    have the methods `declare` and `read`, which the macro calls for every field.
-//!
-//! So a new option for keys, like `.above(0)`, is a method of [`Key`], and needs no change to the
-//! macro.
+//! The macro [`table!`](crate::table) takes a struct whose fields say how they are read, such as
+//! `margin: Span = required("2s").above(0)`. The part after `=` is an ordinary expression that
+//! builds a [`Key`]. So a new option for keys is a method of `Key`, and needs no change to the
+//! macro. A `Key` can read its value, and describe itself in a [`TableDeclaration`].
 
 use std::marker::PhantomData;
 use std::ops::Bound;
@@ -17,7 +12,7 @@ use std::ops::Bound;
 use serde::Serialize;
 
 use super::document::Value;
-use super::table_reader::TableReader;
+use super::table_reader::{KnownKey, TableReader};
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
 use crate::error::SourceLocation;
@@ -60,85 +55,28 @@ use crate::error::SourceLocation;
 /// The readers are `#[inline]`, so the crate that calls them compiles them. The engine declares
 /// most tables, and would spend much longer on optimising them.
 ///
-/// # What it generates
-///
-/// This table has one field of each kind:
+/// For the example above, the generated [`Table::read`] is about this:
 ///
 /// ```text
-/// struct Example(heartbeats: HeartbeatTiming) {
-///     margin: Span = required("2s"),
-///     grace: Span = optional::<Span>() => grace.unwrap_or(margin),
-///     interval: Span => heartbeats.interval,
-///     #[serde(flatten)]
-///     options: Options,
-/// }
-/// check Example::check;
+/// let margin = required("2s").above(0).read(table, "margin", …);
+/// let window = default(100).between(1, Window::MAX_VALUES).read(table, "window", …);
+///
+/// let mut read = Chen { margin: margin?, window: window?, interval: heartbeats.interval };
+/// if !table.has_errors() { Chen::check(&mut read, table, heartbeats); }
+/// (!table.has_errors()).then_some(read)
 /// ```
-///
-/// Without the descriptions, it becomes the plain struct and about this:
-///
-/// ```text
-/// impl Table<HeartbeatTiming> for Example {
-///     fn declaration() -> TableDeclaration {
-///         let mut declaration = TableDeclaration::new("Example");
-///         required("2s").declare(&mut declaration, "margin");
-///         optional::<Span>().declare(&mut declaration, "grace");
-///         NotAKey.declare(&mut declaration, "interval");
-///         keys_of::<Options>().declare(&mut declaration, "options");
-///         declaration
-///     }
-///
-///     fn read(table: &mut TableReader, heartbeats: &HeartbeatTiming) -> Option<Example> {
-///         // 1. Read. `None` means that an error was reported.
-///         let margin: Option<Span> = required("2s").read(table, "margin", heartbeats);
-///         let grace: Option<Option<Span>> = optional::<Span>().read(table, "grace", heartbeats);
-///         let interval: Option<()> = NotAKey.read(table, "interval", heartbeats);
-///         let options: Option<Options> = keys_of::<Options>().read(table, "options", heartbeats);
-///
-///         // 2. Unwrap and convert.
-///         let margin: Span = margin?;
-///         let grace: Option<Span> = grace?;
-///         let grace: Span = grace.unwrap_or(margin);
-///         let interval: () = interval?;
-///         let interval: Span = heartbeats.interval;
-///         let options: Options = options?;
-///
-///         // 3. Check.
-///         let mut read = Example { margin, grace, interval, options };
-///         if !table.has_errors() { Example::check(&mut read, table, heartbeats); }
-///         (!table.has_errors()).then_some(read)
-///     }
-/// }
-/// ```
-///
-/// The first two rules below are what users write. Rules that begin with `@` are internal steps.
 #[macro_export]
 macro_rules! table {
-    // A table with a context.
-    (
-        $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
-        $vis:vis struct $name:ident($context:ident: $context_type:ty) { $($fields:tt)* }
-        $($rules:tt)*
-    ) => {
+    // A table without a context can be read with any context `C`.
+    ($(#[$($attribute:tt)+])+ $vis:vis struct $name:ident { $($fields:tt)* } $($rules:tt)*) => {
         $crate::table! {
-            @generate $(#[doc = $about])+ [$($($derive),+)?] $vis $name [] $context $context_type;
-                { $($fields)* } $($rules)*
+            $(#[$($attribute)+])+ $vis struct $name<C>(context: C) { $($fields)* } $($rules)*
         }
     };
-    // A table without a context can be read with any, so it gets the type parameter `C`.
+    // The main rule. Only the rule above gives it a `$generic`.
     (
         $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
-        $vis:vis struct $name:ident { $($fields:tt)* } $($rules:tt)*
-    ) => {
-        $crate::table! {
-            @generate $(#[doc = $about])+ [$($($derive),+)?] $vis $name [C] context C;
-                { $($fields)* } $($rules)*
-        }
-    };
-    // Generates the struct and its `Table` for both forms. `$generic` is `C`, or nothing.
-    (
-        @generate $(#[doc = $about:literal])+ [$($derive:ident),*] $vis:vis $name:ident
-        [$($generic:ident)?] $context:ident $context_type:ty;
+        $vis:vis struct $name:ident $(<$generic:ident>)? ($context:ident: $context_type:ty)
         {
             $(
                 $(#[doc = $doc:literal])* $(#[serde($($serde:tt)+)])?
@@ -151,7 +89,7 @@ macro_rules! table {
         $(check $check:path;)?
     ) => {
         $(#[doc = $about])+
-        #[derive(Clone, Debug, serde::Serialize, $($derive),*)]
+        #[derive(Clone, Debug, serde::Serialize, $($($derive),+)?)]
         $vis struct $name {
             $($(#[doc = $doc])* $(#[serde($($serde)+)])? $field_vis $field: $type,)*
         }
@@ -223,9 +161,12 @@ macro_rules! table {
             }
         }
     };
-    // These rules choose the field reader by what follows `name:` in the field.
+    // These rules turn each form of a field into a value with the methods `declare` and `read`.
     // A key that has the type of its field.
-    (@field_reader $type:ty = $key:expr) => { $crate::config::Key::<$type>::typed($key) };
+    (@field_reader $type:ty = $key:expr) => {{
+        let key: $crate::config::Key<$type> = $key;
+        key
+    }};
     // A key that states its own type, because its value is converted.
     (@field_reader $type:ty = $key:expr => $computed:expr) => { $key };
     // A field that is only computed.
@@ -246,219 +187,39 @@ pub trait Table<Context = ()>: Sized {
     fn read(table: &mut TableReader<'_>, context: &Context) -> Option<Self>;
 }
 
-/// Sets of keys, of which exactly one must be given.
-pub(crate) type KeySets = &'static [&'static [&'static str]];
-
-/// What a table can contain.
-#[derive(Clone, Debug, Default)]
-pub struct TableDeclaration {
-    /// The name of its type, which is unique.
-    pub name: &'static str,
-    /// What it is for.
-    pub about: &'static str,
-    /// Its own keys.
-    pub keys: Vec<KeyDeclaration>,
-    /// Declarations whose keys are written in the same table.
-    pub parts: Vec<TableDeclaration>,
-    /// Further keys that depend on the value of `kind`.
-    pub kinds: Vec<(&'static str, TableDeclaration)>,
-    /// One entry for each rule `one_of`.
-    pub key_sets: Vec<KeySets>,
-}
-
-/// A key of a table.
-#[derive(Clone, Debug)]
-pub struct KeyDeclaration {
-    /// Its name.
-    pub name: &'static str,
-    /// What it means.
-    pub about: &'static str,
-    /// What it can be.
-    pub value_type: ValueType,
-    /// What applies if the key is missing.
-    pub default: DefaultValue,
-    /// The key without which it has no effect.
-    pub needs: Option<&'static str>,
-    /// An example for messages. Without one, it is derived from the default or the type.
-    own_example: Option<&'static str>,
-}
-
-impl KeyDeclaration {
-    /// The key with a value that it accepts, as a line of TOML. Errors and `hbsim help` show it.
-    pub fn example(&self) -> String {
-        let value = self.own_example.map(as_toml).or_else(|| self.default_as_example());
-        format!("{} = {}", self.name, value.unwrap_or_else(|| self.value_type.example()))
-    }
-
-    /// The default, unless it only turns something off, or is a table with all of its keys.
-    fn default_as_example(&self) -> Option<String> {
-        let DefaultValue::Value(default) = &self.default else { return None };
-        let value = toml::Value::try_from(default).ok()?;
-        if value.is_table() {
-            return None;
-        }
-        let text = value.to_string();
-        let is_off = ["0", "0.0", "\"0s\"", "false", "\"\"", "[]"].contains(&text.as_str());
-        (!is_off).then_some(text)
-    }
-}
-
-/// Turns an example into TOML. In a declaration, as on the command line, a text needs no quotes.
-pub(super) fn as_toml(example: &str) -> String {
-    let value = Value::from_argument(example, &SourceLocation::Document);
-    value.map_or(example.to_owned(), |value| value.kind.to_string())
-}
-
-/// What stands for a missing key.
-#[derive(Clone, Debug, PartialEq)]
-pub enum DefaultValue {
-    /// Nothing: the key must be given.
-    Required,
-    /// Nothing: the key is optional.
-    None,
-    /// This value.
-    Value(serde_json::Value),
-    /// A value that depends on other keys, in words.
-    Computed(&'static str),
-}
-
-impl DefaultValue {
-    /// The value comes as TOML, because the code that writes all tables as TOML is needed anyway.
-    /// A default that TOML cannot express is not shown.
-    fn from_toml(value: Result<toml::Value, toml::ser::Error>) -> DefaultValue {
-        value.map_or(DefaultValue::None, |value| DefaultValue::Value(serde_json::json!(value)))
-    }
-}
-
-impl TableDeclaration {
-    /// All keys that do not depend on `kind`.
-    pub fn all_keys(&self) -> Vec<&KeyDeclaration> {
-        self.keys.iter().chain(self.parts.iter().flat_map(TableDeclaration::all_keys)).collect()
-    }
-
-    /// All groups of alternatives that do not depend on `kind`.
-    pub(crate) fn all_key_sets(&self) -> Vec<KeySets> {
-        let of_parts = self.parts.iter().flat_map(TableDeclaration::all_key_sets);
-        self.key_sets.iter().copied().chain(of_parts).collect()
-    }
-
-    /// The keys that depend on `kind`; empty without this key.
-    pub fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
-        if !self.kinds.is_empty() {
-            return &self.kinds;
-        }
-        let mut of_parts = self.parts.iter().map(TableDeclaration::all_kinds);
-        of_parts.find(|kinds| !kinds.is_empty()).unwrap_or_default()
-    }
-
-    /// The keys that only the table of this kind has.
-    pub fn keys_of_kind(&self, kind: &str) -> Vec<&KeyDeclaration> {
-        let found = self.all_kinds().iter().find(|(name, _)| *name == kind);
-        found.map_or(Vec::new(), |(_, table)| table.all_keys())
-    }
-
-    /// The table with the keys that it needs, or else with its first key.
-    pub(super) fn example(&self) -> String {
-        let mut lines = self.required_lines();
-        if let Some((kind, of_kind)) = self.all_kinds().first() {
-            lines.push(format!("kind = \"{kind}\""));
-            lines.extend(of_kind.required_lines());
-        }
-        if lines.is_empty() {
-            lines.extend(self.all_keys().first().map(|key| key.example()));
-        }
-        format!("{{ {} }}", lines.join(", "))
-    }
-
-    /// An example for each required key, and for the first of each group of alternatives.
-    fn required_lines(&self) -> Vec<String> {
-        let alternatives = self.all_key_sets();
-        let mut keys = self.all_keys();
-        keys.retain(|key| {
-            key.default == DefaultValue::Required
-                || alternatives.iter().any(|sets| sets[0].contains(&key.name))
-        });
-        keys.into_iter().map(KeyDeclaration::example).collect()
-    }
-
-    /// A table without keys.
-    pub fn new(name: &'static str, about: &'static str) -> TableDeclaration {
-        TableDeclaration { name, about, ..Default::default() }
-    }
-
-    /// This table with the keys of another one.
-    pub fn with_part(mut self, part: TableDeclaration) -> TableDeclaration {
-        self.parts.push(part);
-        self
-    }
-
-    /// This table with a key that code reads in its own way.
-    pub fn with_key(
-        mut self,
-        name: &'static str,
-        about: &'static str,
-        value_type: ValueType,
-        default: DefaultValue,
-    ) -> TableDeclaration {
-        self.keys.push(KeyDeclaration {
-            name,
-            about,
-            value_type,
-            default,
-            needs: None,
-            own_example: None,
-        });
-        self
-    }
-}
-
 /// How the value of a key is read, and what stands for it if it is missing.
 pub struct Key<T> {
-    if_missing: IfMissing<T>,
-    /// What the schema and the manual say about a missing key, instead of `if_missing`.
+    /// The value if the key is missing. Without one, the key is required.
+    default: Option<T>,
+    /// What the schema and the manual say instead of `default`.
     default_text: Option<&'static str>,
     bounds: Bounds,
-    pub(super) example: Option<&'static str>,
+    example: Option<&'static str>,
     needs: Option<&'static str>,
-    pub(super) wrong_name: Option<&'static str>,
-    pub(super) synonym: Option<&'static str>,
-}
-
-/// What reading gives for a key that the table does not have.
-enum IfMissing<T> {
-    /// An error.
-    Required,
-    /// This value, which is the `None` of the `Option` that `T` is.
-    Optional(T),
-    /// This value.
-    Default(T),
+    wrong_name: Option<&'static str>,
+    synonym: Option<&'static str>,
 }
 
 /// A key that must be given. The error message shows the example, which is TOML; a text needs no
 /// quotes.
 pub fn required<T>(example: &'static str) -> Key<T> {
-    Key { example: Some(example), ..Key::new(IfMissing::Required) }
+    Key::new(None).such_as(example)
 }
 
 /// A key with a default.
 pub fn default<T>(value: T) -> Key<T> {
-    Key::new(IfMissing::Default(value))
+    Key::new(Some(value))
 }
 
 /// A key that can be left out.
 pub fn optional<T>() -> Key<Option<T>> {
-    Key::new(IfMissing::Optional(None))
+    default(None)
 }
 
 impl<T> Key<T> {
-    /// Returns the key unchanged. The macro calls this to tell the compiler the type of a key.
-    pub fn typed(key: Key<T>) -> Key<T> {
-        key
-    }
-
-    fn new(if_missing: IfMissing<T>) -> Key<T> {
+    fn new(default: Option<T>) -> Key<T> {
         Key {
-            if_missing,
+            default,
             default_text: None,
             bounds: UNBOUNDED,
             example: None,
@@ -531,13 +292,10 @@ impl<T> Key<T> {
     where
         T: FromValue<C> + Serialize,
     {
-        let default = match (self.default_text, self.if_missing) {
+        let default = match (self.default_text, self.default) {
             (Some(text), _) => DefaultValue::Computed(text),
-            (None, IfMissing::Required) => DefaultValue::Required,
-            (None, IfMissing::Optional(_)) => DefaultValue::None,
-            (None, IfMissing::Default(value)) => {
-                DefaultValue::from_toml(toml::Value::try_from(value))
-            }
+            (None, Some(value)) => DefaultValue::from_toml(toml::Value::try_from(value).ok()),
+            (None, None) => DefaultValue::Required,
         };
         KeyDeclaration {
             name: name.trim_start_matches("r#"),
@@ -561,16 +319,14 @@ impl<T> Key<T> {
         T: FromValue<C> + Serialize,
     {
         let name = name.trim_start_matches("r#");
-        table.add_key(name, &self);
+        let Key { example, wrong_name, synonym, .. } = self;
+        table.known_keys.push(KnownKey { name, example, wrong_name, synonym });
 
         let Some(value) = table.value(name) else {
-            return match self.if_missing {
-                IfMissing::Required => {
-                    table.report_missing(name, self.example.unwrap_or_default(), about.trim());
-                    None
-                }
-                IfMissing::Optional(value) | IfMissing::Default(value) => Some(value),
-            };
+            if self.default.is_none() {
+                table.report_missing(name, example.unwrap_or_default(), about.trim());
+            }
+            return self.default;
         };
         if let Some(other) = self.needs
             && !table.has(other)
@@ -580,7 +336,9 @@ impl<T> Key<T> {
         }
 
         let earlier_errors = table.diagnostics().count();
-        let read = table.position(name).within(self.bounds).read(value, context);
+        let mut position = table.position(name);
+        position.bounds = self.bounds;
+        let read = position.read(value, context);
         if read.is_none() {
             show_example(&self.into_declaration(name, about), table, earlier_errors);
         }
@@ -595,7 +353,7 @@ fn show_example(key: &KeyDeclaration, table: &TableReader<'_>, earlier_errors: u
     });
 }
 
-fn report_without_effect(table: &TableReader<'_>, name: &'static str, needed: &'static str) {
+fn report_without_effect(table: &TableReader<'_>, name: &str, needed: &str) {
     let help = format!("write {} too, or leave {name} out", table.assignment(needed));
     table.report_unused(name, format!("`{name}` has no effect without `{needed}`"), help);
 }
@@ -610,7 +368,7 @@ pub fn keys_of<T>() -> KeysOf<T> {
 
 impl<T> KeysOf<T> {
     /// Adds the keys to a declaration.
-    pub fn declare<C>(self, table: &mut TableDeclaration, _: &'static str, _: &'static str)
+    pub fn declare<C>(self, table: &mut TableDeclaration, _: &str, _: &str)
     where
         T: Table<C>,
     {
@@ -618,13 +376,7 @@ impl<T> KeysOf<T> {
     }
 
     /// Reads the keys.
-    pub fn read<C>(
-        self,
-        table: &mut TableReader<'_>,
-        _: &'static str,
-        _: &'static str,
-        context: &C,
-    ) -> Option<T>
+    pub fn read<C>(self, table: &mut TableReader<'_>, _: &str, _: &str, context: &C) -> Option<T>
     where
         T: Table<C>,
     {
@@ -638,16 +390,175 @@ pub struct NotAKey;
 
 impl NotAKey {
     /// Does nothing.
-    pub fn declare<C>(self, _: &mut TableDeclaration, _: &'static str, _: &'static str) {}
+    pub fn declare<C>(self, _: &mut TableDeclaration, _: &str, _: &str) {}
 
     /// Does nothing.
-    pub fn read<C>(
-        self,
-        _: &mut TableReader<'_>,
-        _: &'static str,
-        _: &'static str,
-        _: &C,
-    ) -> Option<()> {
+    pub fn read<C>(self, _: &mut TableReader<'_>, _: &str, _: &str, _: &C) -> Option<()> {
         Some(())
+    }
+}
+
+/// Sets of keys, of which exactly one must be given.
+pub(crate) type KeySets = &'static [&'static [&'static str]];
+
+/// What a table can contain.
+#[derive(Clone, Debug, Default)]
+pub struct TableDeclaration {
+    /// The name of its type, which is unique.
+    pub name: &'static str,
+    /// What it is for.
+    pub about: &'static str,
+    /// Its own keys.
+    pub keys: Vec<KeyDeclaration>,
+    /// Declarations whose keys are written in the same table.
+    pub parts: Vec<TableDeclaration>,
+    /// Further keys that depend on the value of `kind`.
+    pub kinds: Vec<(&'static str, TableDeclaration)>,
+    /// One entry for each rule `one_of`.
+    pub key_sets: Vec<KeySets>,
+}
+
+impl TableDeclaration {
+    /// A table without keys.
+    pub fn new(name: &'static str, about: &'static str) -> TableDeclaration {
+        TableDeclaration { name, about, ..Default::default() }
+    }
+
+    /// This table with the keys of another one.
+    pub fn with_part(mut self, part: TableDeclaration) -> TableDeclaration {
+        self.parts.push(part);
+        self
+    }
+
+    /// This table with a key that code reads in its own way.
+    pub fn with_key(
+        mut self,
+        name: &'static str,
+        about: &'static str,
+        value_type: ValueType,
+        default: DefaultValue,
+    ) -> TableDeclaration {
+        self.keys.push(KeyDeclaration {
+            name,
+            about,
+            value_type,
+            default,
+            needs: None,
+            own_example: None,
+        });
+        self
+    }
+
+    /// All keys that do not depend on `kind`.
+    pub fn all_keys(&self) -> Vec<&KeyDeclaration> {
+        self.keys.iter().chain(self.parts.iter().flat_map(TableDeclaration::all_keys)).collect()
+    }
+
+    /// All groups of alternatives that do not depend on `kind`.
+    pub(crate) fn all_key_sets(&self) -> Vec<KeySets> {
+        let of_parts = self.parts.iter().flat_map(TableDeclaration::all_key_sets);
+        self.key_sets.iter().copied().chain(of_parts).collect()
+    }
+
+    /// The keys that depend on `kind`; empty without this key.
+    pub fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
+        if !self.kinds.is_empty() {
+            return &self.kinds;
+        }
+        let mut of_parts = self.parts.iter().map(TableDeclaration::all_kinds);
+        of_parts.find(|kinds| !kinds.is_empty()).unwrap_or_default()
+    }
+
+    /// The keys that only the table of this kind has.
+    pub fn keys_of_kind(&self, kind: &str) -> Vec<&KeyDeclaration> {
+        let found = self.all_kinds().iter().find(|(name, _)| *name == kind);
+        found.map_or(Vec::new(), |(_, table)| table.all_keys())
+    }
+
+    /// The table with the keys that it needs, or else with its first key.
+    pub(super) fn example(&self) -> String {
+        let mut lines = self.required_lines();
+        if let Some((kind, of_kind)) = self.all_kinds().first() {
+            lines.push(format!("kind = \"{kind}\""));
+            lines.extend(of_kind.required_lines());
+        }
+        if lines.is_empty() {
+            lines.extend(self.all_keys().first().map(|key| key.example()));
+        }
+        format!("{{ {} }}", lines.join(", "))
+    }
+
+    /// An example for each required key, and for the first of each group of alternatives.
+    fn required_lines(&self) -> Vec<String> {
+        let alternatives = self.all_key_sets();
+        let mut keys = self.all_keys();
+        keys.retain(|key| {
+            key.default == DefaultValue::Required
+                || alternatives.iter().any(|sets| sets[0].contains(&key.name))
+        });
+        keys.into_iter().map(KeyDeclaration::example).collect()
+    }
+}
+
+/// A key of a table.
+#[derive(Clone, Debug)]
+pub struct KeyDeclaration {
+    /// Its name.
+    pub name: &'static str,
+    /// What it means.
+    pub about: &'static str,
+    /// What it can be.
+    pub value_type: ValueType,
+    /// What applies if the key is missing.
+    pub default: DefaultValue,
+    /// The key without which it has no effect.
+    pub needs: Option<&'static str>,
+    /// An example for messages. Without one, it is derived from the default or the type.
+    own_example: Option<&'static str>,
+}
+
+impl KeyDeclaration {
+    /// The key with a value that it accepts, as a line of TOML. Errors and `hbsim help` show it.
+    pub fn example(&self) -> String {
+        let value = self.own_example.map(as_toml).or_else(|| self.default_as_example());
+        format!("{} = {}", self.name, value.unwrap_or_else(|| self.value_type.example()))
+    }
+
+    /// The default, unless it only turns something off, or is a table with all of its keys.
+    fn default_as_example(&self) -> Option<String> {
+        let DefaultValue::Value(default) = &self.default else { return None };
+        let value = toml::Value::try_from(default).ok()?;
+        if value.is_table() {
+            return None;
+        }
+        let text = value.to_string();
+        let is_off = ["0", "0.0", "\"0s\"", "false", "\"\"", "[]"].contains(&text.as_str());
+        (!is_off).then_some(text)
+    }
+}
+
+/// Turns an example into TOML. In a declaration, as on the command line, a text needs no quotes.
+pub(super) fn as_toml(example: &str) -> String {
+    let value = Value::from_argument(example, &SourceLocation::Document);
+    value.map_or(example.to_owned(), |value| value.kind.to_string())
+}
+
+/// What stands for a missing key.
+#[derive(Clone, Debug, PartialEq)]
+pub enum DefaultValue {
+    /// Nothing: the key must be given.
+    Required,
+    /// Nothing: the key is optional.
+    None,
+    /// This value.
+    Value(serde_json::Value),
+    /// A value that depends on other keys, in words.
+    Computed(&'static str),
+}
+
+impl DefaultValue {
+    /// There is no `value` if TOML cannot express the default, as with that of an optional key.
+    fn from_toml(value: Option<toml::Value>) -> DefaultValue {
+        value.map_or(DefaultValue::None, |value| DefaultValue::Value(serde_json::json!(value)))
     }
 }

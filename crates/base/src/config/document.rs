@@ -20,7 +20,7 @@ pub struct Document {
     /// Shared by all of its values, and by the many documents that a sweep creates from it.
     file: Arc<SourceFile>,
     root: Value,
-    /// The root without any change.
+    /// The root as it is written in the file, without any change.
     written: Arc<Value>,
     /// Tells the user what a change has replaced besides its own key.
     pub notes: Vec<String>,
@@ -89,16 +89,10 @@ impl Document {
         let text = String::from_utf8_lossy(bytes).into_owned();
         let Some(start) = not_utf_8.into_iter().chain(nul).min() else { return Ok(text) };
 
-        let diagnostic = Diagnostic {
-            misfit: None,
-            location: SourceLocation::File {
-                file: SourceFile::new(name, &text),
-                start,
-                end: start,
-            },
-            reason: "this is not UTF-8 text".to_owned(),
-            help: Some("a scenario is a TOML file; save it as UTF-8".to_owned()),
-        };
+        let location =
+            SourceLocation::File { file: SourceFile::new(name, &text), start, end: start };
+        let help = "a scenario is a TOML file; save it as UTF-8".to_owned();
+        let diagnostic = Diagnostic::new(location, "this is not UTF-8 text", Some(help));
         Err(Error::in_document(name, vec![diagnostic]))
     }
 
@@ -108,24 +102,22 @@ impl Document {
             return Err(too_large_error(name));
         }
         let file = SourceFile::new(name, text);
-        let locate = |span: &Range<usize>| SourceLocation::File {
-            file: Arc::clone(&file),
-            start: span.start,
-            end: span.end,
-        };
+        let locate =
+            |Range { start, end }| SourceLocation::File { file: Arc::clone(&file), start, end };
 
         let (table, errors) = DeTable::parse_recoverable(text);
         let diagnostics = Diagnostics::default();
         let mut reported_until = 0;
         for error in &errors {
-            let origin = error.span().map_or(SourceLocation::Document, |span| locate(&span));
-            // One mistake often causes several errors in the same line. Only the first is useful.
-            if let SourceLocation::File { start, .. } = origin {
-                if start < reported_until {
+            let mut origin = SourceLocation::Document;
+            if let Some(span) = error.span() {
+                // One mistake often causes several errors in a line. Only the first is useful.
+                if span.start < reported_until {
                     continue;
                 }
-                let rest_of_line = text.bytes().skip(start).take_while(|byte| *byte != b'\n');
-                reported_until = start + rest_of_line.count();
+                let rest_of_line = text.bytes().skip(span.start).take_while(|byte| *byte != b'\n');
+                reported_until = span.start + rest_of_line.count();
+                origin = locate(span);
             }
             let message = error.message().trim().trim_end_matches(", expected nothing");
             diagnostics.add(&origin, format!("this is not TOML: {message}"), syntax_help(message));
@@ -134,8 +126,9 @@ impl Document {
             return Err(Error::in_document(name, diagnostics.into_sorted()));
         }
 
-        let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
-        let root = Value { kind, origin: SourceLocation::Document };
+        let table = Spanned::new(table.span(), DeValue::Table(table.into_inner()));
+        let mut root = Value::from_toml(&table, &locate);
+        root.origin = SourceLocation::Document;
         Ok(Document {
             written: Arc::new(root.clone()),
             root,
@@ -189,18 +182,61 @@ impl Document {
         let origin = SourceLocation::Argument(source.into());
         let value = Value::from_argument(text, &origin).map_err(to_error)?;
         let steps = parse_path(path).map_err(to_error)?;
-        insert_at(&mut self.root, &steps, value, &origin).map_err(to_error)
+        self.insert(&steps, value, &origin).map_err(to_error)
     }
 
-    /// Sets the value at the path `steps`. Tables that are created on the way get the location
-    /// `key`.
+    /// Sets the value at the path `steps`. What is missing on the way is created with the location
+    /// `origin`.
     pub fn insert(
         &mut self,
         steps: &[String],
         value: Value,
-        key: &SourceLocation,
+        origin: &SourceLocation,
     ) -> Result<(), String> {
-        insert_at(&mut self.root, steps, value, key)
+        let mut current = &mut self.root;
+        for (depth, step) in steps.iter().enumerate() {
+            let rest = &steps[depth + 1..];
+            current = match &mut current.kind {
+                ValueKind::Table(entries) => {
+                    // A missing key becomes a table, but `faults.0=…` starts a list.
+                    let kind = if rest == ["0"] {
+                        ValueKind::List(Vec::new())
+                    } else {
+                        ValueKind::Table(BTreeMap::new())
+                    };
+                    let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
+                        key: origin.clone(),
+                        // New keys come after those of the file.
+                        position: usize::MAX,
+                        value: Value { kind, origin: origin.clone() },
+                    });
+                    &mut entry.value
+                }
+                ValueKind::List(items) => match step.parse::<usize>() {
+                    Ok(index) if index < items.len() => &mut items[index],
+                    Ok(index) if index == items.len() && rest.is_empty() => {
+                        items.push(value);
+                        return Ok(());
+                    }
+                    _ => {
+                        return Err(format!(
+                            "there is no item `{}`: the list has {} items, counted from 0",
+                            printable(step),
+                            items.len()
+                        ));
+                    }
+                },
+                other => {
+                    return Err(format!(
+                        "`{}` cannot be set inside {}, which is not a table",
+                        printable(step),
+                        other.describe()
+                    ));
+                }
+            };
+        }
+        *current = value;
+        Ok(())
     }
 
     /// The file with its name and content.
@@ -210,7 +246,7 @@ impl Document {
 
     /// Removes the key at a path, and the tables that are empty without it.
     pub fn remove(&mut self, path: &str) -> Option<TableEntry> {
-        remove_at(&mut self.root, path)
+        self.root.remove(path)
     }
 
     /// The errors that were found while this document was read.
@@ -226,82 +262,6 @@ pub fn parse_path(path: &str) -> Result<Vec<String>, String> {
         return Err(format!("`{}` is not a path such as topology.interval", printable(path)));
     }
     Ok(steps)
-}
-
-/// Inserts `value` at the path `steps` below `at`. Missing tables on the way are created with the
-/// location `origin`, and so is a missing list if `value` is its item 0.
-fn insert_at(
-    at: &mut Value,
-    steps: &[String],
-    value: Value,
-    origin: &SourceLocation,
-) -> Result<(), String> {
-    let [step, rest @ ..] = steps else {
-        *at = value;
-        return Ok(());
-    };
-    match &mut at.kind {
-        ValueKind::Table(entries) => {
-            // What to create if the key is missing: `faults.0=…` starts a list.
-            let kind = if rest == ["0"] {
-                ValueKind::List(Vec::new())
-            } else {
-                ValueKind::Table(BTreeMap::new())
-            };
-            let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
-                key: origin.clone(),
-                // New keys come after those of the file.
-                position: usize::MAX,
-                value: Value { kind, origin: origin.clone() },
-            });
-            insert_at(&mut entry.value, rest, value, origin)
-        }
-        ValueKind::List(items) => {
-            let count = items.len();
-            match step.parse::<usize>() {
-                Ok(index) if index < count => insert_at(&mut items[index], rest, value, origin),
-                // The index after the last item appends one.
-                Ok(index) if index == count && rest.is_empty() => {
-                    items.push(value);
-                    Ok(())
-                }
-                _ => Err(format!(
-                    "there is no item `{}`: the list has {count} items, counted from 0",
-                    printable(step)
-                )),
-            }
-        }
-        other => Err(format!(
-            "`{}` cannot be set inside {}, which is not a table",
-            printable(step),
-            other.describe()
-        )),
-    }
-}
-
-/// Removes the key or item at `path` below `at`, and the tables that are empty without it.
-fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
-    let entries = match &mut at.kind {
-        ValueKind::Table(entries) => entries,
-        ValueKind::List(items) => return remove_in_list(items, path),
-        _ => return None,
-    };
-    let Some((step, rest)) = path.split_once('.') else { return entries.remove(path) };
-    let inner = &mut entries.get_mut(step)?.value;
-    let removed = remove_at(inner, rest)?;
-    if matches!(&inner.kind, ValueKind::Table(others) if others.is_empty()) {
-        entries.remove(step);
-    }
-    Some(removed)
-}
-
-fn remove_in_list(items: &mut Vec<Value>, path: &str) -> Option<TableEntry> {
-    if let Some((index, rest)) = path.split_once('.') {
-        return remove_at(items.get_mut(index.parse::<usize>().ok()?)?, rest);
-    }
-    let position = path.parse().ok().filter(|index| *index < items.len())?;
-    let value = items.remove(position);
-    Some(TableEntry { key: value.origin.clone(), position, value })
 }
 
 /// Help for common syntax errors whose message does not say what to write.
@@ -320,67 +280,56 @@ fn syntax_help(message: &str) -> Option<String> {
 }
 
 fn too_large_error(name: &str) -> Error {
-    let diagnostic = Diagnostic {
-        misfit: None,
-        location: SourceLocation::Document,
-        reason: "the file is larger than 1 MiB, the limit for a scenario".to_owned(),
-        help: Some(
-            "put long lists of latencies into a separate file: { kind = \"empirical\", file = … }"
-                .to_owned(),
-        ),
-    };
+    let reason = "the file is larger than 1 MiB, the limit for a scenario";
+    let help =
+        "put long lists of latencies into a separate file: { kind = \"empirical\", file = … }";
+    let diagnostic = Diagnostic::new(SourceLocation::Document, reason, Some(help.to_owned()));
     Error::in_document(name, vec![diagnostic])
 }
 
-/// Turns the bytes that the TOML parser reports into a location: a part of a file, or an option.
-type LocationOf<'a> = dyn Fn(&Range<usize>) -> SourceLocation + 'a;
-
-fn read_entries(table: &DeTable<'_>, locate: &LocationOf<'_>) -> BTreeMap<String, TableEntry> {
-    let mut entries = BTreeMap::new();
-    for (key, value) in table.iter() {
-        let entry = TableEntry {
-            key: locate(&key.span()),
-            position: key.span().start,
-            value: read_value(value, locate),
-        };
-        entries.insert(key.get_ref().to_string(), entry);
-    }
-    entries
-}
-
-fn read_value(value: &Spanned<DeValue<'_>>, locate: &LocationOf<'_>) -> Value {
-    Value { kind: read_kind(value.get_ref(), locate), origin: locate(&value.span()) }
-}
-
-fn read_kind(value: &DeValue<'_>, locate: &LocationOf<'_>) -> ValueKind {
-    match value {
-        DeValue::String(text) => ValueKind::Text(text.to_string()),
-        DeValue::Integer(integer) => {
-            ValueKind::Integer(i64::from_str_radix(integer.as_str(), integer.radix()).ok())
-        }
-        DeValue::Float(float) => ValueKind::Float(float.as_str().parse().unwrap_or(f64::NAN)),
-        DeValue::Boolean(truth) => ValueKind::Bool(*truth),
-        DeValue::Datetime(_) => ValueKind::Date,
-        DeValue::Array(items) => {
-            ValueKind::List(items.iter().map(|item| read_value(item, locate)).collect())
-        }
-        DeValue::Table(table) => ValueKind::Table(read_entries(table, locate)),
-    }
-}
-
 impl Value {
+    /// Converts what the TOML parser has found. `locate` gives the origin of a range of bytes.
+    fn from_toml(
+        value: &Spanned<DeValue<'_>>,
+        locate: &dyn Fn(Range<usize>) -> SourceLocation,
+    ) -> Value {
+        let kind = match value.get_ref() {
+            DeValue::String(text) => ValueKind::Text(text.to_string()),
+            DeValue::Integer(integer) => {
+                ValueKind::Integer(i64::from_str_radix(integer.as_str(), integer.radix()).ok())
+            }
+            DeValue::Float(float) => ValueKind::Float(float.as_str().parse().unwrap_or(f64::NAN)),
+            DeValue::Boolean(truth) => ValueKind::Bool(*truth),
+            DeValue::Datetime(_) => ValueKind::Date,
+            DeValue::Array(items) => {
+                ValueKind::List(items.iter().map(|item| Value::from_toml(item, locate)).collect())
+            }
+            DeValue::Table(table) => {
+                let mut entries = BTreeMap::new();
+                for (key, value) in table {
+                    let entry = TableEntry {
+                        key: locate(key.span()),
+                        position: key.span().start,
+                        value: Value::from_toml(value, locate),
+                    };
+                    entries.insert(key.get_ref().to_string(), entry);
+                }
+                ValueKind::Table(entries)
+            }
+        };
+        Value { kind, origin: locate(value.span()) }
+    }
+
     /// Parses a value from the command line: TOML, or a string without quotes.
     pub fn from_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
         let text = text.trim();
-        let locate = |_: &Range<usize>| origin.clone();
-        let kind = match DeValue::parse(text) {
-            Ok(value) => read_kind(value.get_ref(), &locate),
+        match DeValue::parse(text) {
+            Ok(value) => Ok(Value::from_toml(&value, &|_| origin.clone())),
             Err(_) if text.starts_with(['{', '[', '"', '\'']) => {
-                return Err(format!("`{}` is not a TOML value", printable(text)));
+                Err(format!("`{}` is not a TOML value", printable(text)))
             }
-            Err(_) => ValueKind::Text(text.to_owned()),
-        };
-        Ok(Value { kind, origin: origin.clone() })
+            Err(_) => Ok(Value { kind: ValueKind::Text(text.to_owned()), origin: origin.clone() }),
+        }
     }
 
     /// Whether a table is written inline in braces, not as `[table]` or with dotted keys.
@@ -419,6 +368,30 @@ impl Value {
             _ => None,
         })
     }
+
+    /// Removes the key or item at `path`, and the tables that are empty without it.
+    fn remove(&mut self, path: &str) -> Option<TableEntry> {
+        match (&mut self.kind, path.split_once('.')) {
+            (ValueKind::Table(entries), None) => entries.remove(path),
+            (ValueKind::Table(entries), Some((key, rest))) => {
+                let inner = &mut entries.get_mut(key)?.value;
+                let removed = inner.remove(rest)?;
+                if matches!(&inner.kind, ValueKind::Table(others) if others.is_empty()) {
+                    entries.remove(key);
+                }
+                Some(removed)
+            }
+            (ValueKind::List(items), None) => {
+                let position = path.parse().ok().filter(|index| *index < items.len())?;
+                let value = items.remove(position);
+                Some(TableEntry { key: value.origin.clone(), position, value })
+            }
+            (ValueKind::List(items), Some((index, rest))) => {
+                items.get_mut(index.parse::<usize>().ok()?)?.remove(rest)
+            }
+            _ => None,
+        }
+    }
 }
 
 impl ValueKind {
@@ -438,29 +411,17 @@ impl ValueKind {
         }
     }
 
-    /// The number in a string that consists of a number and one of these units.
-    pub(super) fn number_with_unit(&self, units: &[&str]) -> Option<f64> {
+    /// The number in a text that consists of a number and this unit.
+    pub(super) fn number_with_unit(&self, unit: &str) -> Option<f64> {
         let ValueKind::Text(text) = self else { return None };
-        let stripped = units.iter().filter_map(|unit| text.trim().strip_suffix(unit));
-        stripped
-            .filter_map(|number| number.trim_end().parse().ok())
-            .find(|number: &f64| number.is_finite())
+        let number: f64 = text.trim().strip_suffix(unit)?.trim_end().parse().ok()?;
+        number.is_finite().then_some(number)
     }
 
     /// The share that a text such as `"5%"` stands for.
     pub fn as_share(&self) -> Option<f64> {
         // Dividing by 100 could differ in the last bit from the share written as a plain number, so
         // `"5%"` is parsed as `5e-2`.
-        format!("{}e-2", self.number_with_unit(&["%"])?).parse().ok()
-    }
-
-    /// A number from 2 to 100, which is probably meant as a percentage where a share is expected.
-    pub(super) fn percent(&self) -> Option<f64> {
-        let number = match self {
-            ValueKind::Integer(Some(number)) => *number as f64,
-            ValueKind::Float(number) => *number,
-            _ => return None,
-        };
-        (2.0..=100.0).contains(&number).then_some(number)
+        format!("{}e-2", self.number_with_unit("%")?).parse().ok()
     }
 }

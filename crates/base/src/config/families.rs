@@ -72,11 +72,12 @@ macro_rules! family {
         }
 
         // The optional methods need rules of their own, because a macro cannot repeat the members
-        // inside `$(…)?`. Empty brackets choose the rule that generates nothing.
+        // inside `$(…)?`.
         $crate::family!(@implementation_method [$($member_trait)?] $name $($member)+ $($added)?);
         $crate::family!(@visit_method [$($visitor)?] $name $($member)+ $($added)?);
     };
-    (@implementation_method [] $name:ident $($member:ident)+) => {};
+    // A method whose trait is not given is left out.
+    (@$method:ident [] $($unused:ident)+) => {};
     (@implementation_method [$member_trait:path] $name:ident $($member:ident)+) => {
         impl $name {
             /// The implementation as a trait object.
@@ -85,7 +86,6 @@ macro_rules! family {
             }
         }
     };
-    (@visit_method [] $name:ident $($member:ident)+) => {};
     (@visit_method [$visitor:path] $name:ident $($member:ident)+) => {
         impl $name {
             /// Calls the visitor with the member's own type.

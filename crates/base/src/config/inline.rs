@@ -1,5 +1,6 @@
 //! Writes values as inline TOML: lists in brackets, tables in braces.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
 use super::document::{TableEntry, ValueKind};
@@ -9,26 +10,18 @@ impl Display for ValueKind {
         match self {
             ValueKind::Table(entries) if entries.is_empty() => f.write_str("{}"),
             ValueKind::Table(entries) => {
-                f.write_str("{ ")?;
-                for (index, (key, entry)) in kind_first(entries).enumerate() {
-                    let separator = if index == 0 { "" } else { ", " };
-                    let value = &entry.value.kind;
-                    if is_bare_key(key) {
-                        write!(f, "{separator}{key} = {value}")?;
-                    } else {
-                        write!(f, "{separator}{} = {value}", QuotedText(key))?;
-                    }
+                let mut assignments = Vec::new();
+                for (key, entry) in kind_first(entries) {
+                    let key = if is_bare_key(key) { key } else { &quoted(key) };
+                    assignments.push(format!("{key} = {}", entry.value.kind));
                 }
-                f.write_str(" }")
+                write!(f, "{{ {} }}", assignments.join(", "))
             }
             ValueKind::List(items) => {
-                f.write_str("[")?;
-                for (index, item) in items.iter().enumerate() {
-                    write!(f, "{}{}", if index == 0 { "" } else { ", " }, item.kind)?;
-                }
-                f.write_str("]")
+                let items = Vec::from_iter(items.iter().map(|item| item.kind.to_string()));
+                write!(f, "[{}]", items.join(", "))
             }
-            ValueKind::Text(text) => QuotedText(text).fmt(f),
+            ValueKind::Text(text) => f.write_str(&quoted(text)),
             ValueKind::Integer(Some(integer)) => integer.fmt(f),
             ValueKind::Float(float) if float.is_nan() => f.write_str("nan"),
             ValueKind::Float(float) => write!(f, "{float:?}"),
@@ -40,11 +33,10 @@ impl Display for ValueKind {
 }
 
 /// The entries of a table, with `kind` first.
-pub fn kind_first<'a>(
-    entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)> + Clone,
-) -> impl Iterator<Item = (&'a String, &'a TableEntry)> {
-    let kind = entries.clone().into_iter().filter(|(key, _)| *key == "kind");
-    kind.chain(entries.into_iter().filter(|(key, _)| *key != "kind"))
+pub fn kind_first(entries: &BTreeMap<String, TableEntry>) -> Vec<(&String, &TableEntry)> {
+    let mut entries = Vec::from_iter(entries);
+    entries.sort_by_key(|(key, _)| *key != "kind");
+    entries
 }
 
 fn is_bare_key(key: &str) -> bool {
@@ -52,23 +44,20 @@ fn is_bare_key(key: &str) -> bool {
 }
 
 /// A string in quotes, with escapes where TOML needs them.
-struct QuotedText<'a>(&'a str);
-
-impl Display for QuotedText<'_> {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        f.write_str("\"")?;
-        for c in self.0.chars() {
-            match c {
-                '"' | '\\' => write!(f, "\\{c}")?,
-                '\n' => f.write_str("\\n")?,
-                '\t' => f.write_str("\\t")?,
-                '\r' => f.write_str("\\r")?,
-                c if c.is_control() => write!(f, "\\u{:04X}", u32::from(c))?,
-                c => write!(f, "{c}")?,
-            }
+fn quoted(text: &str) -> String {
+    let mut escaped = String::new();
+    for c in text.chars() {
+        match c {
+            '"' => escaped += "\\\"",
+            '\\' => escaped += "\\\\",
+            '\n' => escaped += "\\n",
+            '\t' => escaped += "\\t",
+            '\r' => escaped += "\\r",
+            c if c.is_control() => escaped += &format!("\\u{:04X}", u32::from(c)),
+            c => escaped.push(c),
         }
-        f.write_str("\"")
     }
+    format!("\"{escaped}\"")
 }
 
 #[cfg(test)]

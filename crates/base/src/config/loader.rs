@@ -53,6 +53,12 @@ pub struct FileError {
     pub help: String,
 }
 
+impl FileError {
+    pub(crate) fn new(reason: String, help: &str) -> FileError {
+        FileError { reason, help: help.to_owned() }
+    }
+}
+
 /// The maximum size of a file.
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
@@ -80,20 +86,16 @@ impl InputFiles {
         InputFiles::new(files, None)
     }
 
-    /// The content of the file `name`.
+    /// The content of the file `name`. Each file is read only once.
     fn text_of(&self, name: &str) -> Result<Arc<str>, FileError> {
-        match (self.in_memory.iter().find(|file| file.name == name), &self.folder) {
-            (Some(file), _) => Ok(Arc::clone(&file.text)),
-            (None, Some(folder)) => self.read_from_folder(name, folder),
-            (None, None) => Err(FileError {
-                reason: format!("there is no file {}", name.escape_debug()),
-                help: "add it to the files of the request".to_owned(),
-            }),
+        if let Some(file) = self.in_memory.iter().find(|file| file.name == name) {
+            return Ok(Arc::clone(&file.text));
         }
-    }
+        let Some(folder) = &self.folder else {
+            let reason = format!("there is no file {}", name.escape_debug());
+            return Err(FileError::new(reason, "add it to the files of the request"));
+        };
 
-    /// The content of a file in the folder. Each file is read only once.
-    fn read_from_folder(&self, name: &str, folder: &Path) -> Result<Arc<str>, FileError> {
         let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(text) = cache.get(name) {
             return Ok(Arc::clone(text));
@@ -107,11 +109,11 @@ impl InputFiles {
 impl FileLoader {
     /// The content of the file that the scenario calls `name`.
     pub fn load(&self, name: &str) -> Result<Arc<str>, FileError> {
-        if let Some(file) = self.loaded.borrow().iter().find(|file| file.name == name) {
-            return Ok(Arc::clone(&file.text));
-        }
         let text = self.input_files.text_of(name)?;
-        self.loaded.borrow_mut().push(InputFile { name: name.to_owned(), text: Arc::clone(&text) });
+        let mut loaded = self.loaded.borrow_mut();
+        if !loaded.iter().any(|file| file.name == name) {
+            loaded.push(InputFile { name: name.to_owned(), text: Arc::clone(&text) });
+        }
         Ok(text)
     }
 
@@ -125,7 +127,7 @@ impl FileLoader {
 fn read(name: &str, folder: &Path) -> Result<String, FileError> {
     let path = folder.join(name);
     let name = name.escape_debug();
-    let failed = |reason: String, help: &str| Err(FileError { reason, help: help.to_owned() });
+    let failed = |reason, help: &str| Err(FileError::new(reason, help));
     let unreadable = |error| {
         failed(format!("{name} cannot be read: {error}"), "check the path and its permissions")
     };

@@ -1,10 +1,11 @@
 //! The JSON schema of a table, as editors use it for completion, descriptions and validation.
 //!
-//! It has two layers. The first says which keys a table can have, and always applies. The second
-//! says which keys are required; its definitions have names that end in `.required`. It does not
-//! apply to scenarios with `[sweep]`, because a sweep may set required keys. Tables with kinds use
-//! `if` and `then` instead of `oneOf`, because editors then mark the wrong key and not the whole
-//! table.
+//! Each table gets two definitions. For example, `Chen` says which keys that table can have, and
+//! `Chen.required` says which keys it must have. They are separate because the second does not
+//! apply to a scenario with `[sweep]`, where the sweep may set the required keys.
+//!
+//! Tables with kinds use `if` and `then` instead of `oneOf`, because editors then mark the wrong
+//! key and not the whole table.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -26,7 +27,7 @@ const FORMULA_PATTERN: &str = r"\*|interval|timeout";
 const RATE_PATTERN: &str =
     r"^\s*([0-9]+(\.[0-9]*)?|\.[0-9]+)\s*/\s*(s|second|m|min|minute|h|hour|d|day)\s*$";
 
-/// The definitions of all tables below this one, for both layers.
+/// Both definitions of each table below this one.
 pub fn definitions(table: &TableDeclaration) -> Map<String, Value> {
     let mut tables = BTreeMap::new();
     collect_tables(table, &mut tables);
@@ -62,7 +63,7 @@ fn required_name(table: &TableDeclaration) -> String {
     format!("{}.required", table.name)
 }
 
-/// The first layer: which keys the table can have.
+/// Which keys the table can have.
 ///
 /// A key of a kind is written twice. Under `properties` it has only a description, and must be
 /// there because all other keys are forbidden. Its type can differ between kinds, so that stands
@@ -97,7 +98,11 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
     for (kind, declaration) in kinds {
         let own = properties_of(declaration);
         for (name, property) in &own {
-            describe_for_kind(properties.entry(name).or_insert(json!({})), kind, property);
+            // Several kinds can have a key of this name. Each adds a line to its description.
+            let description = &mut properties.entry(name).or_insert(json!({}))["description"];
+            let earlier = description.as_str().unwrap_or_default();
+            let about = property["description"].as_str().unwrap_or_default();
+            *description = format!("{earlier}\n- kind `{kind}`: {about}").trim().into();
         }
         let names: Vec<&String> = common.iter().chain(own.keys()).collect();
         conditions.push((*kind, json!({ "properties": own, "propertyNames": { "enum": names } })));
@@ -109,15 +114,6 @@ pub fn allowed_keys(table: &TableDeclaration) -> Value {
     schema["properties"] = Value::Object(properties);
     schema["additionalProperties"] = json!(false);
     schema
-}
-
-/// Adds a line with the description of `of_kind` to `shared`, because several kinds can have a key
-/// of the same name.
-fn describe_for_kind(shared: &mut Value, kind: &str, of_kind: &Value) {
-    let earlier = shared["description"].as_str().unwrap_or_default();
-    let about = of_kind["description"].as_str().unwrap_or_default();
-    let description = format!("{earlier}\n- kind `{kind}`: {about}");
-    shared["description"] = description.trim().into();
 }
 
 /// Lets a schema accept the keys that it does not name, because it describes only a part of a
@@ -158,7 +154,7 @@ fn property(key: &KeyDeclaration) -> Value {
     schema
 }
 
-/// The second layer: which keys are required.
+/// Which keys the table must have.
 pub fn required_keys(table: &TableDeclaration) -> Value {
     let mut schema = requirements(table);
     let kinds = table.all_kinds();
@@ -237,7 +233,7 @@ fn one_key_set(sets: KeySets) -> Value {
 }
 
 /// The JSON schema of a type.
-pub(crate) fn type_schema(value_type: &ValueType) -> Value {
+fn type_schema(value_type: &ValueType) -> Value {
     match value_type {
         ValueType::Text { pattern: None, .. } => json!({ "type": "string" }),
         ValueType::Text { pattern: Some(pattern), .. } => {
@@ -250,7 +246,7 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
         ValueType::Number(bounds) => {
-            let number = bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"]);
+            let number = bounded(json!({ "type": "number" }), *bounds, "minimum", "maximum");
             if !is_share(*bounds) {
                 return number;
             }
@@ -258,7 +254,7 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             json!({ "anyOf": [number, { "type": "string", "pattern": percent }] })
         }
         ValueType::Integer(bounds) => {
-            bounded(json!({ "type": "integer" }), *bounds, ["minimum", "maximum"])
+            bounded(json!({ "type": "integer" }), *bounds, "minimum", "maximum")
         }
         ValueType::Boolean => json!({ "type": "boolean" }),
         ValueType::OneOf(words) => json!({ "type": "string", "enum": words }),
@@ -268,7 +264,8 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
         ValueType::List(item, length) => bounded(
             json!({ "type": "array", "items": type_schema(item) }),
             *length,
-            ["minItems", "maxItems"],
+            "minItems",
+            "maxItems",
         ),
         ValueType::Table(declaration) => reference(declaration().name),
         ValueType::Map { pattern, item, size } => {
@@ -277,7 +274,7 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
                 "propertyNames": { "pattern": pattern },
                 "additionalProperties": type_schema(item),
             });
-            bounded(map, *size, ["minProperties", "maxProperties"])
+            bounded(map, *size, "minProperties", "maxProperties")
         }
         ValueType::Settings => with_other_keys(json!({ "type": "object" })),
         ValueType::AnyOf(types) => {
@@ -288,7 +285,7 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
 
 /// Adds bounds to a schema. `min` and `max` are the keywords for inclusive bounds, such as
 /// `minItems` and `maxItems`. Only numbers can have exclusive bounds.
-fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Value {
+fn bounded(mut schema: Value, (low, high): Bounds, min: &str, max: &str) -> Value {
     for (bound, name, exclusive) in
         [(low, min, "exclusiveMinimum"), (high, max, "exclusiveMaximum")]
     {

@@ -8,25 +8,12 @@
 //! 3. The reader reports missing and unknown keys together. So `timout = "5s"` gives one error,
 //!    "did you mean `timeout`?", and no second one about the missing key.
 //!
-//! A *misfit* is an error about a key that could be right in another scenario. A sweep can often
-//! drop such a key and go on. The other errors are *plain*.
-//!
-//! Besides its name, a key can have a *synonym*, which is accepted, and a *wrong name*, a common
-//! mistake that is refused with a hint. For a key that nothing has asked for, the first row that
-//! fits applies:
-//!
-//! | the written key is                     | help                             | error  |
-//! |----------------------------------------|----------------------------------|--------|
-//! | the synonym of an absent key           |                                  | none   |
-//! | the wrong name of an absent key        | did you mean (that key)?         | plain  |
-//! | close to a required key that is absent | did you mean (that key)?         | plain  |
-//! | close to another key                   | did you mean (that key)?         | misfit |
-//! | one word of longer keys: `timeout`     | did you mean `probe_timeout`?    | misfit |
-//! | anything else                          | its keys are …                   | misfit |
+//! An error about a key that could be right in another scenario is marked as a [`Misfit`], because
+//! a sweep can often drop such a key and go on.
 
 use std::collections::BTreeMap;
 
-use super::declaration::{Key, KeySets, Table, as_toml};
+use super::declaration::{KeySets, Table, as_toml};
 use super::document::{Document, TableEntry, Value, ValueKind};
 use super::spelling::closest_match;
 use super::value_type::{Bounds, MAX_LISTED_WORDS, UNBOUNDED, ValueType};
@@ -46,7 +33,7 @@ pub struct TableReader<'a> {
     /// The number of errors before this table.
     earlier_errors: usize,
     /// The keys that the caller has asked for so far, whether or not the table has them.
-    keys: Vec<KnownKey>,
+    pub(super) known_keys: Vec<KnownKey>,
     /// Missing keys are reported last: if a key is only misspelt, one error is enough.
     missing_keys: Vec<MissingKeys>,
     /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
@@ -57,13 +44,13 @@ pub struct TableReader<'a> {
 }
 
 /// A key that the table can have.
-struct KnownKey {
-    name: &'static str,
-    example: Option<&'static str>,
+pub(super) struct KnownKey {
+    pub name: &'static str,
+    pub example: Option<&'static str>,
     /// A common mistake, which is refused with a hint.
-    wrong_name: Option<&'static str>,
+    pub wrong_name: Option<&'static str>,
     /// A second name, which is accepted.
-    synonym: Option<&'static str>,
+    pub synonym: Option<&'static str>,
 }
 
 /// An error about a missing key, or about several of which one is missing.
@@ -71,42 +58,6 @@ struct MissingKeys {
     names: Vec<&'static str>,
     reason: String,
     help: String,
-}
-
-/// How the keys of a table relate to the sets of a rule `one_of`. The examples are for the sets
-/// `[min, max]` and `[mean]`.
-enum GivenKeys {
-    /// They are one of the sets: `min` and `max`.
-    Complete,
-    /// Further keys would make them one of the sets: `min` alone, or no key.
-    Incomplete,
-    /// No set has them all: `min` and `mean`.
-    Conflicting,
-}
-
-impl GivenKeys {
-    fn classify(given: &[&str], sets: KeySets) -> GivenKeys {
-        if sets.iter().any(|set| contains_all(set, given) && contains_all(given, set)) {
-            GivenKeys::Complete
-        } else if sets.iter().any(|set| contains_all(set, given)) {
-            GivenKeys::Incomplete
-        } else {
-            GivenKeys::Conflicting
-        }
-    }
-}
-
-fn contains_all(keys: &[&str], part: &[&str]) -> bool {
-    part.iter().all(|key| keys.contains(key))
-}
-
-/// The key of a value that is being read, to report errors about it.
-#[derive(Clone, Copy)]
-pub struct ValuePosition<'a> {
-    table: &'a str,
-    key: &'a str,
-    pub(super) bounds: Bounds,
-    diagnostics: &'a Diagnostics,
 }
 
 /// Reads a whole document. Error messages call it `title`.
@@ -130,15 +81,7 @@ pub fn read_table<'a, T>(
     read_titled(value, path, title_of(path), diagnostics, read)
 }
 
-fn title_of(path: &str) -> String {
-    format!("[{}]", without_item_numbers(path))
-}
-
-/// `faults.for` for `faults.0.for`.
-pub fn without_item_numbers(path: &str) -> String {
-    Vec::from_iter(path.split('.').filter(|step| step.parse::<usize>().is_err())).join(".")
-}
-
+/// Like [`read_table`], for a table that error messages call `title`.
 fn read_titled<'a, T>(
     value: &'a Value,
     path: &str,
@@ -146,19 +89,6 @@ fn read_titled<'a, T>(
     diagnostics: &'a Diagnostics,
     read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
 ) -> Option<T> {
-    let mut table = open_table(value, path, title, diagnostics)?;
-    let result = read(&mut table);
-    table.report_missing_and_unknown_keys();
-    result
-}
-
-/// Begins to read a table. Reports an error if the value is no table.
-fn open_table<'a>(
-    value: &'a Value,
-    path: &str,
-    title: String,
-    diagnostics: &'a Diagnostics,
-) -> Option<TableReader<'a>> {
     let ValueKind::Table(entries) = &value.kind else {
         let reason = format!("{title} must be a table, found {}", value.kind.describe());
         let help = match value.kind {
@@ -170,18 +100,22 @@ fn open_table<'a>(
         diagnostics.add(&value.origin, reason, Some(help));
         return None;
     };
-    Some(TableReader {
+
+    let mut table = TableReader {
         path: path.to_owned(),
         title,
         origin: &value.origin,
         entries,
         diagnostics,
         earlier_errors: diagnostics.count(),
-        keys: Vec::new(),
+        known_keys: Vec::new(),
         missing_keys: Vec::new(),
         ignores_unknown_keys: false,
         added_kinds: Vec::new(),
-    })
+    };
+    let result = read(&mut table);
+    table.report_missing_and_unknown_keys();
+    result
 }
 
 /// A table without keys.
@@ -209,20 +143,18 @@ impl<'a> TableReader<'a> {
         self.diagnostics.count() > self.earlier_errors || !self.missing_keys.is_empty()
     }
 
-    /// The value of `key` as TOML.
+    /// The value of `key`, or else of its synonym.
     pub(super) fn value(&self, key: &str) -> Option<&'a Value> {
-        self.entries.get(self.written_name(key)).map(|entry| &entry.value)
-    }
-
-    /// The name under which the table has a key: its usual name, or else its synonym.
-    fn written_name<'k>(&self, key: &'k str) -> &'k str {
-        let synonym = self.known_key(key).and_then(|known| known.synonym);
-        if self.entries.contains_key(key) { key } else { synonym.unwrap_or(key) }
+        let entry = match self.entries.get(key) {
+            Some(entry) => entry,
+            None => self.entries.get(self.known_key(key)?.synonym?)?,
+        };
+        Some(&entry.value)
     }
 
     /// Marks a key as known, and returns it with its value, for code that reads it in its own way.
     pub fn entry(&mut self, name: &'static str) -> Option<&'a TableEntry> {
-        self.keys.push(KnownKey { name, example: None, wrong_name: None, synonym: None });
+        self.known_keys.push(KnownKey { name, example: None, wrong_name: None, synonym: None });
         self.entries.get(name)
     }
 
@@ -234,16 +166,6 @@ impl<'a> TableReader<'a> {
         let mut keys = Vec::from_iter(entries.keys().cloned());
         keys.sort_by_key(|key| entries[key].position);
         keys
-    }
-
-    /// Marks a declared key as known.
-    pub(super) fn add_key<T>(&mut self, name: &'static str, key: &Key<T>) {
-        self.keys.push(KnownKey {
-            name,
-            example: key.example,
-            wrong_name: key.wrong_name,
-            synonym: key.synonym,
-        });
     }
 
     /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by
@@ -339,28 +261,14 @@ impl<'a> TableReader<'a> {
 
     /// Reports an error unless exactly the keys of one of these sets are present.
     pub fn require_one_of(&mut self, sets: KeySets) {
-        let names = self.keys.iter().map(|known| known.name);
-        let given: Vec<&'static str> =
-            names.filter(|key| self.has(key) && sets.concat().contains(key)).collect();
-
-        match GivenKeys::classify(&given, sets) {
-            GivenKeys::Complete => {}
-            GivenKeys::Incomplete => {
-                let (alternatives, help) = self.describe_sets(sets);
-                let reason = format!("{} needs {alternatives}", self.title);
-                self.missing_keys.push(MissingKeys { names: sets.concat(), reason, help });
-            }
-            GivenKeys::Conflicting => {
-                let (last, others) = given.split_last().expect("a conflict needs keys");
-                let reason = format!("`{}` and `{last}` exclude each other", others.join("`, `"));
-                let (_, help) = self.describe_sets(sets);
-                self.report(last, reason, help);
-            }
+        let contains_all = |keys: &[&str], part: &[&str]| part.iter().all(|key| keys.contains(key));
+        let names = sets.concat();
+        let mut given = self.known_names();
+        given.retain(|key| names.contains(key) && self.has(key));
+        if sets.iter().any(|set| contains_all(set, &given) && contains_all(&given, set)) {
+            return;
         }
-    }
 
-    /// The sets in words, and a help with an example of each.
-    fn describe_sets(&self, sets: KeySets) -> (String, String) {
         let mut alternatives = Vec::new();
         let mut examples = Vec::new();
         for set in sets {
@@ -372,7 +280,17 @@ impl<'a> TableReader<'a> {
             alternatives.push(format!("`{}`", set.join("` and `")));
             examples.push(Vec::from_iter(set.iter().map(|key| self.assignment(key))).join(" and "));
         }
-        (alternatives.join(", or "), format!("write {}", examples.join(", or ")))
+        let help = format!("write {}", examples.join(", or "));
+
+        let can_be_completed = sets.iter().any(|set| contains_all(set, &given));
+        if can_be_completed {
+            let reason = format!("{} needs {}", self.title, alternatives.join(", or "));
+            self.missing_keys.push(MissingKeys { names, reason, help });
+        } else {
+            let last = given.pop().expect("a conflict needs keys");
+            let reason = format!("`{}` and `{last}` exclude each other", given.join("`, `"));
+            self.report(last, reason, help);
+        }
     }
 
     /// A key with an example of its value, if there is one.
@@ -380,8 +298,12 @@ impl<'a> TableReader<'a> {
         assignment(key, self.known_key(key).and_then(|known| known.example))
     }
 
+    fn known_names(&self) -> Vec<&'static str> {
+        self.known_keys.iter().map(|known| known.name).collect()
+    }
+
     fn known_key(&self, name: &str) -> Option<&KnownKey> {
-        self.keys.iter().find(|known| known.name == name)
+        self.known_keys.iter().find(|known| known.name == name)
     }
 
     /// Reports a misfit: the value of `key` contradicts other keys. If the key is missing, the
@@ -416,9 +338,13 @@ impl<'a> TableReader<'a> {
     /// Reports the keys that are missing, and those that were not read. If one is probably the
     /// other with a spelling mistake, there is only one error.
     fn report_missing_and_unknown_keys(&self) {
-        let unknown = self.unknown_entries();
+        const MAX_UNKNOWN_KEYS: usize = 1000;
+
+        let unknown = self.entries.iter().filter(|(key, _)| !self.accepts(key));
+        let unknown = Vec::from_iter(unknown.take(MAX_UNKNOWN_KEYS));
         let suggestions =
             Vec::from_iter(unknown.iter().filter_map(|(key, _)| self.suggestion(key)));
+
         for MissingKeys { names, reason, help } in &self.missing_keys {
             if !names.iter().any(|name| suggestions.contains(name)) {
                 self.diagnostics.add(self.origin, reason, Some(help.clone()));
@@ -431,27 +357,19 @@ impl<'a> TableReader<'a> {
         }
     }
 
-    /// The entries that nothing has asked for, by their name or as its synonym.
-    fn unknown_entries(&self) -> Vec<(&String, &TableEntry)> {
-        const MAX_REPORTED: usize = 1000;
-
-        if self.ignores_unknown_keys {
-            return Vec::new();
-        }
-        let is_known = |key: &str| {
-            self.keys.iter().any(|known| {
-                known.name == key
-                    || (known.synonym.is_some() && self.written_name(known.name) == key)
-            })
+    /// Whether the table may have this key. A synonym is not allowed beside the usual name.
+    fn accepts(&self, key: &str) -> bool {
+        let is_this_key = |known: &KnownKey| {
+            known.name == key
+                || (known.synonym == Some(key) && !self.entries.contains_key(known.name))
         };
-        self.entries.iter().filter(|(key, _)| !is_known(key)).take(MAX_REPORTED).collect()
+        self.ignores_unknown_keys || self.known_keys.iter().any(is_this_key)
     }
 
-    /// The description of this module has a table of the cases.
     fn report_unknown_key(&self, key: &str, origin: &SourceLocation) {
         let reason = format!("`{}` is not a key of {}", printable(key), self.title);
         let suggestion = self.suggestion(key);
-        let mut names = Vec::from_iter(self.keys.iter().map(|known| known.name));
+        let mut names = self.known_names();
         names.sort_unstable();
         // People leave out a part of a name, and write `timeout` for `probe_timeout`.
         let has_word = |name: &&str| name.split('_').any(|word| word == key);
@@ -464,7 +382,7 @@ impl<'a> TableReader<'a> {
         };
 
         // A sweep may drop a misfit if another kind of table has such a key. That must not happen
-        // to a wrong name for a missing key, so this is reported as a plain error.
+        // to a wrong name for a missing key, so that is no misfit.
         let is_needed = |name| self.missing_keys.iter().any(|keys| keys.names.contains(&name));
         let is_wrong_name = self.misnamed(key).is_some() || suggestion.is_some_and(is_needed);
         if is_wrong_name {
@@ -478,23 +396,40 @@ impl<'a> TableReader<'a> {
     /// The valid key that `key` is probably meant to be. Keys that are missing from the table are
     /// preferred.
     fn suggestion(&self, key: &str) -> Option<&'static str> {
-        let names = || self.keys.iter().map(|known| known.name);
-        let absent = names().filter(|name| !self.has(name));
+        let absent = self.known_names().into_iter().filter(|name| !self.has(name));
         self.misnamed(key)
             .or_else(|| closest_match(key, absent))
-            .or_else(|| closest_match(key, names()))
+            .or_else(|| closest_match(key, self.known_names()))
     }
 
     /// The missing key that people often call by this name.
     fn misnamed(&self, key: &str) -> Option<&'static str> {
         let is_meant = |known: &&KnownKey| known.wrong_name == Some(key) && !self.has(known.name);
-        self.keys.iter().find(is_meant).map(|known| known.name)
+        self.known_keys.iter().find(is_meant).map(|known| known.name)
     }
+}
+
+fn title_of(path: &str) -> String {
+    format!("[{}]", without_item_numbers(path))
+}
+
+/// `faults.for` for `faults.0.for`.
+pub fn without_item_numbers(path: &str) -> String {
+    Vec::from_iter(path.split('.').filter(|step| step.parse::<usize>().is_err())).join(".")
 }
 
 /// A key with an example of its value.
 fn assignment(key: &str, example: Option<&str>) -> String {
     example.map_or(key.to_owned(), |example| format!("{key} = {}", as_toml(example)))
+}
+
+/// The key of a value that is being read, to report errors about it.
+#[derive(Clone, Copy)]
+pub struct ValuePosition<'a> {
+    table: &'a str,
+    key: &'a str,
+    pub(super) bounds: Bounds,
+    diagnostics: &'a Diagnostics,
 }
 
 impl<'a> ValuePosition<'a> {
@@ -508,11 +443,6 @@ impl<'a> ValuePosition<'a> {
         self.key
     }
 
-    /// The same position with bounds for the value.
-    pub(super) fn within(self, bounds: Bounds) -> ValuePosition<'a> {
-        ValuePosition { bounds, ..self }
-    }
-
     /// Reads a value of this type, and checks the bounds.
     pub fn read<C, T: FromValue<C>>(&self, value: &Value, context: &C) -> Option<T> {
         let read = T::from_value(value, self, context)?;
@@ -520,22 +450,17 @@ impl<'a> ValuePosition<'a> {
     }
 
     /// Reads a table.
-    pub fn read_table<'v, T>(
+    pub fn read_table<T>(
         &self,
-        value: &'v Value,
-        read: impl FnOnce(&mut TableReader<'v>) -> Option<T>,
-    ) -> Option<T>
-    where
-        'a: 'v,
-    {
+        value: &'a Value,
+        read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+    ) -> Option<T> {
         if let ValueKind::Table(_) = value.kind {
             return read_table(value, &self.path(), self.diagnostics, read);
         }
         let title = title_of(&self.path());
-        self.report_invalid(
-            value,
-            format!("{title} must be a table, found {}", value.kind.describe()),
-        )
+        let reason = format!("{title} must be a table, found {}", value.kind.describe());
+        self.report_invalid(value, reason)
     }
 
     fn path(&self) -> String {
@@ -580,6 +505,7 @@ impl<'a> ValuePosition<'a> {
         None
     }
 
+    /// This part is not generic, so it is compiled only once.
     fn report_mismatch(&self, value: &Value, expected: ValueType) {
         let expected = expected.with_bounds(self.bounds);
         let help = expected.correction(self.key, &value.kind);
@@ -599,13 +525,13 @@ impl<'a> ValuePosition<'a> {
         None
     }
 
-    /// Reports a plain error in `value`. Its help will be the example of the key. Returns `None`.
+    /// Reports an error in `value`. Its help will be the example of the key. Returns `None`.
     pub fn report_invalid<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
         self.diagnostics.add(&value.origin, reason, None);
         None
     }
 
-    /// Reports a plain error in `value` and says what to write instead. Returns `None`.
+    /// Reports an error in `value` and says what to write instead. Returns `None`.
     pub fn report_with_help<T>(
         &self,
         value: &Value,

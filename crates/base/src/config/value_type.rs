@@ -1,4 +1,7 @@
 //! What a key can be, for error messages, the JSON schema and the manual.
+//!
+//! For example, a packet loss is a `Number` with the bounds 0 and 1. From that follow the error
+//! "expected a number from 0 to 1", an example value, and the help "write loss = 0.05 for 5 %".
 
 use std::fmt::{self, Display, Formatter};
 use std::ops::{Bound, RangeBounds};
@@ -113,12 +116,19 @@ impl ValueType {
             (ValueType::Rate, ValueKind::Integer(Some(number @ 1..))) => {
                 format!("write {key} = \"{number}/s\" or {key} = \"{number}/m\"")
             }
-            (ValueType::Number(bounds), _) if is_share(*bounds) && found.percent().is_some() => {
-                let percent = found.percent()?;
+            (ValueType::Number(bounds), ValueKind::Integer(Some(percent @ 2..=100)))
+                if is_share(*bounds) =>
+            {
+                format!("write {key} = {} for {percent} %", *percent as f64 / 100.0)
+            }
+            (ValueType::Number(bounds), ValueKind::Float(percent @ 2.0..=100.0))
+                if is_share(*bounds) =>
+            {
                 format!("write {key} = {} for {percent} %", percent / 100.0)
             }
+            // A number in quotes, perhaps with a unit.
             (ValueType::Number(bounds), _) => {
-                let number = found.number_with_unit(&["", "ppm", "x"]);
+                let number = ["", "ppm", "x"].iter().find_map(|unit| found.number_with_unit(unit));
                 format!("write {key} = {}", number.filter(|number| bounds.contains(number))?)
             }
             (ValueType::Boolean, _) => {
@@ -173,10 +183,10 @@ impl Display for ValueType {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             ValueType::Text { noun, .. } => write!(f, "a {noun}"),
-            ValueType::Duration(bounds) => write!(f, "a duration{}", BoundsText(*bounds)),
+            ValueType::Duration(bounds) => write_with_bounds(f, "a duration", *bounds),
             ValueType::Rate => f.write_str("a rate"),
-            ValueType::Number(bounds) => write!(f, "a number{}", BoundsText(*bounds)),
-            ValueType::Integer(bounds) => write!(f, "a whole number{}", BoundsText(*bounds)),
+            ValueType::Number(bounds) => write_with_bounds(f, "a number", *bounds),
+            ValueType::Integer(bounds) => write_with_bounds(f, "a whole number", *bounds),
             ValueType::Boolean => f.write_str("true or false"),
             ValueType::OneOf(words) if words.len() > MAX_LISTED_WORDS => {
                 write!(f, "one of {} words", words.len())
@@ -198,24 +208,20 @@ impl Display for ValueType {
     }
 }
 
-/// Writes bounds as in " from 0 to 1".
-struct BoundsText(Bounds);
-
-impl Display for BoundsText {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let BoundsText((low, high)) = *self;
-        match low {
-            Bound::Included(low) => write!(f, " from {low}")?,
-            Bound::Excluded(low) => write!(f, " above {low}")?,
-            Bound::Unbounded => {}
-        }
-        match (low, high) {
-            (Bound::Included(_), Bound::Included(high)) => write!(f, " to {high}"),
-            (Bound::Excluded(_), Bound::Included(high)) => write!(f, " and up to {high}"),
-            (_, Bound::Included(high)) => write!(f, " up to {high}"),
-            (Bound::Unbounded, Bound::Excluded(high)) => write!(f, " below {high}"),
-            (_, Bound::Excluded(high)) => write!(f, " and below {high}"),
-            (_, Bound::Unbounded) => Ok(()),
-        }
+/// Writes "a number from 0 to 1".
+fn write_with_bounds(f: &mut Formatter<'_>, noun: &str, (low, high): Bounds) -> fmt::Result {
+    f.write_str(noun)?;
+    match low {
+        Bound::Included(low) => write!(f, " from {low}")?,
+        Bound::Excluded(low) => write!(f, " above {low}")?,
+        Bound::Unbounded => {}
+    }
+    match (low, high) {
+        (Bound::Included(_), Bound::Included(high)) => write!(f, " to {high}"),
+        (Bound::Excluded(_), Bound::Included(high)) => write!(f, " and up to {high}"),
+        (_, Bound::Included(high)) => write!(f, " up to {high}"),
+        (Bound::Unbounded, Bound::Excluded(high)) => write!(f, " below {high}"),
+        (_, Bound::Excluded(high)) => write!(f, " and below {high}"),
+        (_, Bound::Unbounded) => Ok(()),
     }
 }

@@ -1,10 +1,13 @@
 //! Reads the values of keys: durations, rates, numbers, words, lists.
+//!
+//! Each type that a key can have implements [`FromValue`]. For example, a field of the type
+//! `Vec<Span>` accepts `["1s", "250ms"]`. For anything else, an error is reported through the
+//! [`ValuePosition`], whose methods for errors return `None`.
 
 use std::ops::{Bound, RangeBounds};
 
-use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
-use serde::de::{Deserializer, IntoDeserializer, Visitor};
+use serde::de::{DeserializeOwned, Deserializer, Visitor};
 
 use super::document::{Value, ValueKind};
 use super::table_reader::ValuePosition;
@@ -29,7 +32,7 @@ pub trait FromValue<Context = ()>: Sized {
 }
 
 /// An enum whose variants are the possible words of a key, with the names that serde gives them.
-pub trait Keyword: for<'de> Deserialize<'de> {}
+pub trait Keyword: DeserializeOwned {}
 
 /// The maximum of every count in a scenario: nodes, runs, misses.
 pub const MAX_COUNT: u32 = 100_000_000;
@@ -47,7 +50,7 @@ impl<C> FromValue<C> for Span {
                 Ok(span) => Some(span),
                 Err(error) => position.report_invalid(value, error.to_string()),
             },
-            _ => position.mismatch(value, <Span as FromValue<C>>::value_type()),
+            _ => position.mismatch(value, ValueType::Duration(UNBOUNDED)),
         }
     }
 
@@ -84,7 +87,7 @@ impl<C> FromValue<C> for f64 {
             ValueKind::Text(_) if is_share(position.bounds) && value.kind.as_share().is_some() => {
                 value.kind.as_share()
             }
-            _ => position.mismatch(value, <f64 as FromValue<C>>::value_type()),
+            _ => position.mismatch(value, ValueType::Number(UNBOUNDED)),
         }
     }
 
@@ -103,7 +106,7 @@ impl<C> FromValue<C> for u32 {
             ValueKind::Integer(Some(number)) if (0..=i64::from(MAX_COUNT)).contains(&number) => {
                 Some(number as u32)
             }
-            _ => position.mismatch(value, <u32 as FromValue<C>>::value_type()),
+            _ => position.mismatch(value, <u32 as FromValue>::value_type()),
         }
     }
 
@@ -120,7 +123,7 @@ impl<C> FromValue<C> for u64 {
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<u64> {
         match value.kind {
             ValueKind::Integer(Some(number @ 0..)) => Some(number as u64),
-            _ => position.mismatch(value, <u64 as FromValue<C>>::value_type()),
+            _ => position.mismatch(value, <u64 as FromValue>::value_type()),
         }
     }
 
@@ -218,13 +221,9 @@ impl<C, T: Keyword> FromValue<C> for T {
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<T> {
-        let word = position.read_word(
-            value,
-            words::<T>(),
-            &format!("a valid value of `{}`", position.key()),
-        )?;
-        let deserializer: StrDeserializer<'_, Error> = word.into_deserializer();
-        T::deserialize(deserializer).ok()
+        let what = format!("a valid value of `{}`", position.key());
+        let word = position.read_word(value, words::<T>(), &what)?;
+        T::deserialize(StrDeserializer::<Error>::new(word)).ok()
     }
 }
 
@@ -232,9 +231,9 @@ impl<C, T: Keyword> FromValue<C> for T {
 /// enum, notes the names that serde offers, and ignores the failure that follows.
 fn words<T: Keyword>() -> &'static [&'static str] {
     /// Serde passes the names of the variants to the deserializer, which remembers them.
-    struct VariantNames<'a>(&'a mut &'static [&'static str]);
+    struct VariantNames(&'static [&'static str]);
 
-    impl<'de> Deserializer<'de> for VariantNames<'_> {
+    impl<'de> Deserializer<'de> for &mut VariantNames {
         type Error = Error;
 
         fn deserialize_enum<V: Visitor<'de>>(
@@ -243,7 +242,7 @@ fn words<T: Keyword>() -> &'static [&'static str] {
             names: &'static [&'static str],
             visitor: V,
         ) -> Result<V::Value, Error> {
-            *self.0 = names;
+            self.0 = names;
             self.deserialize_any(visitor)
         }
 
@@ -257,7 +256,7 @@ fn words<T: Keyword>() -> &'static [&'static str] {
         }
     }
 
-    let mut names: &'static [&'static str] = &[];
-    let _ = T::deserialize(VariantNames(&mut names));
-    names
+    let mut names = VariantNames(&[]);
+    let _ = T::deserialize(&mut names);
+    names.0
 }

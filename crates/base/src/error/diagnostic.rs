@@ -1,11 +1,23 @@
 //! Errors in a scenario file: where they are, what is wrong, and what to write instead.
+//!
+//! Readers collect all errors of a file in [`Diagnostics`]. Each is then printed like this:
+//!
+//! ```text
+//! error: `timout` is not a key of detector kind "timeout"
+//!  --> a.toml:7:1
+//!   |
+//! 7 | timout = "5s"
+//!   | ^^^^^^
+//!   |
+//!   = help: did you mean `timeout`?
+//! ```
 
 use std::cell::RefCell;
 use std::ops::Range;
 use std::sync::Arc;
 
 use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
-use serde::{Serialize, Serializer};
+use serde::ser::{Serialize, SerializeStruct, Serializer};
 
 /// Where a key or a value comes from.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -24,6 +36,17 @@ pub enum SourceLocation {
     /// The document as a whole.
     #[default]
     Document,
+}
+
+impl SourceLocation {
+    /// Places in files come first, by name and position, then arguments, then the whole document.
+    fn sort_key(&self) -> (u8, &str, usize, usize) {
+        match self {
+            SourceLocation::File { file, start, end } => (0, &file.name, *start, *end),
+            SourceLocation::Argument(_) => (1, "", 0, 0),
+            SourceLocation::Document => (2, "", 0, 0),
+        }
+    }
 }
 
 /// A file that was read.
@@ -93,12 +116,7 @@ const MAX_QUOTED_CHARS: usize = 100;
 impl Diagnostics {
     /// Adds an error.
     pub fn add(&self, location: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
-        self.push(Diagnostic {
-            location: location.clone(),
-            reason: reason.into(),
-            help,
-            misfit: None,
-        });
+        self.push(Diagnostic::new(location.clone(), reason, help));
     }
 
     /// Adds an error about a key that does not fit.
@@ -142,17 +160,6 @@ impl Diagnostics {
     }
 }
 
-impl SourceLocation {
-    /// Places in files come first, by name and position, then arguments, then the whole document.
-    fn sort_key(&self) -> (u8, &str, usize, usize) {
-        match self {
-            SourceLocation::File { file, start, end } => (0, &file.name, *start, *end),
-            SourceLocation::Argument(_) => (1, "", 0, 0),
-            SourceLocation::Document => (2, "", 0, 0),
-        }
-    }
-}
-
 /// Formats errors in the document `name`: the reason, the marked source line, and what to write
 /// instead. The first lacks its `error: `, which is for the caller to print.
 pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Renderer) -> String {
@@ -177,24 +184,24 @@ pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Rend
 
 impl Serialize for Diagnostic {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        struct Fields<'a> {
-            reason: &'a str,
-            help: &'a Option<String>,
-            source: Option<&'a str>,
-            range: Option<Range<usize>>,
-        }
-        Fields {
-            reason: &self.reason,
-            help: &self.help,
-            source: self.source(),
-            range: self.range(),
-        }
-        .serialize(serializer)
+        let mut fields = serializer.serialize_struct("Diagnostic", 4)?;
+        fields.serialize_field("reason", &self.reason)?;
+        fields.serialize_field("help", &self.help)?;
+        fields.serialize_field("source", &self.source())?;
+        fields.serialize_field("range", &self.range())?;
+        fields.end()
     }
 }
 
 impl Diagnostic {
+    pub(crate) fn new(
+        location: SourceLocation,
+        reason: impl Into<String>,
+        help: Option<String>,
+    ) -> Diagnostic {
+        Diagnostic { location, reason: reason.into(), help, misfit: None }
+    }
+
     /// The name of the file that it is in, or an option such as `--set seed=x`.
     pub fn source(&self) -> Option<&str> {
         match &self.location {
