@@ -1,6 +1,9 @@
 //! Reads what users have measured: the output of `ping`, logs of Java and Go, and
 //! metrics of Prometheus.
 //!
+//! [`PingLog::read`] and [`PauseLog::read`] turn a file into a [`Log`], which is a list of pings or
+//! pauses. [`Measurements`] then turns the logs into conditions in which a scenario can run.
+//!
 //! The format is recognised by the content. Real logs contain damaged lines, so these are skipped
 //! and counted. All times are in seconds. `docs/guides/conditions.md` explains how the logs are
 //! interpreted.
@@ -237,8 +240,9 @@ pub fn decode(bytes: &[u8]) -> String {
     String::from_utf16_lossy(&units)
 }
 
+/// An error whose `reason` continues a sentence that begins with the name of the file.
 fn file_error(file: &str, reason: &str, help: &str) -> FileError {
-    FileError { reason: format!("{} {reason}", file.escape_debug()), help: help.to_owned() }
+    FileError::new(format!("{} {reason}", file.escape_debug()), help)
 }
 
 /// The number at the start of a text, and the rest. Some locales write a decimal comma.

@@ -36,8 +36,6 @@ const MAX_LIMIT_SECONDS: f64 = 1e6;
 pub(super) struct Histograms {
     /// By the name of a series, and its label `le` if it has one.
     totals: BTreeMap<(String, String), f64>,
-    /// The time that they cover.
-    pub seconds: f64,
 }
 
 /// The observations between two lengths.
@@ -45,25 +43,6 @@ struct Bucket {
     above: f64,
     up_to: f64,
     count: f64,
-}
-
-/// A line such as `name{label="a",le="0.5"} 12`, or `name 12`.
-struct ScrapeLine<'a> {
-    name: &'a str,
-    /// The label `le` without its quotes; empty if there is none.
-    limit: &'a str,
-    value: Option<f64>,
-}
-
-impl ScrapeLine<'_> {
-    fn parse(line: &str) -> ScrapeLine<'_> {
-        let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
-        let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
-        let limit =
-            labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
-        let value = values.split_whitespace().next().and_then(|value| value.parse().ok());
-        ScrapeLine { name, limit: limit.unwrap_or_default().trim_end_matches('"'), value }
-    }
 }
 
 /// Whether a text is what an endpoint `/metrics` returns.
@@ -75,9 +54,15 @@ pub(super) fn is_scrape(text: &str) -> bool {
 pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut histograms = Histograms::default();
     for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#')) {
-        let ScrapeLine { name, limit, value } = ScrapeLine::parse(line);
-        if let Some(value @ 0.0..1e18) = value {
-            histograms.add(name, limit, value);
+        // A line is `name{label="a",le="0.5"} 12`, or `name 12`.
+        let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
+        let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
+        let limit =
+            labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
+        let value = values.split_whitespace().next().unwrap_or_default();
+
+        if let Ok(value @ 0.0..1e18) = value.parse() {
+            histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value);
         } else if name.ends_with("_bucket") {
             let reason = format!("has no count in line {number}");
             return Err(file_error(file, &reason, "save /metrics again"));
@@ -89,8 +74,7 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
             process_uptime_seconds 86400";
         return Err(file_error(file, "does not say how much time its histogram covers", help));
     };
-    histograms.seconds = uptime;
-    histograms.to_pauses(file)
+    histograms.to_pauses(file, uptime)
 }
 
 impl Histograms {
@@ -114,17 +98,20 @@ impl Histograms {
         Some(about_now - self.total("process_start_time_seconds")?)
     }
 
-    /// The longest pauses of a preferred histogram, or of the only one.
-    pub(super) fn to_pauses(&self, file: &str) -> Result<PauseLog, FileError> {
-        let name =
-            self.choose().map_err(|help| file_error(file, "has no histogram of pauses", &help))?;
+    /// The longest pauses of one histogram, whose counters cover so many `seconds`.
+    pub(super) fn to_pauses(&self, file: &str, seconds: f64) -> Result<PauseLog, FileError> {
+        let Some(name) = self.choose() else {
+            let help =
+                format!("keep only one histogram in seconds, such as {}_bucket", PREFERRED[0]);
+            return Err(file_error(file, "has no histogram of pauses", &help));
+        };
         let buckets = self.buckets(name);
         if buckets.iter().any(|bucket| bucket.count < 0.0) {
             let reason = format!("has buckets of {} that do not add up", printable(name));
             return Err(file_error(file, &reason, "save all of its buckets at the same time"));
         }
 
-        let mut log = PauseLog { duration: self.seconds, ..PauseLog::new(file) };
+        let mut log = PauseLog { duration: seconds, ..PauseLog::new(file) };
         let total: f64 = buckets.iter().map(|bucket| bucket.count).sum();
         log.notes.push(format!(
             "These are the longest of {} in a histogram. Each has the upper limit of its bucket.",
@@ -151,7 +138,7 @@ impl Histograms {
             // that space, so that the first pauses of the buckets do not coincide.
             let shift = position as f64 / buckets.len() as f64;
             for number in 0..count {
-                let at = self.seconds * (number as f64 + shift) / count as f64;
+                let at = seconds * (number as f64 + shift) / count as f64;
                 let start = Position { at, ..Position::default() };
                 log.entries.push(LoggedPause { start, length, cause: printable(name) });
             }
@@ -160,21 +147,16 @@ impl Histograms {
         Ok(log)
     }
 
-    /// The name of a preferred histogram, or of the only one. The error says what to do instead.
-    fn choose(&self) -> Result<&str, String> {
+    /// The name of a preferred histogram, or of the only one.
+    fn choose(&self) -> Option<&str> {
         let mut names: Vec<&str> =
             self.totals.keys().filter_map(|(name, _)| name.strip_suffix("_bucket")).collect();
         names.dedup();
         names.retain(|name| name.ends_with("_seconds"));
 
-        if let Some(name) = PREFERRED.into_iter().find(|name| names.contains(name)) {
-            return Ok(name);
-        }
         match names[..] {
-            [only] => Ok(only),
-            _ => {
-                Err(format!("keep only one histogram in seconds, such as {}_bucket", PREFERRED[0]))
-            }
+            [only] => Some(only),
+            _ => PREFERRED.into_iter().find(|name| names.contains(name)),
         }
     }
 

@@ -17,9 +17,7 @@
 //! overlapping pauses are merged. So these two lines give one pause of 47 ms, from 12.299 s on.
 
 use super::uptimes::Uptimes;
-use super::{
-    LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted,
-};
+use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number};
 use crate::config::FileError;
 use crate::error::printable;
 use crate::units::numbers::sort_by_number;
@@ -147,16 +145,15 @@ impl Reader {
     /// Reads `Safepoint "ThreadDump", … Total: 129562 ns` or
     /// `… threads were stopped: 0.0004546 seconds`.
     fn read_safepoint(&mut self, message: &str) {
-        let pause = if let Some(rest) = after(message, "Safepoint \"") {
+        if let Some(rest) = after(message, "Safepoint \"") {
             let length = after(rest, "Total: ").and_then(leading_duration);
-            self.ended_pause(length, rest.split('"').next().unwrap_or(SAFEPOINT))
+            let pause = self.ended_pause(length, rest.split('"').next().unwrap_or(SAFEPOINT));
+            self.safepoints.extend(pause);
         } else if let Some(rest) = after(message, "threads were stopped: ") {
-            let name = self.safepoint_name.take();
-            self.ended_pause(leading_duration(rest), name.as_deref().unwrap_or(SAFEPOINT))
-        } else {
-            None
-        };
-        self.safepoints.extend(pause);
+            let name = self.safepoint_name.take().unwrap_or(SAFEPOINT.to_owned());
+            let pause = self.ended_pause(leading_duration(rest), &name);
+            self.safepoints.extend(pause);
+        }
         if let Some(name) = after(message, "Entering safepoint region: ") {
             self.safepoint_name = Some(name.to_owned());
         }
@@ -207,14 +204,19 @@ impl Reader {
     /// 9.000: [GC …, 0.02 secs]                  one pause of 0.02 s
     /// ```
     fn read_java_8_collection(&mut self, message: &str) {
-        let is_nested = self.is_within_open_collection();
+        if let Some(open) = &self.open_collection
+            && message.strip_prefix('[').is_some_and(starts_collection)
+        {
+            let elapsed = self.now.at - open.pause.start.at;
+            let is_nested = self.uptimes.last().is_some() && elapsed < NESTED_WITHIN_SECONDS;
+            if !is_nested {
+                self.discard_open_collection();
+            }
+        }
 
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
-            let cuts_off_open_one = at == 0 && !is_nested;
-            let may_start = self.open_collection.is_none() || cuts_off_open_one;
-            if bracket == "[" && may_start && starts_collection(inside) {
-                self.discard_open_collection();
+            if self.open_collection.is_none() && bracket == "[" && starts_collection(inside) {
                 let pause =
                     LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
                 self.open_collection = Some(OpenCollection { pause, depth: 0 });
@@ -234,12 +236,6 @@ impl Reader {
                 self.open_collection = None;
             }
         }
-    }
-
-    /// Whether the uptime shows that the open collection has only just started.
-    fn is_within_open_collection(&self) -> bool {
-        let Some(open) = &self.open_collection else { return false };
-        self.uptimes.last().is_some() && self.now.at - open.pause.start.at < NESTED_WITHIN_SECONDS
     }
 
     fn discard_open_collection(&mut self) {
@@ -269,57 +265,45 @@ impl Reader {
             log.entries =
                 if self.safepoints.is_empty() { self.collections } else { self.safepoints };
             log.entries.extend(self.stalls);
-            log.duration = space_evenly(&mut log.entries);
+            for pause in &mut log.entries {
+                pause.start.at = log.duration;
+                log.duration += pause.length + ASSUMED_GAP_SECONDS;
+            }
             return log;
         }
 
         let mut pauses = [self.collections, self.safepoints, self.stalls].concat();
-        let covered;
+        let mut last_line_at = self.now.at;
+
         // The wall clock is preferred, because rotated logs may have been joined in any order.
+        let mut first_date = None;
         if let Some(TimeRange { from, until }) = self.period
             && pauses.iter().all(|pause| pause.start.time.is_some())
         {
-            place_by_wall_clock(&mut pauses, from);
-            covered = covered_time(&pauses, until.unix - from.unix);
-            log.period =
-                Some(TimeRange { from: from.plus(covered.from), until: from.plus(covered.until) });
-        } else {
-            covered = covered_time(&pauses, self.now.at);
+            first_date = Some(from);
+            last_line_at = until.unix - from.unix;
+            for pause in &mut pauses {
+                pause.start.at = pause.start.time.unwrap_or(from).unix - from.unix;
+            }
         }
 
-        // A log begins at zero.
-        for pause in &mut pauses {
-            pause.start.at -= covered.from;
+        // The log also covers pauses that start before its first line, or end after its last.
+        let mut start = last_line_at.min(0.0);
+        let mut end = last_line_at.max(0.0);
+        for pause in &pauses {
+            start = start.min(pause.start.at);
+            end = end.max(pause.start.at + pause.length);
         }
+        for pause in &mut pauses {
+            pause.start.at -= start;
+        }
+
         log.entries = with_long_pauses_joined(without_duplicates(pauses));
-        log.duration = covered.until - covered.from;
+        log.duration = end - start;
+        log.period =
+            first_date.map(|date| TimeRange { from: date.plus(start), until: date.plus(end) });
         log
     }
-}
-
-/// Lets each pause be followed by the assumed gap. Returns the time that all this takes.
-fn space_evenly(pauses: &mut [LoggedPause]) -> f64 {
-    let mut duration = 0.0;
-    for pause in pauses {
-        pause.start.at = duration;
-        duration += pause.length + ASSUMED_GAP_SECONDS;
-    }
-    duration
-}
-
-/// Counts the start of each pause from `first_line` by the wall clock, instead of by the uptime.
-fn place_by_wall_clock(pauses: &mut [LoggedPause], first_line: Timestamp) {
-    for pause in pauses {
-        pause.start.at = pause.start.time.unwrap_or(first_line).unix - first_line.unix;
-    }
-}
-
-/// The time that covers all lines and all pauses, in seconds from the first line. A pause can
-/// start before the first line, or end after the last.
-fn covered_time(pauses: &[LoggedPause], last_line_at: f64) -> TimeRange {
-    let times = pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
-    let times = sorted(times.chain([0.0, last_line_at]));
-    TimeRange { from: times[0], until: times[times.len() - 1] }
 }
 
 /// The uptime in `12.345: …`, and the rest.

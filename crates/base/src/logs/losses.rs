@@ -20,31 +20,14 @@ use crate::statistics::TAIL;
 use crate::statistics::special::poisson_limits;
 use crate::units::numbers::counted;
 
-/// The packet loss in one direction. A ping travels both ways, so a share of `(1 - loss)²` gets a
-/// reply. For example, 19 lost pings in 100 mean a loss of 10 %.
-pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
-    1.0 - libm::sqrt(replies as f64 / (lost + replies) as f64)
-}
-
 /// Pings that were lost in a row. There is at least one.
 #[derive(Clone, Copy)]
-pub(super) struct LossGroup<'a>(&'a [Ping]);
-
-impl LossGroup<'_> {
-    /// The number of its pings.
-    fn len(self) -> usize {
-        self.0.len()
-    }
-
+pub(super) struct LossGroup {
     /// When its first ping was sent.
-    fn start(self) -> Position {
-        self.0[0].sent
-    }
-
-    /// The time from its start to the start of a later group.
-    fn distance_to(self, later: LossGroup<'_>) -> f64 {
-        later.start().at - self.start().at
-    }
+    start: Position,
+    pings: usize,
+    /// The sum of their intervals.
+    length: f64,
 }
 
 /// A period in which losses are much more frequent than on average.
@@ -60,16 +43,26 @@ pub(super) struct Losses<'a> {
     /// The usual time between two pings.
     interval: f64,
     /// All loss groups, in the order of time.
-    pub groups: Vec<LossGroup<'a>>,
+    pub groups: Vec<LossGroup>,
+    /// All lossy periods, in the order of time.
+    pub periods: Vec<LossyPeriod>,
 }
 
-impl<'a> Losses<'a> {
-    pub(super) fn of(log: &'a PingLog) -> Losses<'a> {
+impl Losses<'_> {
+    pub(super) fn of(log: &PingLog) -> Losses<'_> {
         let is_lost = |ping: &Ping| ping.round_trip.is_none();
-        let runs =
-            log.entries.chunk_by(|a, b| is_lost(a) == is_lost(b) && b.begins != Begins::Host);
-        let groups = runs.filter(|run| is_lost(&run[0])).map(LossGroup).collect();
-        Losses { log, interval: log.interval(), groups }
+        let mut groups = Vec::new();
+        for run in log.entries.chunk_by(|a, b| is_lost(a) == is_lost(b) && b.begins != Begins::Host)
+        {
+            if is_lost(&run[0]) {
+                let length = run.iter().map(|ping| ping.interval).sum();
+                groups.push(LossGroup { start: run[0].sent, pings: run.len(), length });
+            }
+        }
+
+        let interval = log.interval();
+        let periods = lossy_periods(log, &groups, interval);
+        Losses { log, interval, groups, periods }
     }
 
     /// The loss groups that are outages, the longest first.
@@ -78,43 +71,52 @@ impl<'a> Losses<'a> {
     /// so replaying those groups would count them twice. For example, 200 single losses at a rate
     /// of 1 % come with about 2 pairs. If the log has 3 pairs, none is an outage. If it has 20, 18
     /// are.
-    pub(super) fn outage_groups(&self) -> Vec<LossGroup<'a>> {
+    pub(super) fn outage_groups(&self) -> Vec<LossGroup> {
         /// Fewer single losses do not show how often chance brings several in a row.
         const MIN_LOSSES_FOR_RATE: usize = 20;
 
-        let periods = self.lossy_periods();
-        let probabilities = self.probabilities_at_single_losses(&periods);
-        let mut candidates = self.groups.clone();
-        candidates.retain(|group| group.len() > 1);
+        let (singles, mut candidates): (Vec<LossGroup>, _) =
+            self.groups.iter().partition(|group| group.pings == 1);
 
         // Among groups of equal length, those in lossy periods come first. Chance is most likely to
         // have caused them, so the loop below drops groups from the front.
-        candidates.sort_by_cached_key(|group| {
-            let is_outside_periods = loss_in_period(&periods, *group).is_none();
-            (Reverse(group.len()), is_outside_periods)
-        });
-        if probabilities.len() < MIN_LOSSES_FOR_RATE {
+        let is_outside_periods = |group: &LossGroup| self.loss_in_period(group).is_none();
+        candidates.sort_by_cached_key(|group| (Reverse(group.pings), is_outside_periods(group)));
+        if singles.len() < MIN_LOSSES_FOR_RATE {
             return candidates;
         }
 
+        // After each reply, a loss group either begins or does not. So groups per reply estimate
+        // the probability of a loss, and a long outage counts no more than a single loss.
+        let usual_groups = self.groups.iter().filter(|group| is_outside_periods(group)).count();
+        let usual_loss = usual_groups as f64 / self.log.round_trips().count() as f64;
+        let loss_at = |group| self.loss_in_period(group).unwrap_or(usual_loss);
+        let loss_at_singles = Vec::from_iter(singles.iter().map(loss_at));
+
         let mut outages = Vec::new();
-        for equally_long in candidates.chunk_by(|one, other| one.len() == other.len()) {
-            let by_chance = explained_by_chance(equally_long, &probabilities);
-            outages.extend_from_slice(&equally_long[by_chance..]);
+        for equally_long in candidates.chunk_by(|one, other| one.pings == other.pings) {
+            // For each single loss at a probability of `p`, chance brings `p` pairs, `p²` triples,
+            // and so on.
+            let power = (equally_long[0].pings - 1) as f64;
+            let expected: f64 = loss_at_singles.iter().map(|loss| libm::pow(*loss, power)).sum();
+            let are_significantly_more =
+                expected < poisson_limits(equally_long.len() as f64, TAIL).low;
+            if are_significantly_more {
+                outages.extend(&equally_long[expected as usize..]);
+            }
         }
         outages
     }
 
-    /// For each single loss, the probability that a ping is lost at that time.
-    fn probabilities_at_single_losses(&self, periods: &[LossyPeriod]) -> Vec<f64> {
-        // After each reply, a loss group either begins or does not. So groups per reply estimate
-        // the probability of a loss, and a long outage counts no more than a single loss.
-        let outside_periods =
-            self.groups.iter().filter(|group| loss_in_period(periods, **group).is_none());
-        let usual_loss = outside_periods.count() as f64 / self.log.round_trips().count() as f64;
-
-        let singles = self.groups.iter().filter(|group| group.len() == 1);
-        singles.map(|group| loss_in_period(periods, *group).unwrap_or(usual_loss)).collect()
+    /// The probability that a ping or its reply is lost, if this group starts in a lossy period.
+    fn loss_in_period(&self, group: &LossGroup) -> Option<f64> {
+        for LossyPeriod { event, .. } in &self.periods {
+            if (0.0..event.length).contains(&(group.start.at - event.start.at)) {
+                // This is `1 - (1 - one_way)²`.
+                return event.loss.map(|one_way| one_way * (2.0 - one_way));
+            }
+        }
+        None
     }
 
     /// The `limit` longest outages, and the number of all other lost pings.
@@ -122,7 +124,7 @@ impl<'a> Losses<'a> {
         let mut outages = self.outage_groups();
         outages.truncate(limit);
 
-        let events = outages.iter().map(|group| self.outage(*group, &outages)).collect();
+        let events = outages.iter().map(|group| self.outage(group, &outages)).collect();
         let other_losses = lost_pings(&self.groups) - lost_pings(&outages);
         (events, other_losses)
     }
@@ -141,13 +143,12 @@ impl<'a> Losses<'a> {
     /// Several outages of about the same length fall differently between the pings, so together
     /// they show how long they are, and each gets the average. An outage without a similar one
     /// gets the longest time that it may have lasted.
-    pub(super) fn outage(&self, group: LossGroup<'_>, outages: &[LossGroup<'_>]) -> LogEvent {
-        let length = group.0.iter().map(|ping| ping.interval).sum();
-        let cause = counted(group.len() as f64, "lost ping");
-        let mut event = self.log.event(ReplayKind::Outage, group.start(), length, &cause);
+    pub(super) fn outage(&self, group: &LossGroup, outages: &[LossGroup]) -> LogEvent {
+        let cause = counted(group.pings as f64, "lost ping");
+        let mut event = self.log.event(ReplayKind::Outage, group.start, group.length, &cause);
 
         // `similar` includes this outage itself.
-        let similar = outages.iter().filter(|other| other.len().abs_diff(group.len()) <= 1);
+        let similar = outages.iter().filter(|other| other.pings.abs_diff(group.pings) <= 1);
         let is_only_one_of_its_length = similar.take(2).count() == 1;
         if is_only_one_of_its_length {
             event.start = event.start.plus(-self.interval);
@@ -155,92 +156,85 @@ impl<'a> Losses<'a> {
         }
         event
     }
+}
 
-    /// All lossy periods, in the order of time. The average loss would hide that their losses often
-    /// coincide.
-    ///
-    /// Loss groups form a *cluster* while they follow each other in less than half their mean
-    /// distance. A cluster can have *dense parts*, in which many groups are much closer still.
-    ///
-    /// 1. A cluster that is too unlikely to be chance is a period as a whole, unless at least half
-    ///    of its groups are in dense parts.
-    /// 2. Otherwise, each of its dense parts is a period.
-    ///
-    /// For example, 100 groups in a day have a mean distance of 14 minutes. In such a log:
-    ///
-    /// | cluster                                           | lossy period               |
-    /// |---------------------------------------------------|----------------------------|
-    /// | 4 single losses in 10 minutes                     | none: chance explains them |
-    /// | 4 single losses in 20 seconds                     | all 4, by rule 1           |
-    /// | 10 losses in a minute, and one 5 minutes later    | the first 10, by rule 2    |
-    pub(super) fn lossy_periods(&self) -> Vec<LossyPeriod> {
-        let all_groups = self.groups.len();
-        let mean_distance = self.log.duration / all_groups as f64;
+/// All lossy periods, in the order of time. The average loss would hide that their losses often
+/// coincide.
+///
+/// Loss groups form a *cluster* while they follow each other in less than half their mean
+/// distance. A cluster can have *dense parts*, in which many groups are much closer still.
+///
+/// 1. A cluster that is too unlikely to be chance is a period as a whole, unless at least half
+///    of its groups are in dense parts.
+/// 2. Otherwise, each of its dense parts is a period.
+///
+/// For example, 100 groups in a day have a mean distance of 14 minutes. In such a log:
+///
+/// | cluster                                           | lossy period               |
+/// |---------------------------------------------------|----------------------------|
+/// | 4 single losses in 10 minutes                     | none: chance explains them |
+/// | 4 single losses in 20 seconds                     | all 4, by rule 1           |
+/// | 10 losses in a minute, and one 5 minutes later    | the first 10, by rule 2    |
+fn lossy_periods(log: &PingLog, groups: &[LossGroup], interval: f64) -> Vec<LossyPeriod> {
+    const MIN_DENSE_GROUPS: usize = 6;
+    const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
+    const MAX_DENSE_SECONDS_APART: f64 = 60.0;
 
-        let mut periods = Vec::new();
-        for cluster in self.groups.chunk_by(|a, b| a.distance_to(*b) < mean_distance / 2.0) {
-            let dense_parts = dense_parts(cluster, mean_distance);
-            let is_mostly_dense = 2 * dense_parts.concat().len() >= cluster.len();
-            if is_too_unlikely(cluster, all_groups, mean_distance) && !is_mostly_dense {
-                periods.push(cluster);
-            } else {
-                periods.extend(dense_parts);
-            }
+    let mean_distance = log.duration / groups.len() as f64;
+    let dense_distance = (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_DENSE_SECONDS_APART);
+
+    let mut lossy = Vec::new();
+    for cluster in split_at_gaps(groups, mean_distance / 2.0) {
+        let mut dense_parts = split_at_gaps(cluster, dense_distance);
+        dense_parts.retain(|part| part.len() >= MIN_DENSE_GROUPS);
+        let is_mostly_dense = 2 * dense_parts.concat().len() >= cluster.len();
+        if is_too_unlikely(cluster, groups.len(), mean_distance) && !is_mostly_dense {
+            lossy.push(cluster);
+        } else {
+            lossy.extend(dense_parts);
         }
-        periods.iter().map(|groups| self.lossy_period(groups)).collect()
     }
 
-    /// The period from the first to the last of these groups.
-    fn lossy_period(&self, groups: &[LossGroup<'_>]) -> LossyPeriod {
+    let mut periods = Vec::new();
+    for groups in lossy {
         // Each group counts as one loss, because the rest of it is an outage.
         let count = groups.len();
-        let length = first_to_last(groups) + self.interval;
+        let length = first_to_last(groups) + interval;
         // At least half of the pings are taken to have a reply.
-        let replies = ((length / self.interval) as usize).saturating_sub(count).max(count);
+        let replies = ((length / interval) as usize).saturating_sub(count).max(count);
 
         let cause = format!("{count} losses");
-        let mut event = self.log.event(ReplayKind::Loss, groups[0].start(), length, &cause);
+        let mut event = log.event(ReplayKind::Loss, groups[0].start, length, &cause);
         event.loss = Some(one_way_loss(count, replies));
-        LossyPeriod { event, single_losses: single_losses(groups) }
+        periods.push(LossyPeriod { event, single_losses: single_losses(groups) });
     }
+    periods
+}
+
+/// Splits the groups wherever two of them start at least `gap` apart.
+fn split_at_gaps(groups: &[LossGroup], gap: f64) -> Vec<&[LossGroup]> {
+    groups.chunk_by(|one, next| next.start.at - one.start.at < gap).collect()
+}
+
+/// The packet loss in one direction. A ping travels both ways, so a share of `(1 - loss)²` gets a
+/// reply. For example, 19 lost pings in 100 mean a loss of 10 %.
+pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
+    1.0 - libm::sqrt(replies as f64 / (lost + replies) as f64)
 }
 
 /// The number of pings in these groups.
-pub(super) fn lost_pings(groups: &[LossGroup<'_>]) -> usize {
-    groups.iter().map(|group| group.len()).sum()
+pub(super) fn lost_pings(groups: &[LossGroup]) -> usize {
+    groups.iter().map(|group| group.pings).sum()
 }
 
 /// How many of these groups have only one ping.
-pub(super) fn single_losses(groups: &[LossGroup<'_>]) -> usize {
-    groups.iter().filter(|group| group.len() == 1).count()
+pub(super) fn single_losses(groups: &[LossGroup]) -> usize {
+    groups.iter().filter(|group| group.pings == 1).count()
 }
 
 /// The time from the start of the first group to the start of the last.
-fn first_to_last(groups: &[LossGroup<'_>]) -> f64 {
-    groups[0].distance_to(groups[groups.len() - 1])
-}
-
-/// How many of these equally long groups are put down to chance: all of them, unless they are
-/// significantly more than expected. Then it is the expected number.
-///
-/// `probabilities` has the probability `p` of a loss at each single loss. Each further ping makes
-/// a group `p` times as frequent.
-fn explained_by_chance(groups: &[LossGroup<'_>], probabilities: &[f64]) -> usize {
-    let further_losses = (groups[0].len() - 1) as f64;
-    let expected: f64 = probabilities.iter().map(|loss| libm::pow(*loss, further_losses)).sum();
-    let are_significantly_more = expected < poisson_limits(groups.len() as f64, TAIL).low;
-    if are_significantly_more { expected as usize } else { groups.len() }
-}
-
-/// The parts of a cluster in which many groups are much closer to each other than on average.
-fn dense_parts<'a>(cluster: &'a [LossGroup<'a>], mean_distance: f64) -> Vec<&'a [LossGroup<'a>]> {
-    const MIN_GROUPS: usize = 6;
-    const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
-    const MAX_SECONDS_APART: f64 = 60.0;
-
-    let max_distance = (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_SECONDS_APART);
-    let parts = cluster.chunk_by(|a, b| a.distance_to(*b) < max_distance);
-    parts.filter(|part| part.len() >= MIN_GROUPS).collect()
+fn first_to_last(groups: &[LossGroup]) -> f64 {
+    groups[groups.len() - 1].start.at - groups[0].start.at
 }
 
 /// Whether a cluster has several single losses, and independent losses would hardly ever form it
@@ -248,7 +242,7 @@ fn dense_parts<'a>(cluster: &'a [LossGroup<'a>], mean_distance: f64) -> Vec<&'a 
 ///
 /// If `λ` groups are expected in the time of the cluster, `k` further ones follow its first with a
 /// probability of at most `λ^k / k!` (Poisson). Any group of the log could have been the first.
-fn is_too_unlikely(cluster: &[LossGroup<'_>], all_groups: usize, mean_distance: f64) -> bool {
+fn is_too_unlikely(cluster: &[LossGroup], all_groups: usize, mean_distance: f64) -> bool {
     const MIN_SINGLE_LOSSES: usize = 3;
     const MAX_CHANCE: f64 = 0.001;
 
@@ -258,15 +252,4 @@ fn is_too_unlikely(cluster: &[LossGroup<'_>], all_groups: usize, mean_distance: 
         chance = chance * expected / k as f64;
     }
     single_losses(cluster) >= MIN_SINGLE_LOSSES && chance < MAX_CHANCE
-}
-
-/// The probability that a ping or its reply is lost, if this group starts in a lossy period.
-fn loss_in_period(periods: &[LossyPeriod], group: LossGroup<'_>) -> Option<f64> {
-    for LossyPeriod { event, .. } in periods {
-        if (0.0..event.length).contains(&(group.start().at - event.start.at)) {
-            // This is `1 - (1 - one_way)²`.
-            return event.loss.map(|one_way| one_way * (2.0 - one_way));
-        }
-    }
-    None
 }

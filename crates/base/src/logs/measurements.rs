@@ -36,7 +36,7 @@ pub(super) const MAX_EVENTS: usize = 2000;
 const DESCRIBED_EVENTS: usize = 100;
 /// Pauses up to this length are only replayed if they are among the `DESCRIBED_EVENTS` longest.
 const SHORT_PAUSE_SECONDS: f64 = 0.05;
-/// Two logs are replayed together if each covers this share of their `joint_period`.
+/// Two logs are replayed together if each covers this share of the time of both.
 const MIN_OVERLAP: f64 = 0.9;
 
 /// The logs of one node. There is at least one.
@@ -49,6 +49,56 @@ pub struct Measurements {
 }
 
 impl Measurements {
+    /// The text of the conditions file. The logs replace what they can measure, and the rest of
+    /// `base` remains.
+    pub fn to_conditions(&self, base: &BaseConditions) -> String {
+        let mut replays = Vec::new();
+        let network = if let Some(log) = &self.pings {
+            let (network, replay) = interpret_pings(log);
+            replays.push(replay);
+            network
+        } else {
+            base.network()
+        };
+        if let Some(log) = &self.pauses {
+            replays.push(Replay::of(log, with_few_sources(log.longest(pause_limit(log)))));
+        }
+        if let Some(merged) = self.merge(&replays) {
+            replays = vec![merged];
+        }
+
+        let about = quoted(&self.about(base));
+        let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
+        // The faults come last, because TOML puts every key after `[[faults]]` into that table.
+        let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n{network}");
+        text += &base.faults();
+        text.extend(replays.into_iter().map(Replay::into_toml));
+        text
+    }
+
+    /// One fault for both logs, in which their events coincide as they did. `None` unless the logs
+    /// cover nearly the same period.
+    fn merge(&self, replays: &[Replay]) -> Option<Replay> {
+        let pings = self.pings.as_ref()?;
+        let of_pings = pings.period?;
+        let of_pauses = self.pauses.as_ref()?.period?;
+
+        let start = of_pings.from.unix.min(of_pauses.from.unix);
+        let period = of_pings.until.unix.max(of_pauses.until.unix) - start + pings.interval();
+        if self.duration() < MIN_OVERLAP * period {
+            return None;
+        }
+
+        let mut events = Vec::new();
+        for mut event in replays.iter().flat_map(|replay| replay.events.clone()) {
+            // Only the wall clock relates the logs, so an event without a date is left out.
+            let Some(time) = event.start.time else { continue };
+            event.start.at = time.unix - start;
+            events.push(event);
+        }
+        Some(Replay { name: self.files(), period, events })
+    }
+
     /// The names of the logs.
     fn files(&self) -> String {
         let pings = self.pings.as_ref().map(Log::name);
@@ -58,9 +108,8 @@ impl Measurements {
 
     /// The time that the shorter log covers.
     fn duration(&self) -> f64 {
-        let pings = self.pings.as_ref().map(|log| log.duration);
-        let pauses = self.pauses.as_ref().map(|log| log.duration);
-        [pings, pauses].into_iter().flatten().fold(f64::INFINITY, f64::min)
+        let pings = self.pings.as_ref().map_or(f64::INFINITY, |log| log.duration);
+        self.pauses.as_ref().map_or(pings, |log| pings.min(log.duration))
     }
 
     /// The words with which results name the conditions.
@@ -121,76 +170,14 @@ impl Measurements {
         }
         note
     }
-
-    /// The text of the conditions file. The logs replace what they can measure, and the rest of
-    /// `base` remains.
-    pub fn to_conditions(&self, base: &BaseConditions) -> String {
-        let mut replays = Vec::new();
-        let network = if let Some(log) = &self.pings {
-            let (network, replay) = interpret_pings(log);
-            replays.push(replay);
-            network.to_toml()
-        } else {
-            base.network()
-        };
-        if let Some(log) = &self.pauses {
-            replays.push(Replay::of(log, with_few_sources(log.longest(pause_limit(log)))));
-        }
-        if let Some(period) = self.joint_period() {
-            replays = vec![Replay::merged(self.files(), replays, period)];
-        }
-
-        let about = quoted(&self.about(base));
-        let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
-        // The faults come last, because TOML puts every key after `[[faults]]` into that table.
-        let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n{network}");
-        text += &base.faults();
-        text.extend(replays.into_iter().map(Replay::into_toml));
-        text
-    }
-
-    /// The time from the earlier start of the two logs to the later end. `None` unless both logs
-    /// cover nearly all of it.
-    fn joint_period(&self) -> Option<JointPeriod> {
-        let pings = self.pings.as_ref()?;
-        let of_pings = pings.period?;
-        let of_pauses = self.pauses.as_ref()?.period?;
-
-        let start = of_pings.from.unix.min(of_pauses.from.unix);
-        let length = of_pings.until.unix.max(of_pauses.until.unix) - start + pings.interval();
-        (self.duration() >= MIN_OVERLAP * length).then_some(JointPeriod { start, length })
-    }
 }
 
-struct JointPeriod {
-    /// In Unix time.
-    start: f64,
-    length: f64,
-}
-
-/// What the pings that are not replayed say about the network.
-struct Network {
-    /// In one direction, in ascending order.
-    latencies: Vec<f64>,
-    replies: usize,
-    single_losses: usize,
-}
-
-impl Network {
-    fn to_toml(&self) -> String {
-        let latency = distribution(&self.latencies);
-        // One more loss is counted, so that no result relies on every single heartbeat.
-        let loss = precise_number(one_way_loss(self.single_losses + 1, self.replies));
-        format!("latency = {latency}\nloss = {loss}\nsingle_losses = {}\n", self.single_losses)
-    }
-}
-
-/// Divides a log into the usual behaviour of the network, and the events that are replayed.
-fn interpret_pings(log: &PingLog) -> (Network, Replay) {
+/// Divides a log into the usual latency and packet loss, as TOML, and the events that are replayed.
+fn interpret_pings(log: &PingLog) -> (String, Replay) {
     let losses = Losses::of(log);
     let (outages, mut single_losses) = losses.outages(MAX_OUTAGES);
     let mut lossy = Vec::new();
-    for period in losses.lossy_periods().into_iter().take(MAX_EVENTS) {
+    for period in losses.periods.into_iter().take(MAX_EVENTS) {
         // The period replays these losses, so they must not raise the usual packet loss, too.
         single_losses -= period.single_losses;
         lossy.push(period.event);
@@ -201,8 +188,10 @@ fn interpret_pings(log: &PingLog) -> (Network, Replay) {
     let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
     let events = [outages, slow, lossy, gaps].map(with_few_sources).concat();
 
-    let latencies = log.one_way_latencies(slow_threshold);
-    let network = Network { latencies, replies: log.round_trips().count(), single_losses };
+    let latency = distribution(&log.one_way_latencies(slow_threshold));
+    // One more loss is counted, so that a log without any does not promise a perfect network.
+    let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
+    let network = format!("latency = {latency}\nloss = {loss}\nsingle_losses = {single_losses}\n");
     (network, Replay::of(log, events))
 }
 
@@ -236,18 +225,6 @@ struct Replay {
 impl Replay {
     fn of<T>(log: &Log<T>, events: Vec<LogEvent>) -> Replay {
         Replay { name: log.name(), period: log.duration, events }
-    }
-
-    /// One fault for logs of the same period, in which their events coincide as they did.
-    fn merged(name: String, replays: Vec<Replay>, period: JointPeriod) -> Replay {
-        let mut events = Vec::new();
-        for mut event in replays.into_iter().flat_map(|replay| replay.events) {
-            // Only the wall clock relates the logs, so an event without a date is left out.
-            let Some(time) = event.start.time else { continue };
-            event.start.at = time.unix - period.start;
-            events.push(event);
-        }
-        Replay { name, period: period.length, events }
     }
 
     fn into_toml(mut self) -> String {
@@ -299,7 +276,8 @@ fn distribution(latencies: &[f64]) -> String {
 
 /// A positive duration in whole microseconds, as TOML.
 fn duration(seconds: f64) -> String {
-    format!("\"{}\"", Span::from_nanos(1000).times(libm::round(seconds * 1e6).max(1.0) as u64))
+    let microseconds = libm::round(seconds * 1e6).max(1.0) as u64;
+    format!("\"{}\"", Span::from_nanos(1000).times(microseconds))
 }
 
 fn quoted(text: &str) -> String {
@@ -308,5 +286,6 @@ fn quoted(text: &str) -> String {
 
 /// A TOML list with one item in each line.
 fn list(items: impl Iterator<Item = String>) -> String {
-    items.fold("[\n".to_owned(), |text, item| text + "  " + &item + ",\n") + "]"
+    let lines: String = items.map(|item| format!("  {item},\n")).collect();
+    format!("[\n{lines}]")
 }

@@ -12,12 +12,12 @@
 //! 3 packets transmitted, 2 received, 33% packet loss, time 2003ms
 //! ```
 //!
-//! This file classifies the lines, and collects a [`PingSeries`] for each command.
+//! This file reads the lines, and collects a [`PingSeries`] for each command.
 
 use std::net::IpAddr;
 
-use super::ping_series::{Entry, PingSeries, Refusal, Stamp, join_series};
-use super::{PingLog, after, leading_duration, leading_number};
+use super::ping_series::{Entry, PingSeries, Stamp, check_size, join_series};
+use super::{PingLog, after, file_error, leading_duration, leading_number};
 use crate::config::FileError;
 
 /// Reads all pings. If `ping` was started several times, the parts follow each other.
@@ -25,58 +25,14 @@ pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
     let is_numbered = text.lines().any(|line| sequence_number(line).is_some());
     let mut reader = Reader { is_numbered, ..Reader::default() };
     for (number, line) in (1..).zip(text.lines()) {
-        reader.read_line(line, number).map_err(|refusal| refusal.at(file, number))?;
+        reader
+            .read_line(line, number)
+            .map_err(|error| file_error(file, &error.reason, &error.help))?;
     }
     reader.finish_command();
     let mut log = join_series(file, reader.finished);
     log.note_damaged(&reader.damaged);
     Ok(log)
-}
-
-/// What a line of the log says.
-enum LineKind {
-    /// `PING db (192.0.2.1) 56(84) bytes of data.`
-    Heading,
-    /// `3 packets transmitted, 2 received, 33% packet loss, time 2003ms`
-    Statistics,
-    /// `ping: sendmsg: Network is unreachable`, after which the command goes on.
-    NotSent,
-    /// `ping: connect: Network is unreachable`, after which the command exits.
-    FatalError,
-    /// A reply whose time was cut off: `64 bytes from 192.0.2.1: icmp_seq=3 ttl=57 ti`. It has its
-    /// sequence number only if that is certainly complete.
-    DamagedReply(Option<i64>),
-    /// The usual case: a reply, or a loss such as `Request timeout for icmp_seq 2`.
-    Numbered(i64),
-    /// `Reply from 192.0.2.1: bytes=32 time=12ms TTL=57`, or `Request timed out.`
-    WindowsPing,
-    /// Anything else, such as `--- db ping statistics ---`.
-    Other,
-}
-
-/// The first kind that fits a line. `is_numbered` says whether the log has sequence numbers.
-fn classify(line: &str, is_numbered: bool) -> LineKind {
-    let sequence = sequence_number(line);
-    let has_time = round_trip(line).is_some();
-
-    if (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(") {
-        LineKind::Heading
-    } else if line.contains(" packets transmitted") {
-        LineKind::Statistics
-    } else if line.contains("ping: send") {
-        LineKind::NotSent
-    } else if sequence.is_none() && is_fatal_error(line) {
-        LineKind::FatalError
-    } else if !has_time && is_reply(line) {
-        // Only the next field shows that `icmp_seq=3` is not the start of `icmp_seq=31`.
-        LineKind::DamagedReply(if line.contains(" ttl") { sequence } else { None })
-    } else if let Some(sequence) = sequence {
-        LineKind::Numbered(sequence)
-    } else if !is_numbered && (has_time || is_windows_error(line)) {
-        LineKind::WindowsPing
-    } else {
-        LineKind::Other
-    }
 }
 
 #[derive(Default)]
@@ -94,14 +50,18 @@ struct Reader {
 }
 
 impl Reader {
-    fn read_line(&mut self, line: &str, number: usize) -> Result<(), Refusal> {
+    /// Refuses a line if skipping it could hide a silence. The caller puts the name of the file
+    /// before the reason.
+    fn read_line(&mut self, line: &str, number: usize) -> Result<(), FileError> {
         // `DUP!` marks a further reply to the same ping.
         if line.starts_with('#') || line.contains("DUP!") {
             return Ok(());
         }
         let pings_in_line = line.matches("seq=").count().max(line.matches("TTL=").count());
         if pings_in_line > 1 {
-            return Err(Refusal::SharedLine);
+            let help =
+                "put each reply on a line of its own, because the others would count as lost";
+            return Err(FileError::new(format!("has several replies in line {number}"), help));
         }
         // On Windows, a command begins and ends with a line that ends in a colon, in any language:
         // `Pinging db with 32 bytes of data:`. The next command may have another address.
@@ -109,35 +69,42 @@ impl Reader {
             self.address = None;
         }
 
+        let sequence = sequence_number(line);
         let round_trip = round_trip(line);
         let entry = Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
-        match classify(line, self.is_numbered) {
-            LineKind::Heading => self.begin_command(line),
-            LineKind::Statistics => self.read_statistics(line, number),
-            // A ping that could not be sent counts as lost.
-            LineKind::NotSent => self.command.entries.push(entry),
-            LineKind::FatalError => self.add_failed_command(entry),
-            LineKind::DamagedReply(sequence) => {
-                self.damaged.push(number);
-                if let Some(sequence) = sequence {
-                    self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
-                }
+
+        if (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(") {
+            self.begin_command(line);
+        } else if line.contains(" packets transmitted") {
+            self.read_statistics(line, number);
+        } else if line.contains("ping: send") {
+            // `ping: sendmsg: Network is unreachable`. The ping is lost, but the command goes on.
+            self.command.entries.push(entry);
+        } else if sequence.is_none() && is_fatal_error(line) {
+            self.add_failed_command(entry);
+        } else if round_trip.is_none() && is_reply(line) {
+            // The line was cut off. Only the next field shows that its `icmp_seq=3` is not the
+            // start of `icmp_seq=31`.
+            self.damaged.push(number);
+            if let Some(sequence) = sequence
+                && line.contains(" ttl")
+            {
+                self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
             }
-            LineKind::Numbered(sequence) => {
-                if self.command.restarts_at(sequence, &entry) {
-                    self.finish_command();
-                }
-                self.record_address(line, &entry)?;
-                self.command.add(sequence, entry)?;
+        } else if let Some(sequence) = sequence {
+            // The usual case: a reply, or a loss such as `Request timeout for icmp_seq 2`.
+            if self.command.restarts_at(sequence, &entry) {
+                self.finish_command();
             }
-            LineKind::WindowsPing => {
-                self.record_address(line, &entry)?;
-                self.command.entries.push(entry);
-            }
-            LineKind::Other => {}
+            self.record_address(line, &entry)?;
+            self.command.add(sequence, entry)?;
+        } else if !self.is_numbered && (round_trip.is_some() || is_windows_error(line)) {
+            // `Reply from 192.0.2.1: bytes=32 time=12ms TTL=57`, or `Request timed out.`
+            self.record_address(line, &entry)?;
+            self.command.entries.push(entry);
         }
 
-        Refusal::check_size(self.finished_pings + self.command.entries.len(), number)
+        check_size(self.finished_pings + self.command.entries.len(), number)
     }
 
     fn begin_command(&mut self, heading: &str) {
@@ -146,8 +113,8 @@ impl Reader {
         // colon after the address, or `PING6(56=40+8+8 bytes) …`.
         let is_linux = !heading.contains("): ") && !heading.contains("PING6(");
         self.command.first_sequence = Some(if is_linux { 1 } else { 0 });
-        self.command.host =
-            after(heading, "PING ").and_then(first_word).unwrap_or_default().to_owned();
+        let host = after(heading, "PING ").and_then(|rest| rest.split_whitespace().next());
+        self.command.host = host.unwrap_or_default().to_owned();
     }
 
     /// Records a command that has exited at once, for example without a route or a name server. It
@@ -165,7 +132,7 @@ impl Reader {
 
     /// Remembers the address of the first reply, and refuses a reply from another one. The replies
     /// of a second host would hide the outages of the first.
-    fn record_address(&mut self, line: &str, entry: &Entry) -> Result<(), Refusal> {
+    fn record_address(&mut self, line: &str, entry: &Entry) -> Result<(), FileError> {
         if entry.round_trip.is_none() {
             return Ok(());
         }
@@ -174,7 +141,12 @@ impl Reader {
         });
         let Some(address) = address else { return Ok(()) };
         let first_address = *self.address.get_or_insert(address);
-        if address == first_address { Ok(()) } else { Err(Refusal::SecondHost) }
+        if address == first_address {
+            return Ok(());
+        }
+        let help =
+            "write the pings of each host to a file of its own, and give all files to --ping";
+        Err(FileError::new(format!("has a reply of a second host in line {}", entry.line), help))
     }
 
     /// Reads `5 packets transmitted, 3 received, 40% packet loss, time 4005ms`, which ends the
@@ -203,10 +175,6 @@ impl Reader {
             self.finished.push(command);
         }
     }
-}
-
-fn first_word(text: &str) -> Option<&str> {
-    text.split_whitespace().next()
 }
 
 /// The number in `icmp_seq=3`, `seq=3`, `icmp_seq 3` or `icmp_req=3`.

@@ -14,13 +14,12 @@
 //! ```
 //!
 //! Usually `ping` sends at a fixed rate. Two kinds of series wait for each reply instead, so a loss
-//! takes longer there: those of Windows, and a *loop* of the shell around `ping -c 1`. See
-//! [`Pacing`].
+//! takes longer there: those of Windows, and a loop of the shell around `ping -c 1`.
 
 use std::collections::BTreeSet;
 
 use super::timestamp::DAY;
-use super::{Begins, MIN_INTERVAL_SECONDS, Ping, PingLog, Position, Timestamp, file_error, median};
+use super::{Begins, MIN_INTERVAL_SECONDS, Ping, PingLog, Position, Timestamp, median};
 use crate::config::FileError;
 use crate::units::range::TimeRange;
 
@@ -55,39 +54,7 @@ pub(super) struct PingSeries {
     /// The time between two pings, according to the statistics at the end.
     pub interval: Option<f64>,
     /// Whether each ping was a command of its own.
-    pub is_loop: bool,
-}
-
-/// When a command sends its next ping.
-#[derive(Clone, Copy, PartialEq)]
-enum Pacing {
-    /// After a fixed interval, with or without a reply.
-    FixedRate,
-    /// After the reply, or after the timeout of Windows.
-    Windows,
-    /// After the `ping -c 1` before it has exited.
-    ShellLoop,
-}
-
-impl Pacing {
-    /// How long a lost ping holds up the next one.
-    fn seconds_per_loss(self) -> f64 {
-        match self {
-            Pacing::FixedRate => 0.0,
-            Pacing::Windows => SECONDS_PER_WINDOWS_LOSS,
-            Pacing::ShellLoop => SECONDS_UNTIL_EXIT + 1.0,
-        }
-    }
-}
-
-/// Where a sequence number belongs in a series.
-enum Place {
-    /// At this index of the entries, which can be beyond their end.
-    At(usize),
-    /// Before the first entry. An excerpt can begin with such late replies.
-    BeforeFirst,
-    /// Nowhere, because the number has jumped back.
-    OutOfOrder,
+    is_loop: bool,
 }
 
 /// What the log says about one ping.
@@ -99,82 +66,6 @@ pub(super) struct Entry {
     pub line: usize,
     /// Whether there is a reply whose time cannot be read.
     pub is_damaged: bool,
-}
-
-/// The time at the start of a line.
-#[derive(Clone, Copy)]
-pub(super) enum Stamp {
-    Date(Timestamp),
-    /// Seconds since midnight.
-    TimeOfDay(f64),
-}
-
-/// A ping whose reply has a time stamp.
-struct TimedPing {
-    /// Its index among the entries of its series.
-    index: usize,
-    sent: f64,
-}
-
-impl TimedPing {
-    fn mean_interval_until(&self, later: &TimedPing) -> f64 {
-        (later.sent - self.sent) / (later.index - self.index) as f64
-    }
-}
-
-/// Each ping with the one after it.
-fn neighbours(timed: &[TimedPing]) -> impl Iterator<Item = (&TimedPing, &TimedPing)> {
-    timed.iter().zip(timed.iter().skip(1))
-}
-
-/// Why a log is not read. Skipping the line could hide a silence.
-pub(super) enum Refusal {
-    SecondHost,
-    SharedLine,
-    OutOfOrder,
-    TooManyLosses,
-    TooManyPings,
-}
-
-impl Refusal {
-    /// Limits the memory that this many lines can take.
-    pub(super) fn check_size(pings: usize, lines: usize) -> Result<(), Refusal> {
-        if pings > lines + MAX_PINGS_WITHOUT_LINE {
-            Err(Refusal::TooManyLosses)
-        } else if pings > MAX_PINGS {
-            Err(Refusal::TooManyPings)
-        } else {
-            Ok(())
-        }
-    }
-
-    /// The error for a line of a file.
-    pub(super) fn at(self, file: &str, line: usize) -> FileError {
-        let (reason, help) = match self {
-            Refusal::SecondHost => (
-                format!("has a reply of a second host in line {line}"),
-                "write the pings of each host to a file of its own, and give all files to --ping",
-            ),
-            Refusal::SharedLine => (
-                format!("has several replies in line {line}"),
-                "put each reply on a line of its own, because the others would count as lost",
-            ),
-            Refusal::OutOfOrder => (
-                format!(
-                    "has a sequence number in line {line} that does not fit the lines before it"
-                ),
-                "if ping was started again there, split the file, and give all parts to --ping",
-            ),
-            Refusal::TooManyLosses => (
-                format!("has more than {MAX_PINGS_WITHOUT_LINE} lost pings up to line {line}"),
-                "check the numbers in this line, or leave out the time in which the host was down",
-            ),
-            Refusal::TooManyPings => {
-                (format!("has more than {MAX_PINGS} pings up to line {line}"), "use a part of it")
-            }
-        };
-        file_error(file, &reason, help)
-    }
 }
 
 impl Entry {
@@ -189,6 +80,14 @@ impl Entry {
             Stamp::TimeOfDay(_) => None,
         }
     }
+}
+
+/// The time at the start of a line.
+#[derive(Clone, Copy)]
+pub(super) enum Stamp {
+    Date(Timestamp),
+    /// Seconds since midnight.
+    TimeOfDay(f64),
 }
 
 impl Stamp {
@@ -210,6 +109,131 @@ impl Stamp {
             Some(Stamp::TimeOfDay(time.unix))
         })
     }
+}
+
+/// Where a sequence number belongs in a series.
+enum Place {
+    /// At this index of the entries, which can be beyond their end.
+    At(usize),
+    /// Before the first entry. An excerpt can begin with such late replies.
+    BeforeFirst,
+    /// Nowhere, because the number has jumped back, or would get a second reply.
+    OutOfOrder,
+}
+
+// Step 1: which pings were lost.
+impl PingSeries {
+    /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
+    pub(super) fn add(&mut self, sequence: i64, entry: Entry) -> Result<(), FileError> {
+        let first = self.first_sequence.get_or_insert(sequence);
+        // The heading may have suggested that numbers start at 1, although they start at 0.
+        if self.entries.is_empty() && sequence < *first {
+            *first = sequence;
+        }
+
+        let line = entry.line;
+        let index = match self.place_of(sequence, &entry) {
+            Place::At(index) => index,
+            Place::BeforeFirst => return Ok(()),
+            Place::OutOfOrder => {
+                let reason = format!(
+                    "has a sequence number in line {line} that does not fit the lines before it"
+                );
+                let help =
+                    "if ping was started again there, split the file, and give all parts to --ping";
+                return Err(FileError::new(reason, help));
+            }
+        };
+
+        check_size(index + 1, line)?;
+        self.add_losses_until(index + 1, line);
+        if entry.has_reply() {
+            self.entries[index] = entry;
+        }
+        Ok(())
+    }
+
+    /// Finds the place of a sequence number. The numbers form a circle, on which 0 follows 65 535.
+    ///
+    /// | expected | `sequence` | meaning                                          |
+    /// |----------|------------|--------------------------------------------------|
+    /// | 5001     | 4990       | a late reply, 11 behind                          |
+    /// | 2        | 65 535     | a late reply from before the wrap, 3 behind      |
+    /// | 5001     | 5003       | 2 ahead                                          |
+    /// | 65 534   | 1          | 3 ahead, after the wrap                          |
+    /// | 5001     | 7          | out of order: too far for a late reply or a wrap |
+    fn place_of(&self, sequence: i64, entry: &Entry) -> Place {
+        let count = self.entries.len();
+        let expected = (self.first_sequence.unwrap_or(sequence) + count as i64) % SEQUENCE_NUMBERS;
+        let ahead = (sequence - expected).rem_euclid(SEQUENCE_NUMBERS);
+        let behind = SEQUENCE_NUMBERS - ahead;
+
+        if behind <= MAX_LATE {
+            match count.checked_sub(behind as usize) {
+                Some(index) if entry.has_reply() && self.entries[index].has_reply() => {
+                    Place::OutOfOrder
+                }
+                Some(index) => Place::At(index),
+                None => Place::BeforeFirst,
+            }
+        } else if sequence >= expected || ahead < MAX_SKIPPED_AT_WRAP {
+            Place::At(count + ahead as usize)
+        } else {
+            Place::OutOfOrder
+        }
+    }
+
+    /// Whether a line shows that the command was started again: it has the number of a first ping,
+    /// 0 or 1, and does not fit into this series.
+    pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
+        sequence <= 1 && matches!(self.place_of(sequence, entry), Place::OutOfOrder)
+    }
+
+    /// Adds the lost pings that only the statistics at the end show. If the last line has number
+    /// 97, and 100 pings were sent, the last three were lost.
+    pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
+        let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
+        let is_whole_output = replies == received;
+        if is_whole_output {
+            self.add_losses_until(sent, line);
+            return;
+        }
+
+        // The log is an excerpt, so the pings after its last line may just have been cut off. They
+        // only count as lost if the statistics have enough losses that the excerpt does not show.
+        let Some(first) = self.first_sequence else { return };
+        let shown = self.entries.len();
+        let unseen_losses = sent.saturating_sub(received).saturating_sub(shown - replies);
+        let last = first + shown as i64 - 1;
+        let pings_after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
+
+        // There is one ping less if the numbers have started at 0, which an excerpt need not show.
+        if unseen_losses >= pings_after_last.saturating_sub(1) {
+            self.add_losses_until(shown + unseen_losses.min(pings_after_last), line);
+        }
+    }
+
+    /// Adds lost pings until there are `count` entries. An absurd count is cut to one more than
+    /// [`check_size`] allows, so that it is refused without filling the memory.
+    fn add_losses_until(&mut self, count: usize, line: usize) {
+        let count = count.min(line + MAX_PINGS_WITHOUT_LINE + 1);
+        self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
+    }
+}
+
+/// Limits the memory that the pings up to this line can take.
+pub(super) fn check_size(pings: usize, line: usize) -> Result<(), FileError> {
+    if pings > line + MAX_PINGS_WITHOUT_LINE {
+        let reason = format!("has more than {MAX_PINGS_WITHOUT_LINE} lost pings up to line {line}");
+        let help =
+            "check the numbers in this line, or leave out the time in which the host was down";
+        return Err(FileError::new(reason, help));
+    }
+    if pings > MAX_PINGS {
+        let reason = format!("has more than {MAX_PINGS} pings up to line {line}");
+        return Err(FileError::new(reason, "use a part of it"));
+    }
+    Ok(())
 }
 
 /// A log in which the series follow each other.
@@ -257,125 +281,74 @@ fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
     joined
 }
 
+/// A ping whose reply has a time stamp.
+struct TimedPing {
+    /// Its index among the entries of its series.
+    index: usize,
+    sent: f64,
+}
+
+impl TimedPing {
+    fn mean_interval_until(&self, later: &TimedPing) -> f64 {
+        (later.sent - self.sent) / (later.index - self.index) as f64
+    }
+}
+
+// Step 2: when each ping was sent.
 impl PingSeries {
-    fn has_replies(&self) -> bool {
-        self.entries.iter().any(Entry::has_reply)
-    }
-
-    /// Finds the place of a sequence number. The numbers form a circle, on which 0 follows 65 535.
-    ///
-    /// | expected | `sequence` | meaning                                          |
-    /// |----------|------------|--------------------------------------------------|
-    /// | 5001     | 4990       | a late reply, 11 behind                          |
-    /// | 2        | 65 535     | a late reply from before the wrap, 3 behind      |
-    /// | 5001     | 5003       | 2 ahead                                          |
-    /// | 65 534   | 1          | 3 ahead, after the wrap                          |
-    /// | 5001     | 7          | out of order: too far for a late reply or a wrap |
-    fn place_of(&self, sequence: i64) -> Place {
-        let count = self.entries.len();
-        let expected = (self.first_sequence.unwrap_or(sequence) + count as i64) % SEQUENCE_NUMBERS;
-        let ahead = (sequence - expected).rem_euclid(SEQUENCE_NUMBERS);
-        let behind = SEQUENCE_NUMBERS - ahead;
-
-        if behind <= MAX_LATE {
-            count.checked_sub(behind as usize).map_or(Place::BeforeFirst, Place::At)
-        } else if sequence >= expected || ahead < MAX_SKIPPED_AT_WRAP {
-            Place::At(count + ahead as usize)
+    /// Adds the pings to the end of `log`, and marks the first one with `begins`. A damaged entry
+    /// takes its time, but counts neither as a reply nor as a loss.
+    fn append_to(self, log: &mut PingLog, mut begins: Begins) {
+        let has_replies = self.entries.iter().any(Entry::has_reply);
+        let timed = self.timed_pings();
+        let mut intervals = if let Some(measured) = self.measured_intervals(&timed) {
+            measured
         } else {
-            Place::OutOfOrder
-        }
-    }
-
-    /// Whether `entry` is a reply to a ping that already has one.
-    fn is_second_reply(&self, index: usize, entry: &Entry) -> bool {
-        entry.has_reply() && self.entries.get(index).is_some_and(Entry::has_reply)
-    }
-
-    /// Whether a line shows that the command was started again: it has the number of a first ping,
-    /// 0 or 1, and does not fit into this series.
-    pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
-        if sequence > 1 {
-            return false;
-        }
-        match self.place_of(sequence) {
-            Place::At(index) => self.is_second_reply(index, entry),
-            Place::BeforeFirst => false,
-            Place::OutOfOrder => true,
-        }
-    }
-
-    /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
-    pub(super) fn add(&mut self, sequence: i64, entry: Entry) -> Result<(), Refusal> {
-        let first = self.first_sequence.get_or_insert(sequence);
-        // The heading may have suggested that numbers start at 1, although they start at 0.
-        if self.entries.is_empty() && sequence < *first {
-            *first = sequence;
-        }
-
-        let index = match self.place_of(sequence) {
-            Place::At(index) => index,
-            Place::BeforeFirst => return Ok(()),
-            Place::OutOfOrder => return Err(Refusal::OutOfOrder),
+            let (intervals, note) = self.assumed_intervals();
+            if has_replies && !log.notes.contains(&note) {
+                log.notes.push(note);
+            }
+            intervals
         };
-        if self.is_second_reply(index, &entry) {
-            return Err(Refusal::OutOfOrder);
+
+        // A command without any reply waits before it exits. Where each loss has its own wait, the
+        // intervals include that already.
+        if !has_replies
+            && self.wait_per_loss().is_none()
+            && let Some(last) = intervals.last_mut()
+        {
+            *last += SECONDS_UNTIL_EXIT;
         }
 
-        self.add_losses_until(index + 1, entry.line);
-        Refusal::check_size(index + 1, entry.line)?;
-        if entry.has_reply() {
-            self.entries[index] = entry;
+        // Pings without a date get one by counting from a ping that has one.
+        let mut next_time = None;
+        if let Some(first) = timed.first()
+            && let Some(sent) = self.entries[first.index].sent_at()
+        {
+            let since_start: f64 = intervals[..first.index].iter().sum();
+            next_time = Some(sent.plus(-since_start));
         }
-        Ok(())
-    }
-
-    /// Adds the lost pings that only the statistics at the end show. If the last line has number
-    /// 97, and 100 pings were sent, the last three were lost.
-    pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
-        let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
-        let is_whole_output = replies == received;
-        if is_whole_output {
-            self.add_losses_until(sent, line);
-            return;
+        for (entry, interval) in self.entries.iter().zip(intervals) {
+            let time = entry.sent_at().or(next_time);
+            let sent = Position { at: log.duration, time, line: Some(entry.line), file: 0 };
+            if !entry.is_damaged {
+                log.entries.push(Ping { sent, interval, round_trip: entry.round_trip, begins });
+                begins = Begins::Nothing;
+            }
+            next_time = sent.plus(interval).time;
+            log.duration += interval;
         }
-
-        let shown_losses = self.entries.len() - replies;
-        let unseen_losses = sent.saturating_sub(received).saturating_sub(shown_losses);
-        let further_losses = self.losses_after_excerpt(sent, unseen_losses);
-        self.add_losses_until(self.entries.len() + further_losses, line);
     }
 
-    /// How many pings were lost after the last line of an excerpt.
-    ///
-    /// These pings may just have been cut off. So they only count as lost if the statistics have
-    /// enough `unseen_losses`, which the excerpt does not show. Suppose that it shows the numbers
-    /// 51 to 90, all with replies. With 90 of 100 received, the result is 10. With 98, it is 0.
-    fn losses_after_excerpt(&self, sent: usize, unseen_losses: usize) -> usize {
-        let Some(first) = self.first_sequence else { return 0 };
-        let last = first + self.entries.len() as i64 - 1;
-
-        // An excerpt need not show where the numbers start. The last ping has the number `sent` if
-        // they start at 1, as on Linux, and `sent - 1` if they start at 0.
-        let most_after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
-        let fewest_after_last = most_after_last.saturating_sub(1);
-        if unseen_losses < fewest_after_last { 0 } else { unseen_losses.min(most_after_last) }
-    }
-
-    /// Adds lost pings until there are `count` entries. An absurd count is cut to one more than
-    /// [`Refusal::check_size`] allows, so that it is refused without filling the memory.
-    fn add_losses_until(&mut self, count: usize, line: usize) {
-        let count = count.min(line + MAX_PINGS_WITHOUT_LINE + 1);
-        self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
-    }
-
-    /// The pacing of a complete series. One that never had a sequence number counts as Windows.
-    fn pacing(&self) -> Pacing {
+    /// How long a lost ping holds up the next one. `None` if pings are sent at a fixed rate.
+    fn wait_per_loss(&self) -> Option<f64> {
+        let is_windows = self.first_sequence.is_none();
         if self.is_loop {
-            Pacing::ShellLoop
-        } else if self.first_sequence.is_none() {
-            Pacing::Windows
+            Some(SECONDS_UNTIL_EXIT + 1.0)
+        } else if is_windows {
+            Some(SECONDS_PER_WINDOWS_LOSS)
         } else {
-            Pacing::FixedRate
+            None
         }
     }
 
@@ -404,7 +377,7 @@ impl PingSeries {
             [first, .., last] if first.sent < last.sent => first.mean_interval_until(last),
             _ => self.interval?,
         };
-        match median(neighbours(timed).map(|(one, next)| one.mean_interval_until(next))) {
+        match median(timed.windows(2).map(|pair| pair[0].mean_interval_until(&pair[1]))) {
             Some(median) if median > MIN_INTERVAL_SECONDS => Some(median),
             _ => Some(mean),
         }
@@ -415,7 +388,7 @@ impl PingSeries {
     /// Suppose that pings are usually 1 s apart, and two replies have two lost pings between them.
     /// The time between the replies is then divided like this:
     ///
-    /// | time  | pacing     | first reply | each lost ping                          |
+    /// | time  | sender     | first reply | each lost ping                          |
     /// |-------|------------|-------------|-----------------------------------------|
     /// | 1.5 s | any        | 0.5 s       | 0.5 s, an equal share                   |
     /// | 3 s   | any        | 1 s         | 1 s                                     |
@@ -423,12 +396,12 @@ impl PingSeries {
     /// | 30 s  | Windows    | 17.8 s      | 6.1 s, the same and the 5 s of its wait |
     fn measured_intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
         let usual = self.usual_interval(timed)?;
-        let wait = self.pacing().seconds_per_loss();
+        let wait = self.wait_per_loss().unwrap_or(0.0);
         let assumed = |entry: &Entry| if entry.has_reply() { usual } else { usual.max(wait) };
         let mut intervals: Vec<f64> = self.entries.iter().map(assumed).collect();
 
         // Between two time stamps, the time that has really passed replaces the assumption.
-        for (reply, next) in neighbours(timed) {
+        for (reply, next) in timed.iter().zip(timed.iter().skip(1)) {
             let was_clock_set_back = reply.sent > next.sent + CLOCK_STEP_SECONDS;
             if was_clock_set_back {
                 continue;
@@ -453,59 +426,14 @@ impl PingSeries {
     /// The default intervals of `ping`, and a note about them.
     fn assumed_intervals(&self) -> (Vec<f64>, String) {
         let note = "It has no times: one ping a second is assumed";
-        let system = match self.pacing() {
-            Pacing::FixedRate => return (vec![1.0; self.entries.len()], format!("{note}.")),
-            Pacing::Windows => "as on Windows",
-            Pacing::ShellLoop => "as with ping -c 1",
+        let Some(wait) = self.wait_per_loss() else {
+            return (vec![1.0; self.entries.len()], format!("{note}."));
         };
-        let wait = self.pacing().seconds_per_loss();
+        let system = if self.is_loop { "as with ping -c 1" } else { "as on Windows" };
         let interval = |entry: &Entry| entry.round_trip.map_or(wait, |time| time.max(1.0));
         (
             self.entries.iter().map(interval).collect(),
             format!("{note}, and {wait} s for each lost one, {system}."),
         )
-    }
-
-    /// Adds the pings to the end of `log`, and marks the first one with `begins`. A damaged entry
-    /// takes its time, but counts neither as a reply nor as a loss.
-    fn append_to(self, log: &mut PingLog, mut begins: Begins) {
-        let timed = self.timed_pings();
-        let mut intervals = if let Some(measured) = self.measured_intervals(&timed) {
-            measured
-        } else {
-            let (intervals, note) = self.assumed_intervals();
-            if self.has_replies() && !log.notes.contains(&note) {
-                log.notes.push(note);
-            }
-            intervals
-        };
-
-        // A command without any reply waits before it exits. Where each loss has its own wait, the
-        // intervals include that already.
-        if !self.has_replies()
-            && self.pacing() == Pacing::FixedRate
-            && let Some(last) = intervals.last_mut()
-        {
-            *last += SECONDS_UNTIL_EXIT;
-        }
-
-        // Pings without a date get one by counting from a ping that has one.
-        let mut next_time = None;
-        if let Some(first) = timed.first()
-            && let Some(sent) = self.entries[first.index].sent_at()
-        {
-            let since_start: f64 = intervals[..first.index].iter().sum();
-            next_time = Some(sent.plus(-since_start));
-        }
-        for (entry, interval) in self.entries.iter().zip(intervals) {
-            let time = entry.sent_at().or(next_time);
-            let sent = Position { at: log.duration, time, line: Some(entry.line), file: 0 };
-            if !entry.is_damaged {
-                log.entries.push(Ping { sent, interval, round_trip: entry.round_trip, begins });
-                begins = Begins::Nothing;
-            }
-            next_time = sent.plus(interval).time;
-            log.duration += interval;
-        }
     }
 }

@@ -17,7 +17,7 @@ pub(super) fn summary(log: &PingLog) -> String {
         describe_losses(&losses)
     );
 
-    let periods = losses.lossy_periods().len();
+    let periods = losses.periods.len();
     if periods > 0 {
         text += &format!(" Losses were frequent in {}.", counted(periods as f64, "period"));
     }
@@ -45,7 +45,7 @@ pub(super) fn summary(log: &PingLog) -> String {
 fn describe_losses(losses: &Losses<'_>) -> String {
     let lost = lost_pings(&losses.groups);
     let outages = losses.outage_groups();
-    let longest = outages.first().map(|group| losses.outage(*group, &outages));
+    let longest = outages.first().map(|group| losses.outage(group, &outages));
     match longest {
         None if lost == 0 => "None was lost.".to_owned(),
         None if losses.groups.len() < lost => {

@@ -92,51 +92,33 @@ fn read_series(file: &str, text: &str) -> Result<Vec<Series>, FileError> {
     Vec::deserialize(result).map_err(|reason| error(&reason.to_string()))
 }
 
-/// The series of one metric.
-struct Selection<'a> {
-    /// The metric as which they are read.
-    metric: &'a str,
-    /// Whether `metric` is only assumed, because the series have no name.
-    is_assumed: bool,
-    /// The series by machine. No group is empty, and there is at least one.
-    machines: Vec<Vec<&'a Series>>,
-}
-
-impl<'a> Selection<'a> {
-    /// Selects the first of these `metrics` that the result contains. Series without a name are the
-    /// last choice, and are read as the first metric.
-    fn of(file: &str, all: &'a [Series], metrics: &[&'a str]) -> Result<Self, FileError> {
+/// Selects the series of the first of these `metrics` that the result contains, and groups them by
+/// machine. There is at least one. `log` gets their period, and notes on what was assumed.
+fn select<'a, T>(
+    all: &'a [Series],
+    metrics: &[&str],
+    log: &mut Log<T>,
+) -> Result<Vec<Vec<&'a Series>>, FileError> {
+    // Series without a name are the last choice.
+    for &name in metrics.iter().chain(&[""]) {
         // Of the phases of a probe, only the round trip matters.
-        let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
-        let is_present = |name: &str| usable().any(|series| series.name() == name);
-        let Some(&name) = metrics.iter().chain(&[""]).find(|name| is_present(name)) else {
-            let help = format!("query {}", metrics.join(" or "));
-            return Err(file_error(file, "holds no suitable series", &help));
-        };
-
-        let is_assumed = name.is_empty();
-        Ok(Selection {
-            metric: if is_assumed { metrics[0] } else { name },
-            is_assumed,
-            machines: by_machine(usable().filter(|series| series.name() == name)),
-        })
-    }
-
-    /// Gives `log` notes on what was assumed, and its period if there is only one machine.
-    fn describe_in<T>(&self, log: &mut Log<T>) {
-        if self.is_assumed {
-            log.notes.push(format!("Its series have no name: they are read as {}.", self.metric));
+        let usable = all.iter().filter(|series| matches!(series.label("phase"), "" | "rtt"));
+        let machines = by_machine(usable.filter(|series| series.name() == name));
+        if machines.is_empty() {
+            continue;
         }
-        match &self.machines[..] {
-            [machine] => log.period = period_of(machine),
-            all => log.notes.push(format!("The series of {} machines are joined.", all.len())),
-        }
-    }
 
-    /// The step of the query, as the first series shows it.
-    fn step(&self) -> f64 {
-        self.machines[0][0].step()
+        if name.is_empty() {
+            log.notes.push(format!("Its series have no name: they are read as {}.", metrics[0]));
+        }
+        match machines.len() {
+            1 => log.period = period_of(&machines[0]),
+            count => log.notes.push(format!("The series of {count} machines are joined.")),
+        }
+        return Ok(machines);
     }
+    let help = format!("query {}", metrics.join(" or "));
+    Err(file_error(&log.name(), "holds no suitable series", &help))
 }
 
 /// Groups series by their machine.
@@ -156,47 +138,12 @@ fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
     Some(TimeRange { from, until })
 }
 
-/// How the failed probes of a series are recognised.
-enum Failures {
-    /// `probe_success` is 0 at these times, which are sorted.
-    At(Vec<f64>),
-    /// Probes of at least this duration seem to have timed out.
-    GuessedTimeout(f64),
-    Unknown,
-}
-
-impl Failures {
-    /// `success` is the series `probe_success` of the same machine.
-    fn of(probes: &Series, success: Option<&Series>) -> Failures {
-        if let Some(success) = success {
-            let failed = success.samples().filter(|(_, value)| *value == 0.0);
-            return Failures::At(sorted(failed.map(|(time, _)| time)));
-        }
-        // The guess needs the whole duration of the probes, not just one phase.
-        if probes.label("phase").is_empty()
-            && let Some(timeout) = probe_timeout(probes)
-        {
-            return Failures::GuessedTimeout(timeout);
-        }
-        Failures::Unknown
-    }
-
-    fn contains(&self, time: f64, duration: f64) -> bool {
-        match self {
-            Failures::At(times) => times.binary_search_by(|failed| failed.total_cmp(&time)).is_ok(),
-            Failures::GuessedTimeout(timeout) => duration >= *timeout,
-            Failures::Unknown => false,
-        }
-    }
-}
-
 /// Reads each sample as a ping.
 pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let all = read_series(file, text)?;
     let mut log = PingLog::new(file);
     let metrics = ["probe_icmp_duration_seconds", "probe_duration_seconds"];
-    let selection = Selection::of(&log.name(), &all, &metrics)?;
-    selection.describe_in(&mut log);
+    let machines = select(&all, &metrics, &mut log)?;
 
     // In reverse, so that the map keeps the first such series of each machine.
     let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
@@ -204,14 +151,25 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
 
     let mut has_guessed = false;
     let mut missing = 0.0;
-    for series in selection.machines.concat() {
-        let failures = Failures::of(series, successes.get(&series.machine()).copied());
-        has_guessed |= matches!(failures, Failures::GuessedTimeout(_));
+    for series in machines.concat() {
+        // `probe_success` says which probes have failed. Without it, a timeout is guessed, which
+        // needs the whole duration of the probes, and not just one phase.
+        let mut failure_times = Vec::new();
+        let mut timeout = None;
+        if let Some(success) = successes.get(&series.machine()) {
+            let failures = success.samples().filter(|(_, value)| *value == 0.0);
+            failure_times = sorted(failures.map(|(time, _)| time));
+        } else if series.label("phase").is_empty() {
+            timeout = probe_timeout(series);
+        }
+        has_guessed |= timeout.is_some();
 
         let interval = series.step();
         let mut begins = Begins::Host;
         for (time, value) in series.durations() {
-            let is_lost = value == 0.0 || failures.contains(time, value);
+            let is_lost = value == 0.0
+                || timeout.is_some_and(|timeout| value >= timeout)
+                || failure_times.binary_search_by(|failed| failed.total_cmp(&time)).is_ok();
             let sent = Position {
                 at: log.duration,
                 time: Timestamp::from_unix(time),
@@ -261,45 +219,23 @@ fn probe_timeout(series: &Series) -> Option<f64> {
         .then_some(timeout - TOLERANCE_SECONDS)
 }
 
-/// By how much the counters of histograms have grown.
-fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
-    let mut histograms = Histograms::default();
-    for series in all {
-        if series.name().is_empty() {
-            let help = "query the counters without rate() or sum(), such as \
-                etcd_disk_wal_fsync_duration_seconds_bucket";
-            return Err(file_error(file, "has buckets without a name", help));
-        }
-        let values: Vec<f64> = series.samples().map(|(_, value)| value).collect();
-        // A counter starts at zero after a restart.
-        let increases = values
-            .windows(2)
-            .map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
-        histograms.add(series.name(), series.label("le"), increases.sum());
-    }
-
-    let periods = by_machine(all.iter()).into_iter().filter_map(|machine| period_of(&machine));
-    histograms.seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
-    Ok(histograms)
-}
-
 /// Reads pauses from histograms, from the maxima of Micrometer, or from its sums.
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     const SUM: &str = "jvm_gc_pause_seconds_sum";
     let all = read_series(file, text)?;
     let has_buckets = all.iter().any(|series| !series.label("le").is_empty());
     if has_buckets {
-        return histograms(file, &all)?.to_pauses(file);
+        return pauses_from_histograms(file, &all);
     }
 
     let mut log = PauseLog::new(file);
     let metrics = ["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM];
-    let selection = Selection::of(&log.name(), &all, &metrics)?;
-    selection.describe_in(&mut log);
-    let is_sum = selection.metric == SUM;
-    let step = selection.step();
+    let machines = select(&all, &metrics, &mut log)?;
+    let first_series = machines[0][0];
+    let is_sum = first_series.name() == SUM;
+    let step = first_series.step();
 
-    for machine in selection.machines {
+    for machine in machines {
         let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
         for series in machine {
             let cause = match series.label("action") {
@@ -328,6 +264,28 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
         format!("It shows at most one pause of each kind in {step}.")
     });
     Ok(log)
+}
+
+/// The pauses by which the counters of histograms have grown.
+fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileError> {
+    let mut histograms = Histograms::default();
+    for series in all {
+        if series.name().is_empty() {
+            let help = "query the counters without rate() or sum(), such as \
+                etcd_disk_wal_fsync_duration_seconds_bucket";
+            return Err(file_error(file, "has buckets without a name", help));
+        }
+        let values: Vec<f64> = series.samples().map(|(_, value)| value).collect();
+        // A counter starts at zero after a restart.
+        let increases = values
+            .windows(2)
+            .map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
+        histograms.add(series.name(), series.label("le"), increases.sum());
+    }
+
+    let periods = by_machine(all.iter()).into_iter().filter_map(|machine| period_of(&machine));
+    let seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
+    histograms.to_pauses(file, seconds)
 }
 
 /// The time and the length of a pause for each change of the maximum, unless it becomes 0.

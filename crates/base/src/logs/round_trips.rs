@@ -5,10 +5,6 @@
 //!
 //! Both become events, which a simulation replays. [`super::losses`] interprets the lost pings. All
 //! times are in seconds.
-//!
-//! The [`Position`] of a ping has two clocks. `at` is the log's own: it starts at 0 and advances by
-//! the interval of each ping. `time.unix` is the wall clock, which only pings with a date have.
-//! Between two `ping` commands, only the wall clock goes on; `add_time_between` accounts for that.
 
 use std::collections::BTreeMap;
 
@@ -72,8 +68,9 @@ impl PingLog {
         Ok(log)
     }
 
-    /// Accounts for the time between two parts of a log, such as two `ping` commands. `is_boundary`
-    /// says whether two neighbouring pings are in different parts.
+    /// Inserts the breaks between the parts of a log, such as two `ping` commands. Until then, each
+    /// part seems to follow the last at once. `is_boundary` says whether two neighbouring pings are
+    /// in different parts.
     ///
     /// Suppose that a script usually waits 2 s between its commands, but once 30 s pass. The
     /// machine may have been frozen, so 28 s are added to the interval of the ping before. A break
@@ -105,12 +102,9 @@ impl PingLog {
             // What was added for earlier breaks makes this ping later.
             ping.sent.at += added;
 
-            // If a break follows, find how much of it counts.
             let Some(&length) = breaks.get(&index) else { continue };
             let has_reply = ping.round_trip.is_some();
             let extra_time = if has_reply { length - usual_wait } else { length };
-
-            // Skip that time, or add it to the interval. Too short a time is ignored.
             if has_reply && extra_time > LONGEST_FREEZE_SECONDS {
                 skipped += extra_time;
             } else if extra_time >= SHORTEST_BREAK_SECONDS {
@@ -171,11 +165,8 @@ impl PingLog {
     /// The round trip above which a reply is slow. It is raised until at most `limit` replies are.
     pub(super) fn slow_threshold(&self, limit: usize) -> f64 {
         let times = sorted(self.round_trips());
-        // Only the last `limit` times can exceed the one before them. With 100 replies and a limit
-        // of 3, that is `times[96]`. With too few replies, it is the shortest time.
-        let last = times.len() - 1;
-        let lowest_threshold = times[last.saturating_sub(limit)];
-        lowest_threshold.max(self.usual_round_trip() + SLOW_SECONDS)
+        let slowest_of_the_rest = times[times.len().saturating_sub(limit + 1)];
+        slowest_of_the_rest.max(self.usual_round_trip() + SLOW_SECONDS)
     }
 
     /// The replies that take longer than `threshold`.
