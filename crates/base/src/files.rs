@@ -12,19 +12,11 @@
 //! 3. It renames `.out.17.partial` to `out`, and deletes `.out.17.earlier`.
 //!
 //! A single file needs no second step. If the process is killed on the way, the next command that
-//! writes `out` cleans up (`remove_leftovers`):
-//!
-//! | process 17 has ended      | partial | earlier | `out`  | the next command                  |
-//! |---------------------------|---------|---------|--------|-----------------------------------|
-//! | before step 2             | yes     | no      | either | deletes partial                   |
-//! | between steps 2 and 3     | yes     | yes     | no     | restores earlier, deletes partial |
-//! | within step 3             | no      | yes     | yes    | deletes earlier                   |
-//! | unable to undo its step 2 | no      | yes     | no     | restores earlier                  |
-//!
-//! If the earlier results cannot be restored, they are kept for as long as `out` does not exist.
+//! writes `out` deletes both temporary names. But if `out` is missing, it first renames
+//! `.out.17.earlier` back.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io::ErrorKind::AlreadyExists;
 use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
@@ -42,63 +34,6 @@ const MANIFEST_COMMENT: &str =
 const PARTIAL: &str = "partial";
 /// The suffix of results while they are being replaced.
 const EARLIER: &str = "earlier";
-
-/// The error for a file, as a sentence: `cannot write out/summary.csv: No space left on device`.
-pub fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("cannot {action} {}: {error}", shown(path)))
-}
-
-/// The error for a file that must not be written. `help` says what to use instead.
-fn refuse_file(path: &Path, reason: &str, help: &str) -> io::Error {
-    io::Error::other(format!("cannot write {}: {reason}\n  = {help}", shown(path)))
-}
-
-/// The same for a folder of results.
-fn refuse_folder(path: &Path, reason: &str, help: &str) -> io::Error {
-    io::Error::other(format!("cannot write results to {}: {reason}\n  = {help}", shown(path)))
-}
-
-/// A path as text that is safe to print.
-pub fn shown(path: &Path) -> String {
-    printable(&path.to_string_lossy())
-}
-
-/// Creates a file for the user to edit. An existing file is never changed.
-pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
-    let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
-    written.map_err(|error| file_error("write", path, &error))
-}
-
-/// Opens a file that grows during the simulation, and locks it. `None` if another process is
-/// writing it.
-pub fn open_growing(path: &Path) -> io::Result<Option<File>> {
-    let folder = parent_folder(path);
-    fs::create_dir_all(folder).map_err(|error| file_error("create the folder of", path, &error))?;
-    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
-    let file = file.map_err(|error| file_error("open", path, &error))?;
-    match file.try_lock() {
-        Err(TryLockError::WouldBlock) => Ok(None),
-        // Another process may have deleted the file before it could be locked.
-        Ok(()) => Ok(is_same_file(&file, path).then_some(file)),
-        // The file system does not support locks.
-        Err(TryLockError::Error(_)) => Ok(Some(file)),
-    }
-}
-
-/// Whether `path` still refers to the open file.
-fn is_same_file(file: &File, path: &Path) -> bool {
-    #[cfg(unix)]
-    if let (Ok(ours), Ok(there)) = (file.metadata(), fs::metadata(path)) {
-        use std::os::unix::fs::MetadataExt;
-        return (ours.dev(), ours.ino()) == (there.dev(), there.ino());
-    }
-    path.exists() && file.metadata().is_ok()
-}
-
-/// Deletes a file that is no longer needed. If that fails, it stays.
-pub fn delete(path: &Path) {
-    let _ = fs::remove_file(path);
-}
 
 /// A file that appears when it is complete.
 pub struct OutputFile {
@@ -133,22 +68,18 @@ impl Replaces {
 impl OutputFile {
     /// Prepares to write `path`. `help` says what to use instead.
     pub fn create(path: &Path, replaces: Replaces, help: &str) -> io::Result<OutputFile> {
-        let refuse = |reason: &str, help: &str| Err(refuse_file(path, reason, help));
+        let refuse = |reason, help| Err(refuse_file(path, reason, help));
         if path.file_name().is_none() {
             return refuse("this is not the name of a file", help);
         }
-        // Follows symbolic links.
-        match fs::metadata(path) {
-            Ok(metadata) if !metadata.is_file() => {
-                return refuse("it exists and is not a file", help);
+        if path.is_file() {
+            if let Some(reason) = replaces.objection(path)? {
+                return refuse(reason, help);
             }
-            Ok(_) => {
-                if let Some(reason) = replaces.objection(path)? {
-                    return refuse(reason, help);
-                }
-            }
-            Err(_) if path.is_symlink() => return refuse("it is a link to a missing file", help),
-            _ => {}
+        } else if path.exists() {
+            return refuse("it exists and is not a file", help);
+        } else if path.is_symlink() {
+            return refuse("it is a link to a missing file", help);
         }
         if !parent_folder(path).is_dir() {
             return refuse("the folder does not exist", "create it, or use another one");
@@ -211,27 +142,29 @@ impl ResultsFolder {
     /// Prepares to write to `target`, which must not exist, be empty, or hold only earlier results.
     /// `inputs` are the files and folders that are being read; the target must not contain them.
     pub fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
-        let failed = |error: io::Error| file_error("write results to", target, &error);
-        if target.file_name().is_none() {
-            return Err(refuse_folder(target, "it has no name", "use the name of a new folder"));
-        }
+        Self::prepare(target, inputs)
+            .map_err(|error| file_error("write results to", target, &error))
+    }
 
-        let create = |partial: &Path| fs::create_dir(partial).map(|()| File::open(partial).ok());
-        let partial = Partial::create(target, create).map_err(failed)?;
+    fn prepare(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
+        if target.file_name().is_none() {
+            return Err(refusal("it has no name", "use the name of a new folder"));
+        }
+        let partial = Partial::create(target, |path| {
+            fs::create_dir(path)?;
+            Ok(File::open(path).ok())
+        })?;
 
         if partial.target.exists() {
-            let folder = partial.target.canonicalize().map_err(failed)?;
-            let is_read = |input: &&PathBuf| {
-                input.canonicalize().is_ok_and(|input| input.starts_with(&folder))
-            };
-            let foreign = match inputs.iter().find(is_read) {
-                Some(input) => Some(format!("{}, which is being read", shown(input))),
-                None => foreign_file(&partial.target).map_err(failed)?,
-            };
-            if let Some(foreign) = foreign {
-                let help = "choose an empty folder or a new one";
-                return Err(refuse_folder(target, &format!("it holds {foreign}"), help));
+            let help = "choose an empty folder or a new one";
+            let folder = partial.target.canonicalize()?;
+            for input in inputs {
+                if input.canonicalize().is_ok_and(|input| input.starts_with(&folder)) {
+                    let reason = format!("it holds {}, which is being read", shown(input));
+                    return Err(refusal(&reason, help));
+                }
             }
+            check_holds_only_results(&partial.target, help)?;
         }
         Ok(ResultsFolder { partial })
     }
@@ -253,15 +186,9 @@ impl ResultsFolder {
 
     /// Adds the manifest and moves the folder to its place, where it replaces earlier results.
     /// Everything is on the disk afterwards, so the data from which it was made may be deleted.
-    pub fn finish(self, manifest: Manifest) -> io::Result<()> {
-        self.write_manifest(manifest)?;
-        self.move_to_target()
-    }
-
-    /// Writes `manifest` with the checksums of all files, and waits until they are on the disk.
-    fn write_manifest(&self, mut manifest: Manifest) -> io::Result<()> {
+    pub fn finish(self, mut manifest: Manifest) -> io::Result<()> {
         let Partial { path, user_path, .. } = &self.partial;
-        let failed = |error: io::Error| file_error("write results to", user_path, &error);
+        let failed = |error| file_error("write results to", user_path, &error);
 
         let mut checksums = Manifest::new();
         for name in files_in(path).map_err(failed)? {
@@ -270,29 +197,27 @@ impl ResultsFolder {
             checksums.insert(name, checksum(&file).map_err(failed)?.into());
         }
         manifest.insert("files".to_owned(), checksums.into());
+
         // Texts and numbers can always be written as TOML.
-        let manifest =
-            format!("{MANIFEST_COMMENT}{}", toml::to_string(&manifest).unwrap_or_default());
-        let manifest_path = path.join(MANIFEST);
-        let written = fs::write(&manifest_path, manifest).and_then(|()| sync(&manifest_path));
-        written.map_err(|error| file_error("write", &user_path.join(MANIFEST), &error))
+        let text = MANIFEST_COMMENT.to_owned() + &toml::to_string(&manifest).unwrap_or_default();
+        let file = path.join(MANIFEST);
+        let written = fs::write(&file, text).and_then(|()| sync(&file));
+        written.map_err(|error| file_error("write", &user_path.join(MANIFEST), &error))?;
+
+        self.move_to_target().map_err(failed)
     }
 
-    /// Steps 2 and 3 in the description of this module.
+    /// Renames the temporary folder, and deletes the earlier results that it replaces.
     fn move_to_target(&self) -> io::Result<()> {
-        let Partial { path, target, user_path, .. } = &self.partial;
-        let failed = |error: io::Error| file_error("write results to", user_path, &error);
+        let Partial { path, target, .. } = &self.partial;
 
         // Earlier results are only moved aside, so that they can be restored after an error.
         let earlier = path.with_extension(EARLIER);
         let has_earlier_results = target.exists();
         if has_earlier_results {
             // Something may have been added during the simulation.
-            if let Some(foreign) = foreign_file(target).map_err(failed)? {
-                let help = "choose another folder";
-                return Err(refuse_folder(user_path, &format!("it holds {foreign}"), help));
-            }
-            fs::rename(target, &earlier).map_err(failed)?;
+            check_holds_only_results(target, "choose another folder")?;
+            fs::rename(target, &earlier)?;
         }
 
         let made = fs::create_dir_all(parent_folder(target));
@@ -300,9 +225,9 @@ impl ResultsFolder {
             if has_earlier_results && fs::rename(&earlier, target).is_err() {
                 // The next command with this target restores them.
                 let text = format!("{error}; the earlier results are in {}", shown(&earlier));
-                return Err(failed(io::Error::other(text)));
+                return Err(io::Error::other(text));
             }
-            return Err(failed(error));
+            return Err(error);
         }
 
         if let Ok(above) = File::open(parent_folder(target)) {
@@ -371,13 +296,12 @@ fn checksum(path: &Path) -> io::Result<String> {
     Ok(format!("{:08x}", hasher.finalize()))
 }
 
-/// Describes the first file in a folder of results that hbsim did not write, or that was changed
-/// since: `notes.txt, which does not belong to earlier results`.
-fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
+/// Refuses a folder with a file that hbsim did not write, or that was changed since.
+fn check_holds_only_results(folder: &Path, help: &str) -> io::Result<()> {
     let names = files_in(folder)?;
     let manifest = fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default();
     let mut manifest: Manifest = manifest.parse().unwrap_or_default();
-    let checksums: BTreeMap<String, toml::Value> =
+    let checksums: toml::Table =
         manifest.remove("files").and_then(|files| files.try_into().ok()).unwrap_or_default();
 
     for name in names {
@@ -390,9 +314,10 @@ fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
             Some(listed) if listed == checksum(&folder.join(&name))? => continue,
             Some(_) => "was changed after hbsim wrote it",
         };
-        return Ok(Some(format!("{}, which {objection}", printable(&name))));
+        let reason = format!("it holds {}, which {objection}", printable(&name));
+        return Err(refusal(&reason, help));
     }
-    Ok(None)
+    Ok(())
 }
 
 /// A file or folder under a temporary name. It is deleted when it is dropped, unless it was moved
@@ -418,7 +343,7 @@ impl Partial {
     /// cleaning up the leftovers there. `create` makes it at the given path, and opens it.
     fn create(
         user_path: &Path,
-        create: impl Fn(&Path) -> io::Result<Option<File>>,
+        create: fn(&Path) -> io::Result<Option<File>>,
     ) -> io::Result<Partial> {
         let mut target = user_path.to_path_buf();
         if user_path.is_symlink()
@@ -427,47 +352,31 @@ impl Partial {
             target = behind_link;
         }
         let name = target.file_name().unwrap_or_default().to_string_lossy();
-        let folder = nearest_existing_folder(&target);
+        let folder =
+            target.ancestors().skip(1).find(|above| above.exists()).unwrap_or(Path::new("."));
         remove_leftovers(folder, &name, &target);
 
+        // The name is `.out.17.partial`, or if that is taken `.out.17-1.partial`, and so on.
+        let process = std::process::id();
+        let mut taken = 0;
         loop {
-            let (path, handle) = create_under_free_name(folder, &name, &create)?;
+            let number =
+                if taken == 0 { process.to_string() } else { format!("{process}-{taken}") };
+            let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
+            let handle = match create(&path) {
+                Err(error) if error.kind() == AlreadyExists && taken < MAX_SAME_PROCESS_ID => {
+                    taken += 1;
+                    continue;
+                }
+                created => created?,
+            };
+
             // Not every file system has locks.
             let _ = handle.as_ref().map(File::lock);
             // Until it was locked, another process could take it for a leftover, and delete it.
             if path.exists() {
                 return Ok(Partial { path, target, user_path: user_path.to_path_buf(), handle });
             }
-        }
-    }
-}
-
-/// The folder of `target`, or else the nearest folder above it that exists.
-fn nearest_existing_folder(target: &Path) -> &Path {
-    target.ancestors().skip(1).find(|above| above.exists()).unwrap_or(Path::new("."))
-}
-
-/// Calls `create` for `.name.17.partial` in `folder`, where 17 is the id of this process. If that
-/// exists, it tries `.name.17-1.partial`, and so on. Returns the path and the result of `create`.
-fn create_under_free_name(
-    folder: &Path,
-    name: &str,
-    create: impl Fn(&Path) -> io::Result<Option<File>>,
-) -> io::Result<(PathBuf, Option<File>)> {
-    let process = std::process::id();
-    let mut attempt = 0;
-    loop {
-        let number =
-            if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
-        let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
-        match create(&path) {
-            Err(error)
-                if error.kind() == io::ErrorKind::AlreadyExists
-                    && attempt < MAX_SAME_PROCESS_ID =>
-            {
-                attempt += 1;
-            }
-            created => return Ok((path, created?)),
         }
     }
 }
@@ -485,10 +394,11 @@ fn remove(path: &Path) {
 }
 
 /// Deletes the temporary files of processes that have ended, and restores earlier results that they
-/// had moved away. The description of this module has a table of the cases.
+/// had moved away.
 fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
     let Ok(entries) = fs::read_dir(folder) else { return };
-    for path in entries.filter_map(|entry| Some(entry.ok()?.path())) {
+    for entry in entries.flatten() {
+        let path = entry.path();
         if suffix_of(&path, name).is_none() {
             continue;
         }
@@ -516,13 +426,69 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
 /// The suffix of a temporary file for the target `name`, such as `.name.17.partial`; `None` for any
 /// other path.
 fn suffix_of(path: &Path, name: &str) -> Option<&'static str> {
-    let rest =
-        path.file_name()?.to_str()?.strip_prefix('.')?.strip_prefix(name)?.strip_prefix('.')?;
+    let rest = path.file_name()?.to_str()?.strip_prefix(&format!(".{name}."))?;
     let (number, suffix) = rest.split_once('.')?;
     if number.is_empty() || !number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-') {
         return None;
     }
     [PARTIAL, EARLIER].into_iter().find(|known| *known == suffix)
+}
+
+/// The error for a file, as a sentence: `cannot write out/summary.csv: No space left on device`.
+pub fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("cannot {action} {}: {error}", shown(path)))
+}
+
+/// The error for a file that must not be written. `help` says what to use instead.
+fn refuse_file(path: &Path, reason: &str, help: &str) -> io::Error {
+    file_error("write", path, &refusal(reason, help))
+}
+
+/// An error with a line of help, which [`file_error`] completes with the name of the file.
+fn refusal(reason: &str, help: &str) -> io::Error {
+    io::Error::other(format!("{reason}\n  = {help}"))
+}
+
+/// A path as text that is safe to print.
+pub fn shown(path: &Path) -> String {
+    printable(&path.to_string_lossy())
+}
+
+/// Creates a file for the user to edit. An existing file is never changed.
+pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
+    let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
+    written.map_err(|error| file_error("write", path, &error))
+}
+
+/// Opens a file that grows during the simulation, and locks it. `None` if another process is
+/// writing it.
+pub fn open_growing(path: &Path) -> io::Result<Option<File>> {
+    let folder = parent_folder(path);
+    fs::create_dir_all(folder).map_err(|error| file_error("create the folder of", path, &error))?;
+    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
+    let file = file.map_err(|error| file_error("open", path, &error))?;
+    match file.try_lock() {
+        Err(TryLockError::WouldBlock) => Ok(None),
+        // Another process may have deleted the file before it could be locked.
+        Ok(()) => Ok(is_same_file(&file, path).then_some(file)),
+        // The file system does not support locks.
+        Err(TryLockError::Error(_)) => Ok(Some(file)),
+    }
+}
+
+/// Whether `path` still refers to the open file.
+fn is_same_file(file: &File, path: &Path) -> bool {
+    #[cfg(unix)]
+    if let (Ok(ours), Ok(there)) = (file.metadata(), fs::metadata(path)) {
+        use std::os::unix::fs::MetadataExt;
+        return (ours.dev(), ours.ino()) == (there.dev(), there.ino());
+    }
+    path.exists() && file.metadata().is_ok()
+}
+
+/// Deletes a file that is no longer needed. If that fails, it stays.
+pub fn delete(path: &Path) {
+    let _ = fs::remove_file(path);
 }
 
 /// The folder of a file.
