@@ -1,21 +1,13 @@
-//! Sorts numbers, and formats them as text for people and for files.
+//! Formats numbers as text, and rounds and sorts them.
+//!
+//! The precision depends on where a number appears. For example, a third is `0.333333333` in a file
+//! ([`precise_number`]), `0.3333` in a table ([`format_number`]), and `0.333` in a sentence
+//! ([`short_number`]).
 
 use crate::units::time::Span;
 
 const MINUTES_PER_DAY: f64 = 1440.0;
 const DAYS_PER_YEAR: f64 = 365.25;
-
-/// Sorts items by a number, lowest first. Equal items keep their order.
-pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
-    // Each number becomes an integer key, with the same order as `f64::total_cmp`. Because all
-    // callers then sort the same type of key, the sort is compiled only once. The bits of a float
-    // grow with its magnitude, so those of negative numbers are inverted, and positive numbers get
-    // the highest bit to come after them.
-    items.sort_by_cached_key(|item| match number(item) {
-        negative if negative.is_sign_negative() => !negative.to_bits(),
-        positive => positive.to_bits() | 1 << 63,
-    });
-}
 
 /// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty
 /// text.
@@ -44,7 +36,7 @@ pub fn format_number(value: f64) -> String {
 
 /// Formats a number for a sentence, with three significant digits.
 pub fn short_number(value: f64) -> String {
-    format_number(round_to_three_digits(value))
+    format_number(round_to_digits(value, 3))
 }
 
 /// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never`
@@ -55,13 +47,73 @@ pub fn short_duration(seconds: f64) -> String {
         f64::INFINITY => "never".to_owned(),
         180.0..10_800.0 => format!("{} min", short_number(seconds / 60.0)),
         10_800.0.. => format!("{} h", short_number(seconds / 3600.0)),
-        _ => format_seconds(round_to_three_digits(seconds)),
+        _ => format_seconds(round_to_digits(seconds, 3)),
     }
+}
+
+/// A rounded duration, for estimates.
+pub fn rough_duration(seconds: f64) -> String {
+    if seconds < 1.0 {
+        "less than a second".to_owned()
+    } else if seconds < 120.0 {
+        format!("{seconds:.0} s")
+    } else if seconds < 7200.0 {
+        format!("{:.0} minutes", seconds / 60.0)
+    } else {
+        format!("{:.0} hours", seconds / 3600.0)
+    }
+}
+
+/// Formats a duration for people, in the unit that fits: `250 us`, `50 ms`, `12.6 s`.
+pub fn format_seconds(value: f64) -> String {
+    let (factor, unit) = unit_for_seconds(value);
+    format!("{} {unit}", format_number(value * factor))
+}
+
+/// The unit that fits a duration: how many of it make a second, and its name.
+fn unit_for_seconds(seconds: f64) -> (f64, &'static str) {
+    // A unit changes a little early, so that rounding gives `1 s` and never `1000 ms`.
+    match seconds.abs() {
+        0.0 => (1.0, "s"),
+        ..0.99995e-3 => (1e6, "us"),
+        ..0.99995 => (1e3, "ms"),
+        _ => (1.0, "s"),
+    }
+}
+
+/// Formats durations in one common unit, which is returned with them. The precision is such that a
+/// difference of `step` is visible.
+pub fn format_seconds_in_one_unit<const N: usize>(
+    values: [f64; N],
+    step: f64,
+) -> ([String; N], &'static str) {
+    let largest = values.iter().fold(0.0, |largest: f64, value| largest.max(value.abs()));
+    let (factor, unit) = unit_for_seconds(largest);
+    let step = step * factor;
+    let decimals = if step != 0.0 && step.is_finite() { decimals_for(step, 2).min(9) } else { 3 };
+    (values.map(|value| group_thousands(&format_with_decimals(value * factor, decimals))), unit)
 }
 
 /// Formats a share of one: `3.1 %`.
 pub fn percent(share: f64) -> String {
     format!("{} %", short_number(share * 100.0))
+}
+
+/// Formats a number of bytes with a unit: `2.5 GB`.
+pub fn format_bytes(bytes: f64) -> String {
+    let mut amount = bytes;
+    let mut unit = "bytes";
+    for larger in ["KB", "MB", "GB", "TB", "PB"] {
+        if amount >= 1000.0 {
+            amount /= 1000.0;
+            unit = larger;
+        }
+    }
+    if amount >= 100.0 || unit == "bytes" {
+        format!("{amount:.0} {unit}")
+    } else {
+        format!("{amount:.1} {unit}")
+    }
 }
 
 /// Formats bytes per second: `13 kB/s`.
@@ -80,7 +132,8 @@ pub fn counted(count: f64, noun: &str) -> String {
 
 /// A rate in words: `3.2 times a day`, `once in 8 months`.
 pub fn how_often(per_day: f64) -> String {
-    rate_text(per_day, round_to_two_digits, round_to_two_digits)
+    let round = |number| round_to_digits(number, 2);
+    rate_text(per_day, round, round)
 }
 
 /// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the
@@ -91,25 +144,9 @@ pub fn how_often_at_most(per_day: f64) -> String {
     format!("less than {}", rate_text(per_day, times, periods))
 }
 
-/// Rounds a number to significant digits. `round` decides the direction, for example `f64::ceil`.
-pub fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 {
-    if !value.is_normal() {
-        return value;
-    }
-    let step = libm::exp10(libm::log10(value.abs()).floor() + 1.0 - f64::from(digits));
-    // Rounding to ten digits removes the errors of floating-point arithmetic. Otherwise 0.3 / 0.1
-    // would be slightly less than 3, and 0.3 would be rounded down to 0.2.
-    let exact = |number: f64| format!("{number:.9e}").parse().unwrap_or(number);
-    exact(round(exact(value / step)) * step)
-}
-
 /// A rate in words. `round_times` rounds the number in `3 times a day`, and `round_periods` the
 /// number in `once in 8 months`.
-fn rate_text(
-    per_day: f64,
-    round_times: impl Fn(f64) -> f64,
-    round_periods: impl Fn(f64) -> f64,
-) -> String {
+fn rate_text(per_day: f64, round_times: fn(f64) -> f64, round_periods: fn(f64) -> f64) -> String {
     let times = |times: f64, period: &str| match round_times(times) {
         1.0 => format!("once {period}"),
         times => format!("{} times {period}", format_number(times)),
@@ -132,77 +169,46 @@ fn rate_text(
     }
 }
 
-/// Rounds to two significant digits, which is enough for a margin of error.
-pub(crate) fn round_to_two_digits(value: f64) -> f64 {
-    format!("{value:.1e}").parse().unwrap_or(value)
-}
-
-fn round_to_three_digits(value: f64) -> f64 {
-    format!("{value:.2e}").parse().unwrap_or(value)
-}
-
-/// Formats a duration for people, in the unit that fits: `250 us`, `50 ms`, `12.6 s`.
-pub fn format_seconds(value: f64) -> String {
-    // A unit changes a little early, so that rounding gives `1 s` and never `1000 ms`.
-    let magnitude = value.abs();
-    if magnitude == 0.0 || magnitude == f64::INFINITY {
-        format!("{} s", format_number(value))
-    } else if magnitude < 0.99995e-3 {
-        format!("{} us", format_number(value * 1e6))
-    } else if magnitude < 0.99995 {
-        format!("{} ms", format_number(value * 1e3))
-    } else {
-        format!("{} s", format_number(value))
+/// Rounds a number to significant digits. `round` decides the direction, for example `f64::ceil`.
+pub fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 {
+    if !value.is_normal() {
+        return value;
     }
+    let step = libm::exp10(libm::log10(value.abs()).floor() + 1.0 - f64::from(digits));
+    // Rounding to ten digits removes the errors of floating-point arithmetic. Otherwise 0.3 / 0.1
+    // would be slightly less than 3, and 0.3 would be rounded down to 0.2.
+    let steps = round_to_digits(value / step, 10);
+    round_to_digits(round(steps) * step, 10)
 }
 
-/// Formats durations in one common unit, which is returned with them. The precision is such that a
-/// difference of `step` is visible.
-pub fn format_seconds_in_one_unit<const N: usize>(
-    values: [f64; N],
-    step: f64,
-) -> ([String; N], &'static str) {
-    let largest = values.iter().fold(0.0, |largest: f64, value| largest.max(value.abs()));
-    let (factor, unit) = match format_seconds(largest) {
-        text if text.ends_with(" us") => (1e6, "us"),
-        text if text.ends_with(" ms") => (1e3, "ms"),
-        _ => (1.0, "s"),
-    };
-    let decimals = decimals_for_digits(step * factor, 2);
-    (values.map(|value| format_with_decimals(value * factor, decimals)), unit)
+/// Rounds to the nearest number with so many significant digits.
+fn round_to_digits(value: f64, digits: usize) -> f64 {
+    format!("{value:.*e}", digits - 1).parse().unwrap_or(value)
 }
 
-/// The number of decimals that show `digits` significant digits of `value`.
-fn decimals_for_digits(value: f64, digits: usize) -> usize {
-    const MAX_DECIMALS: i32 = 9;
-    if value == 0.0 || !value.is_finite() {
-        return 3;
-    }
-    (digits as i32 - 1 - exponent(value, digits)).clamp(0, MAX_DECIMALS) as usize
+/// The number of decimals that show so many significant digits of `value`. For four digits, 1.23456
+/// needs 3 decimals, and 12345.6 needs none.
+fn decimals_for(value: f64, digits: usize) -> usize {
+    // The exponent is read from the printed form, because logarithms differ between platforms.
+    let scientific = format!("{value:.*e}", digits - 1);
+    let exponent = scientific.split_once('e').and_then(|(_, exponent)| exponent.parse().ok());
+    (digits as i32 - 1 - exponent.unwrap_or(0)).max(0) as usize
 }
 
 /// Formats `value` with this number of decimals, without trailing zeros.
 fn format_with_decimals(value: f64, decimals: usize) -> String {
-    let text = format!("{value:.decimals$}");
-    let text = without_trailing_zeros(&text);
-    group_thousands(if text == "-0" { "0" } else { text })
+    match without_trailing_zeros(&format!("{value:.decimals$}")) {
+        "-0" => "0".to_owned(),
+        text => text.to_owned(),
+    }
 }
 
-/// The power of ten of `value` rounded to `digits` significant digits. It is read from the printed
-/// form because logarithms differ between platforms.
-fn exponent(value: f64, digits: usize) -> i32 {
-    let scientific = format!("{value:.*e}", digits - 1);
-    scientific.split_once('e').and_then(|(_, exponent)| exponent.parse().ok()).unwrap_or(0)
-}
-
-/// Formats `value` with `digits` significant digits, without trailing zeros. Digits before the
-/// point are all kept: with four digits, 12345.6 becomes `12346`.
-fn format_with_digits(value: f64, digits: i32) -> String {
+/// Formats `value` with so many significant digits. Digits before the point are all kept.
+fn format_with_digits(value: f64, digits: usize) -> String {
     if value == 0.0 {
         return "0".to_owned();
     }
-    let decimals = (digits - 1 - exponent(value, digits as usize)).max(0) as usize;
-    without_trailing_zeros(&format!("{value:.decimals$}")).to_owned()
+    format_with_decimals(value, decimals_for(value, digits))
 }
 
 fn without_trailing_zeros(number: &str) -> &str {
@@ -222,34 +228,16 @@ fn group_thousands(text: &str) -> String {
     grouped
 }
 
-/// Formats a number of bytes with a unit: `2.5 GB`.
-pub fn format_bytes(bytes: f64) -> String {
-    let mut amount = bytes;
-    let mut unit = "bytes";
-    for larger in ["KB", "MB", "GB", "TB", "PB"] {
-        if amount >= 1000.0 {
-            amount /= 1000.0;
-            unit = larger;
-        }
-    }
-    if amount >= 100.0 || unit == "bytes" {
-        format!("{amount:.0} {unit}")
-    } else {
-        format!("{amount:.1} {unit}")
-    }
-}
-
-/// A rounded duration, for estimates.
-pub fn rough_duration(seconds: f64) -> String {
-    if seconds < 1.0 {
-        "less than a second".to_owned()
-    } else if seconds < 120.0 {
-        format!("{seconds:.0} s")
-    } else if seconds < 7200.0 {
-        format!("{:.0} minutes", seconds / 60.0)
-    } else {
-        format!("{:.0} hours", seconds / 3600.0)
-    }
+/// Sorts items by a number, lowest first. Equal items keep their order.
+pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
+    // Each number becomes an integer key, with the same order as `f64::total_cmp`. Because all
+    // callers then sort the same type of key, the sort is compiled only once. The bits of a float
+    // grow with its magnitude, so those of negative numbers are inverted, and positive numbers get
+    // the highest bit to come after them.
+    items.sort_by_cached_key(|item| match number(item) {
+        negative if negative.is_sign_negative() => !negative.to_bits(),
+        positive => positive.to_bits() | 1 << 63,
+    });
 }
 
 #[cfg(test)]

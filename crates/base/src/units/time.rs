@@ -7,8 +7,10 @@ use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
 /// A point in time, in nanoseconds since the start of the simulation.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
 pub struct Time(u64);
 
 /// A duration in nanoseconds.
@@ -140,6 +142,7 @@ impl Span {
     /// Multiplies by a number from 0 to 1.
     #[inline]
     pub fn fraction(self, fraction: f64) -> Span {
+        // A signed integer is converted to a float in fewer instructions.
         Span(to_integer(self.0 as i64 as f64 * fraction, u64::MAX))
     }
 }
@@ -326,8 +329,7 @@ impl std::str::FromStr for Span {
                 rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
             let (number, after) = rest.split_at(number_end);
             let unit_text = after.trim_start();
-            let unit_end =
-                unit_text.find(|c: char| !c.is_alphabetic() && c != 'µ').unwrap_or(unit_text.len());
+            let unit_end = unit_text.find(|c: char| !c.is_alphabetic()).unwrap_or(unit_text.len());
             let (unit, after) = unit_text.split_at(unit_end);
 
             if number.is_empty() {
@@ -343,21 +345,20 @@ impl std::str::FromStr for Span {
     }
 }
 
-/// Converts a number with a unit to nanoseconds, without rounding.
+/// Converts a number with a unit to nanoseconds, without rounding. `number` consists of digits and
+/// points.
 fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
+    // The micro sign and the Greek letter look the same.
     let unit = if unit == "µs" || unit == "μs" { "us" } else { unit };
-    let size = UNITS
-        .iter()
-        .find(|(name, _)| *name == unit)
-        .map(|(_, size)| u128::from(*size))
-        .ok_or_else(|| ParseSpanError::UnknownUnit(unit.to_owned()))?;
+    let Some(&(_, size)) = UNITS.iter().find(|(name, _)| *name == unit) else {
+        return Err(ParseSpanError::UnknownUnit(unit.to_owned()));
+    };
 
-    let not_a_number = || ParseSpanError::InvalidNumber(format!("{number}{unit}"));
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') {
-        return Err(not_a_number());
+    if number == "." || fraction.contains('.') {
+        return Err(ParseSpanError::InvalidNumber(format!("{number}{unit}")));
     }
-    // The two limits on digits keep `whole * scale + part` within a `u128`.
+    // With these two limits, all digits together fit into a `u128`.
     if whole.len() > 20 {
         return Err(ParseSpanError::TooLong);
     }
@@ -366,24 +367,22 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));
     }
 
-    // For `1.25s`, this computes (1 * 100 + 25) * 10⁹ / 100.
-    let value_of = |digits: &str| match digits {
-        "" => Ok(0),
-        _ => digits.parse::<u128>().map_err(|_| not_a_number()),
-    };
-    let whole = value_of(whole)?;
-    let part = value_of(fraction)?;
+    // For `1.25s`, this computes 125 * 10⁹ / 100.
+    let mut digits: u128 = 0;
+    for digit in whole.bytes().chain(fraction.bytes()) {
+        digits = 10 * digits + u128::from(digit - b'0');
+    }
     let scale = 10u128.pow(fraction.len() as u32);
-    let scaled = (whole * scale + part).checked_mul(size).ok_or(ParseSpanError::TooLong)?;
+    let scaled = digits.checked_mul(size.into()).ok_or(ParseSpanError::TooLong)?;
     if !scaled.is_multiple_of(scale) {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));
     }
     u64::try_from(scaled / scale).map_err(|_| ParseSpanError::TooLong)
 }
 
-impl serde::Serialize for Time {
+impl Serialize for Time {
     /// In traces as seconds, in binary records as nanoseconds.
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
             serializer.serialize_f64(self.seconds())
         } else {
@@ -392,9 +391,9 @@ impl serde::Serialize for Time {
     }
 }
 
-impl serde::Serialize for Span {
+impl Serialize for Span {
     /// In scenario files as text, in binary records as nanoseconds.
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
             serializer.collect_str(self)
         } else {
@@ -403,15 +402,15 @@ impl serde::Serialize for Span {
     }
 }
 
-impl<'a> serde::Deserialize<'a> for Span {
+impl<'a> Deserialize<'a> for Span {
     /// The reverse of serialising it.
-    fn deserialize<D: serde::Deserializer<'a>>(deserializer: D) -> Result<Span, D::Error> {
+    fn deserialize<D: Deserializer<'a>>(deserializer: D) -> Result<Span, D::Error> {
         if !deserializer.is_human_readable() {
             return u64::deserialize(deserializer).map(Span);
         }
-        let no_text = |_| serde::de::Error::custom("expected a duration with its unit, in quotes");
+        let no_text = |_| de::Error::custom("expected a duration with its unit, in quotes");
         let text = String::deserialize(deserializer).map_err::<D::Error, _>(no_text)?;
-        text.parse().map_err(serde::de::Error::custom)
+        text.parse().map_err(de::Error::custom)
     }
 }
 
