@@ -19,12 +19,8 @@
 //! Results are identical on every platform: functions such as `exp` come from `libm`, and sums are
 //! computed from left to right.
 
-// Counts are converted to floats, and ranks to indices, always within range.
-#![allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-// Names of authors are not code.
-#![allow(clippy::doc_markdown)]
-// Test tables contain exact values, and more digits than a float has.
-#![cfg_attr(test, allow(clippy::float_cmp, clippy::excessive_precision))]
+// Test tables contain more digits than a float has.
+#![cfg_attr(test, allow(clippy::excessive_precision))]
 
 mod means;
 mod paired;

@@ -8,7 +8,6 @@ use super::{Estimate, Interval, TAIL};
 ///
 /// `None` without values. A single value has no interval; equal values have an interval of zero
 /// width.
-#[must_use]
 pub fn mean(values: &[f64]) -> Option<Estimate> {
     let first = *values.first()?;
     let runs = values.len() as f64;
@@ -27,7 +26,6 @@ pub fn mean(values: &[f64]) -> Option<Estimate> {
 ///
 /// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use
 /// [`rate`](super::rate()) for rare events.
-#[must_use]
 pub fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
     let units = sum(pairs.iter().map(|&(_, n)| n));
     if units == 0.0 || units.is_nan() {

@@ -48,7 +48,6 @@ impl Measured {
 ///
 /// The interval has each ratio `r` for which a paired t-test accepts `other - r * first = 0` (E. C.
 /// Fieller, "Some problems in interval estimation", 1954), with room for unseen events.
-#[must_use]
 pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Option<Bounds> {
     let runs = first.runs_with_units().min(other.runs_with_units());
     if runs < RUNS_TO_COMPARE {

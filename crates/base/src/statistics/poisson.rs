@@ -48,7 +48,6 @@ impl Bursts {
 /// The rate of events per unit of exposure, usually time. Each run is given as `(count, exposure)`.
 ///
 /// `None` if the total exposure is zero or infinite. Exposures must not be negative.
-#[must_use]
 pub fn rate(events: &[(u64, f64)], bursts: Bursts) -> Option<Estimate> {
     let runs = Runs::of_counts(events, bursts)?;
     let Interval { low, high } = runs.interval(bursts, TAIL);
@@ -62,7 +61,6 @@ pub fn rate(events: &[(u64, f64)], bursts: Bursts) -> Option<Estimate> {
 /// total expected from as many runs.
 ///
 /// The interval is `None` only without runs.
-#[must_use]
 pub fn count(counts: &[u64], bursts: Bursts) -> Estimate {
     let events: Vec<(u64, f64)> = counts.iter().map(|&count| (count, 1.0)).collect();
     match Runs::of_counts(&events, bursts) {
@@ -76,7 +74,6 @@ pub fn count(counts: &[u64], bursts: Bursts) -> Estimate {
 /// Student's interval is too narrow at its upper end if a few incidents make up most of the total,
 /// so that end is also calculated as for a count. A total of zero has no interval, because nothing
 /// is known about the size of single events.
-#[must_use]
 pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
     let Estimate { value, interval } = mean(amounts)?.scaled(amounts.len() as f64);
     let Interval { low, mut high } = match interval {
@@ -97,7 +94,6 @@ pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
 /// run is given as `(count, exposure)`.
 ///
 /// `None` if the total exposure is zero.
-#[must_use]
 pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Interval> {
     Some(Runs::of_counts(events, Bursts::NONE)?.interval(Bursts::NONE, tail))
 }
@@ -127,8 +123,14 @@ impl Runs {
 
     /// Each run is given as `(amount, exposure)`. `None` if the exposure is zero or infinite.
     fn of(runs: &[(f64, f64)]) -> Option<Runs> {
-        let total = runs.iter().fold(0.0, |sum, &(amount, _)| sum + amount);
-        let exposure = runs.iter().fold(0.0, |sum, &(_, time)| sum + time);
+        let mut total: f64 = 0.0;
+        let mut exposure: f64 = 0.0;
+        let mut most_in_one_run = 0.0;
+        for (amount, time) in runs {
+            total += amount;
+            exposure += time;
+            most_in_one_run = amount.max(most_in_one_run);
+        }
         if !(exposure > 0.0 && exposure.is_finite()) {
             return None;
         }
@@ -148,7 +150,7 @@ impl Runs {
             number,
             total,
             exposure,
-            most_in_one_run: runs.iter().fold(0.0, |most, &(amount, _)| amount.max(most)),
+            most_in_one_run,
             dispersion: if dispersion.is_finite() { dispersion } else { 0.0 },
         })
     }

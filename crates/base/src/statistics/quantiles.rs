@@ -23,7 +23,6 @@ pub struct PooledSamples {
 impl PooledSamples {
     /// Collects the observations of each run, in any order. Runs without observations must be
     /// included, too.
-    #[must_use]
     pub fn new(groups: impl IntoIterator<Item = Vec<f64>>) -> Self {
         let mut groups: Vec<Vec<f64>> = groups.into_iter().collect();
         for group in &mut groups {
@@ -34,22 +33,9 @@ impl PooledSamples {
         Self { pooled, groups }
     }
 
-    /// The number of observations.
-    #[must_use]
-    pub(crate) fn len(&self) -> usize {
-        self.pooled.len()
-    }
-
-    /// Whether there are no observations.
-    #[must_use]
-    pub(crate) fn is_empty(&self) -> bool {
-        self.pooled.is_empty()
-    }
-
     /// The number of infinite observations.
-    #[must_use]
     pub fn count_infinite(&self) -> usize {
-        self.len() - self.pooled.partition_point(|observation| observation.is_finite())
+        self.pooled.len() - self.pooled.partition_point(|observation| observation.is_finite())
     }
 
     /// The quantile at `level` (0.5 is the median, 1.0 the maximum) and its 95 % interval; `None`
@@ -63,14 +49,16 @@ impl PooledSamples {
     ///
     /// If there are too few observations, `high` is infinite or `low` is 0. The limits of the
     /// maximum are always the observed maximum and infinity.
-    #[must_use]
     pub fn quantile(&self, level: f64) -> Option<Estimate> {
-        if self.is_empty() || level.is_nan() {
+        if self.pooled.is_empty() || level.is_nan() {
             return None;
         }
         let level = level.clamp(0.0, 1.0);
-        let size = self.len() as f64;
-        let value = self.pooled[self.rank(level) - 1];
+        let size = self.pooled.len() as f64;
+        // The product is reduced a little, so that 100 · 0.55 = 55.000000000000007 is still 55.
+        let rank = (size * level * (1.0 - 4.0 * f64::EPSILON)).ceil() as usize;
+        let value = self.pooled[rank.max(1) - 1];
+
         let interval = if level >= 1.0 {
             Interval { low: value, high: f64::INFINITY }
         } else if level <= 0.0 {
@@ -81,13 +69,6 @@ impl PooledSamples {
         Some(Estimate { value, interval: Some(interval) })
     }
 
-    /// `⌈n·level⌉`, at least 1. The product is reduced by a few units in the last place, so that
-    /// 100 · 0.55 = 55.000000000000007 is still 55.
-    fn rank(&self, level: f64) -> usize {
-        let exact = self.len() as f64 * level * (1.0 - 4.0 * f64::EPSILON);
-        (exact.ceil() as usize).clamp(1, self.len())
-    }
-
     /// The observations that enclose the quantile at `level`, if there were `effective` independent
     /// ones.
     ///
@@ -95,7 +76,7 @@ impl PooledSamples {
     /// them, the high limit the last.
     fn interval(&self, level: f64, effective: f64) -> Interval {
         let ranks = order_ranks(effective, level, TAIL);
-        let real_per_effective = self.len() as f64 / effective;
+        let real_per_effective = self.pooled.len() as f64 / effective;
         let low = if ranks.low < 1.0 {
             0.0
         } else {
@@ -129,9 +110,9 @@ impl PooledSamples {
     /// The variance between runs of the share of observations for which `is_below` is true,
     /// relative to `p(1 - p)/n`. 1 if this is true for all or none.
     fn design_effect_of_share(&self, is_below: impl Fn(&f64) -> bool) -> f64 {
-        let size = self.len() as f64;
+        let size = self.pooled.len() as f64;
         let below = self.pooled.partition_point(&is_below);
-        if below == 0 || below == self.len() {
+        if below == 0 || below == self.pooled.len() {
             return 1.0;
         }
         let share = below as f64 / size;
@@ -146,14 +127,12 @@ impl PooledSamples {
 
 /// The number of independent observations that the quantile at `level` needs for a finite upper
 /// limit.
-#[must_use]
 pub fn observations_to_bound(level: f64) -> u64 {
     (libm::log(TAIL) / libm::log(level)).ceil().max(1.0) as u64
 }
 
 /// The quantile at `level`, with one group of observations per run. For several levels, use
 /// [`PooledSamples`].
-#[must_use]
 pub fn quantile(groups: &[Vec<f64>], level: f64) -> Option<Estimate> {
     PooledSamples::new(groups.iter().cloned()).quantile(level)
 }

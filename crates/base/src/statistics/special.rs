@@ -8,16 +8,6 @@
 //!
 //! Arguments outside the domain of a function count as the nearest limit (a probability below 0
 //! counts as 0) and never panic.
-//!
-//! # Lentz's method
-//!
-//! A continued fraction `b₀ + a₁ / (b₁ + a₂ / (b₂ + …))` is evaluated from the front (Press et al.,
-//! "Numerical Recipes", section 5.2). Each level with the numerator `a` and the denominator `b`
-//! sets `C = b + a / C` and `D = 1 / (b + a D)`, and multiplies the result by `C D`. The fraction
-//! has converged when that factor is 1.
-
-// The formulas use the letters of their sources.
-#![allow(clippy::many_single_char_names)]
 
 mod beta;
 mod gamma;
@@ -49,6 +39,37 @@ const TINY: f64 = 1e-300;
 
 /// A series stops when a term is this small relative to the sum.
 const NEGLIGIBLE: f64 = 1e-16;
+
+/// The first levels of a continued fraction `D₀ + N₁ / (D₁ + N₂ / (D₂ + …))`, which is evaluated
+/// from the front by Lentz's method (Press et al., "Numerical Recipes", section 5.2).
+struct ContinuedFraction {
+    /// The approximation so far.
+    value: f64,
+    /// The numerator of this approximation, divided by that of the one before.
+    c: f64,
+    /// The denominator of the approximation before, divided by that of this one.
+    d: f64,
+}
+
+impl ContinuedFraction {
+    /// Adds levels until the value no longer changes. `level(i)` is `(Nᵢ, Dᵢ)`, from `i = 1` on.
+    #[inline]
+    fn evaluate(self, mut level: impl FnMut(f64) -> (f64, f64)) -> f64 {
+        let ContinuedFraction { mut value, mut c, mut d } = self;
+        for i in 1..MAX_TERMS {
+            let (numerator, denominator) = level(f64::from(i));
+            d = 1.0 / nonzero(denominator + numerator * d);
+            c = nonzero(denominator + numerator / c);
+            let factor = c * d;
+            value *= factor;
+            // The factor may never become exactly 1.
+            if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {
+                break;
+            }
+        }
+        value
+    }
+}
 
 #[inline]
 fn nonzero(value: f64) -> f64 {

@@ -28,7 +28,7 @@ fn without_observations_there_is_no_quantile() {
     assert_eq!(quantile(&[], 0.5), None);
     assert_eq!(quantile(&[vec![], vec![]], 0.5), None);
     assert_eq!(quantile(&[vec![1.0]], f64::NAN), None);
-    assert!(PooledSamples::default().is_empty());
+    assert!(PooledSamples::default().pooled.is_empty());
 }
 
 #[test]

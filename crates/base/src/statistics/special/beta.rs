@@ -17,18 +17,16 @@
 use super::normal::{normal_cdf, normal_quantile};
 use super::root::rising_root;
 use super::saddle_point::binomial_mass;
-use super::{HUGE_SHAPE, LOG_BRACKET, MAX_TERMS, nonzero};
+use super::{ContinuedFraction, HUGE_SHAPE, LOG_BRACKET, nonzero};
 
 /// The regularised incomplete beta function `I_x(a, b)`: the probability that a
 /// beta variable is at most `x`, and also that at least `a` of `a + b - 1`
 /// trials of success probability `x` succeed.
-#[must_use]
 pub(crate) fn regularised_beta(a: f64, b: f64, x: f64) -> f64 {
     beta_cdf(a, b, x, 1.0 - x)
 }
 
 /// The `x` at which `I_x(a, b)` reaches `probability`.
-#[must_use]
 pub(crate) fn inverse_regularised_beta(a: f64, b: f64, probability: f64) -> f64 {
     logistic(inverse_log_odds(a, b, probability))
 }
@@ -108,29 +106,16 @@ fn leading_factor(a: f64, b: f64, x: f64, y: f64) -> f64 {
 /// ```
 fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
     let lambda = a * y - b * x;
-    let mut fraction = nonzero(a * (lambda + 1.0) / (a + 1.0));
-    let mut lentz_c = fraction;
-    let mut lentz_d = 0.0;
-    for m in 1..MAX_TERMS {
-        let m = f64::from(m);
+    let first = nonzero(a * (lambda + 1.0) / (a + 1.0));
+    let start = ContinuedFraction { value: first, c: first, d: 0.0 };
+    start.evaluate(|m| {
         let k = a + 2.0 * m - 1.0;
         let common_term = m * (b - m) * x / k;
         let numerator = (a + m - 1.0) / k * (a + b + m - 1.0) * x * common_term;
         let lambda_term = lambda + 1.0 + m * (1.0 + y);
         let denominator = m + common_term + (a + m) / (k + 2.0) * lambda_term;
-
-        // Lentz's method: `lentz_c` is the ratio of the numerators of two successive
-        // approximations, and `lentz_d` the inverse ratio of their denominators. So their product
-        // leads from one approximation to the next.
-        lentz_d = 1.0 / nonzero(denominator + numerator * lentz_d);
-        lentz_c = nonzero(denominator + numerator / lentz_c);
-        let factor = lentz_c * lentz_d;
-        fraction *= factor;
-        if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {
-            break;
-        }
-    }
-    fraction
+        (numerator, denominator)
+    })
 }
 
 /// A first guess at the quantile: Carter's normal approximation (Abramowitz &

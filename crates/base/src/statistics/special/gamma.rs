@@ -15,12 +15,11 @@
 use super::normal::{normal_cdf, normal_quantile};
 use super::root::rising_root;
 use super::saddle_point::poisson_mass;
-use super::{HUGE_SHAPE, LOG_BRACKET, MAX_TERMS, NEGLIGIBLE, TINY, nonzero};
+use super::{ContinuedFraction, HUGE_SHAPE, LOG_BRACKET, MAX_TERMS, NEGLIGIBLE, TINY, nonzero};
 
 /// The regularised lower incomplete gamma function `P(a, x)`: the probability
 /// that a gamma variable of shape `a` is at most `x`, and also that a Poisson
 /// variable of mean `x` is at least `a`.
-#[must_use]
 pub fn regularised_gamma(a: f64, x: f64) -> f64 {
     if x <= 0.0 {
         return 0.0;
@@ -36,7 +35,6 @@ pub fn regularised_gamma(a: f64, x: f64) -> f64 {
 }
 
 /// `Q(a, x) = 1 - P(a, x)`, precise even where it is tiny.
-#[must_use]
 pub fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
     // Only the continued fraction gives `Q` directly, and it does not apply in these cases.
     if x < a + 1.0 || a > HUGE_SHAPE || x == f64::INFINITY {
@@ -49,7 +47,6 @@ pub fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
 ///
 /// Solved for `ln x`, because for small shapes the answer may lie a hundred
 /// orders of magnitude below 1.
-#[must_use]
 pub fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
     if a <= 0.0 || probability <= 0.0 {
         return 0.0;
@@ -96,26 +93,12 @@ fn lower_series(a: f64, x: f64) -> f64 {
 /// `Nᵢ = -i (i - a)` and the denominators `Dᵢ = x + 1 - a + 2i`.
 fn upper_fraction(a: f64, x: f64) -> f64 {
     let mut denominator = x + 1.0 - a;
-    let mut lentz_c = 1.0 / TINY;
-    let mut lentz_d = 1.0 / nonzero(denominator);
-    let mut fraction = lentz_d;
-    for i in 1..MAX_TERMS {
-        let i = f64::from(i);
-        let numerator = -i * (i - a);
+    let first = 1.0 / nonzero(denominator);
+    let start = ContinuedFraction { value: first, c: 1.0 / TINY, d: first };
+    let fraction = start.evaluate(|i| {
         denominator += 2.0;
-
-        // Lentz's method: `lentz_c` is the ratio of the numerators of two successive
-        // approximations, and `lentz_d` the inverse ratio of their denominators. So their product
-        // leads from one approximation to the next.
-        lentz_d = 1.0 / nonzero(numerator * lentz_d + denominator);
-        lentz_c = nonzero(denominator + numerator / lentz_c);
-        let factor = lentz_d * lentz_c;
-        fraction *= factor;
-        // The factor may never become exactly 1.
-        if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {
-            break;
-        }
-    }
+        (-i * (i - a), denominator)
+    });
     a * poisson_mass(a, x) * fraction
 }
 

@@ -11,7 +11,6 @@ use crate::statistics::Interval;
 ///
 /// Source: F. Garwood, "Fiducial limits for the Poisson distribution",
 /// Biometrika 28 (1936), as gamma quantiles.
-#[must_use]
 pub(crate) fn poisson_limits(count: f64, tail: f64) -> Interval {
     let count = count.max(0.0);
     Interval {
@@ -24,7 +23,6 @@ pub(crate) fn poisson_limits(count: f64, tail: f64) -> Interval {
 ///
 /// Source: C. J. Clopper and E. S. Pearson, "The use of confidence or fiducial
 /// limits", Biometrika 26 (1934), as beta quantiles.
-#[must_use]
 pub fn clopper_pearson(successes: f64, trials: f64, tail: f64) -> Interval {
     let successes = successes.max(0.0).min(trials);
     let failures = trials - successes;
@@ -40,7 +38,6 @@ pub fn clopper_pearson(successes: f64, trials: f64, tail: f64) -> Interval {
 /// The number of observations below the quantile is binomial, which gives the ranks (H. A. David
 /// and H. N. Nagaraja, "Order Statistics", section 7.1). A low rank below 1 or a high rank above
 /// `trials` means that no observation bounds the quantile.
-#[must_use]
 pub(crate) fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
     Interval {
         low: rank_reached(trials, level, 1.0 - tail),

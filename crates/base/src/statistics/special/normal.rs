@@ -10,7 +10,6 @@ use super::root::rising_root;
 
 /// The standard normal distribution function, by the complementary error
 /// function so that small tails keep their digits.
-#[must_use]
 pub fn normal_cdf(z: f64) -> f64 {
     0.5 * libm::erfc(-z / SQRT_2)
 }
@@ -19,7 +18,6 @@ pub fn normal_cdf(z: f64) -> f64 {
 ///
 /// Start: Abramowitz & Stegun 26.2.23, good to 4.5e-4. Each Halley step on the
 /// tail probability triples the digits, so three reach full precision.
-#[must_use]
 pub fn normal_quantile(probability: f64) -> f64 {
     if probability <= 0.0 {
         return f64::NEG_INFINITY;
@@ -59,7 +57,6 @@ const SERIES_FROM: f64 = 20.0;
 /// digits everywhere.
 ///
 /// `1 - cdf` is 0 from z = 8.3 on, and the tail itself underflows at z = 38.
-#[must_use]
 pub fn log_normal_tail(z: f64) -> f64 {
     if z < 0.0 {
         return libm::log1p(-normal_cdf(z));
@@ -75,7 +72,6 @@ pub fn log_normal_tail(z: f64) -> f64 {
 
 /// The value that a standard normal variable exceeds with probability exp(−`depth`). Infinite at 0,
 /// otherwise finite.
-#[must_use]
 pub fn normal_quantile_of_depth(depth: f64) -> f64 {
     /// Limits `depth`, so that squares do not overflow.
     const DEEPEST: f64 = 1e300;

@@ -8,7 +8,6 @@ use super::beta::inverse_log_odds;
 ///
 /// The tail probability is `I_x(dof/2, 1/2) / 2` at `x = dof / (dof + t²)`,
 /// whose odds are `dof / t²`: solving for the odds gives `t` directly.
-#[must_use]
 pub fn student_quantile(probability: f64, dof: f64) -> f64 {
     let tail = probability.min(1.0 - probability);
     let magnitude = if tail >= 0.5 {
