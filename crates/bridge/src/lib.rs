@@ -40,23 +40,6 @@ const RESERVED_KEYS: [&str; 3] = ["kind", "on_resume", "verdict_by"];
 /// 0.
 const ROUNDING_ERROR: f64 = 1e-9;
 
-/// Checks the names of the protocol and of its settings. They must work in options such as
-/// `--sweep observers=1,2`.
-fn check_names(greeting: &Greeting) -> Result<(), String> {
-    for name in greeting.settings.keys().chain([&greeting.name]) {
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
-        if !name.starts_with(char::is_alphabetic) || !name.chars().all(is_plain) {
-            return Err(format!(
-                "{name:?} is no name; use a letter, then letters, digits, - and _"
-            ));
-        }
-        if RESERVED_KEYS.contains(&name.as_str()) {
-            return Err(format!("hbsim uses the name {name} itself; choose another one"));
-        }
-    }
-    Ok(())
-}
-
 /// A program that provides a protocol.
 pub struct Program {
     command: String,
@@ -64,6 +47,7 @@ pub struct Program {
     is_interrupted: Arc<AtomicBool>,
     /// The process that is asked while scenarios are read. It hosts no node.
     outside_runs: Mutex<Option<Process>>,
+    /// Whether any scenario has named it.
     is_used: AtomicBool,
 }
 
@@ -105,13 +89,29 @@ impl Program {
 
     /// Starts a further process, which must introduce itself exactly as the first one did.
     fn start(&self) -> Result<Process, String> {
-        let (process, greeting): (_, Greeting) =
-            Process::start(&self.command, &self.is_interrupted)?;
+        let (process, greeting) = Process::start(&self.command, &self.is_interrupted)?;
         if greeting != self.greeting {
             return Err("its version or its settings have changed since hbsim began".to_owned());
         }
         Ok(process)
     }
+}
+
+/// Checks the names of the protocol and of its settings. They must work in options such as
+/// `--sweep observers=1,2`.
+fn check_names(greeting: &Greeting) -> Result<(), String> {
+    for name in greeting.settings.keys().chain([&greeting.name]) {
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
+        if !name.starts_with(char::is_alphabetic) || !name.chars().all(is_plain) {
+            return Err(format!(
+                "{name:?} is no name; use a letter, then letters, digits, - and _"
+            ));
+        }
+        if RESERVED_KEYS.contains(&name.as_str()) {
+            return Err(format!("hbsim uses the name {name} itself; choose another one"));
+        }
+    }
+    Ok(())
 }
 
 /// A program with the values of its settings. Each run has its own.
@@ -127,15 +127,14 @@ impl Settings {
     /// Checks that each value has the type of its default, and converts durations to seconds.
     fn new(program: &Arc<Program>, mut values: Table) -> Result<Settings, String> {
         let is_number = |value: &Value| value.is_integer() || value.is_float();
-        let have_same_type =
-            |a: &Value, b: &Value| a.same_type(b) || (is_number(a) && is_number(b));
         let duration = |value: &Value| value.as_str()?.parse::<Span>().ok();
         for (key, default) in &program.greeting.settings {
             let value = &mut values[key];
+            let are_both_numbers = is_number(value) && is_number(default);
             if duration(default).is_some() {
                 let span = duration(value).ok_or(format!("{value} is not a duration"))?;
                 *value = Value::Float(span.seconds());
-            } else if !have_same_type(value, default) {
+            } else if !value.same_type(default) && !are_both_numbers {
                 return Err(format!("{value} does not have the type of {key}"));
             }
         }

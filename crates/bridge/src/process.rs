@@ -24,6 +24,7 @@ use hbsim_base::error::truncated;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::lines::Greeting;
 use super::system::{Input, Line, Lines, kill_with_children, shell};
 
 /// The time for the first line. It is long, because a command such as `go run` compiles first.
@@ -69,10 +70,10 @@ pub(crate) struct Process {
 
 impl Process {
     /// Runs a command of the shell, and reads its first line.
-    pub(crate) fn start<T: DeserializeOwned>(
+    pub(crate) fn start(
         command: &str,
         is_interrupted: &Arc<AtomicBool>,
-    ) -> Result<(Process, T), String> {
+    ) -> Result<(Process, Greeting), String> {
         let mut shell = shell(command);
         // Otherwise each process of Python has another order in its sets of strings.
         shell.env("PYTHONHASHSEED", "0");
@@ -91,8 +92,8 @@ impl Process {
             status: None,
             child,
         };
-        let first_line = process.read(TIME_TO_START).map_err(|reason| process.give_up(reason))?;
-        Ok((process, first_line))
+        let greeting = process.read(TIME_TO_START).map_err(|reason| process.give_up(reason))?;
+        Ok((process, greeting))
     }
 
     /// Writes a line, and reads the answer. After an error, the process has ended.
