@@ -107,6 +107,12 @@ impl NodeOrder {
         self.nodes[node_index.as_usize()]
     }
 
+    /// The nodes at two positions, such as a sender and a receiver.
+    #[inline]
+    pub(crate) fn nodes_at(&self, [one, other]: [NodeIndex; 2]) -> [NodeId; 2] {
+        [self.node_at(one), self.node_at(other)]
+    }
+
     /// The number that selects the random streams of the node; see [`Cluster::random_stream_id`].
     #[inline]
     pub(crate) fn random_stream_id(&self, node_index: NodeIndex) -> u64 {

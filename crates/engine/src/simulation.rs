@@ -45,18 +45,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use hbsim_base::units::Time;
 
 use crate::control::{ReportedProgress, RunControl};
-use crate::event_log::MessageStep;
 use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
-use crate::network::tcp::ConnectionId;
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::prefetch::prefetch;
-use crate::protocol::{
-    ConnectionEvent, Detector, DisconnectPolicy, FullTopology, MissedTimers, Pair, PauseScope,
-    Properties,
-};
+use crate::protocol::{Detector, FullTopology, MissedTimers, Pair, PauseScope, Properties};
 use agenda::{NextEvent, Rank};
-use busy_nodes::{BusyNodes, Task};
-use events::{ConnectionClose, EventOf, InFlight, PackedTime, ScheduledEvent, TcpEvent};
+use busy_nodes::BusyNodes;
+use events::{EventOf, InFlight, PackedTime, ScheduledEvent};
 use fast_path::FastPath;
 pub use footprint::Footprint;
 pub(crate) use footprint::footprint;
@@ -66,12 +61,11 @@ pub use output::EngineOutput;
 use paused_nodes::TimerPosition;
 use periodic_timers::PeriodicTimer;
 use receive_queues::ReceiveQueues;
-use reception::{Reception, send_refusal, wait_for_paused_receiver};
 use restarts::Restarts;
 pub use setup::{RestartPolicy, RunDetails, RunSetup};
 use setup::{failure_detector, run_facts};
 use state::SimulationState;
-use tcp::{Connections, Delivered, Tcp};
+use tcp::Connections;
 
 /// Simulates a run with one or more detectors, and returns the result of each. Returns `None` if it
 /// was stopped.
@@ -117,14 +111,9 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
 
 /// The nodes and the world in which they live.
 ///
-/// Its methods are in four blocks. The first block has the loop itself, and shows how a healthy
-/// node handles a timer or a message. Read one of the others when you need its subject:
-///
-/// - finding the next event
-/// - periodic timers, and timers at a node that is crashed, paused or busy
-/// - messages to a node in one of these states
-///
-/// What faults do is in modules of their own: `faults`, `pauses`, `resuming` and `membership`.
+/// The first block of methods has the loop itself, and shows how a healthy node handles a timer or
+/// a message. It passes all rarer events on to the module of their feature, such as `faults` or
+/// `tcp`. The other two blocks handle timers at impaired nodes, and find the next event.
 struct EventLoop<'a, T: FullTopology, D: Detector> {
     topology: &'a T,
     /// The memory of each node, by [`NodeIndex`].
@@ -226,15 +215,19 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 sending::depart(&mut self.state, &mut self.tcp, in_flight)
             }
             ScheduledEvent::Tcp(connection_id, event) => {
-                self.handle_tcp_event(connection_id, event)
+                tcp::handle_event(self, connection_id, event)
             }
-            ScheduledEvent::ConnectionRefused(in_flight) => self.refusal_arrived(in_flight),
+            ScheduledEvent::ConnectionRefused(in_flight) => {
+                reception::refusal_arrived(self, in_flight)
+            }
             ScheduledEvent::CloseConnection(close) => close.send(&mut self.state),
-            ScheduledEvent::ConnectionClosed(close) => self.connection_closed(close),
+            ScheduledEvent::ConnectionClosed(close) => close.arrive(self),
             ScheduledEvent::MessageHandled { node_index, generation } => {
-                self.finish_handling(node_index, generation)
+                receive_queues::finish_handling(self, node_index, generation)
             }
-            ScheduledEvent::BacklogServed(node_index) => self.handle_served_tasks(node_index),
+            ScheduledEvent::BacklogServed(node_index) => {
+                busy_nodes::handle_served_tasks(self, node_index)
+            }
             ScheduledEvent::DeclareDeaths(detector_id, observer) => {
                 self.declare_deaths(detector_id, observer)
             }
@@ -289,6 +282,17 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             self.process_message(channel, in_flight);
         } else {
             self.message_arrived_with_faults(channel, in_flight);
+        }
+    }
+
+    /// A message arrives while there is a partition, or at a node that does not act as usual.
+    #[cold]
+    fn message_arrived_with_faults(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
+        let [from, to] = self.state.sender_and_receiver(&in_flight);
+        if self.state.partitions().blocks_channel(channel, from, to) {
+            self.state.drop_at_partition(channel, &in_flight);
+        } else {
+            reception::message_reached_host(self, channel, in_flight, self.state.now);
         }
     }
 
@@ -371,119 +375,6 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         if !state.delay_if_paused(observer, ScheduledEvent::DeclareDeaths(detector_id, observer)) {
             state.detectors[detector_id.index()].declare_deaths(observer, state.now);
             self.notify_observers();
-        }
-    }
-}
-
-/// Finds the next event, and loads what the events after it will need into the processor's cache.
-///
-/// *Planned* events are the faults and the ring of periodic timers. They bypass the queue, and are
-/// merged with its events here: see `agenda`. Prefetching only affects speed, never results.
-impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
-    /// The next event and its time, or `None` at the end of the run.
-    #[inline(always)]
-    fn next_event(&mut self) -> Option<(Time, NextEvent<'a, T>)> {
-        if self.state.agenda.has_simultaneous {
-            return Some(self.next_simultaneous(self.state.now, None));
-        }
-
-        // The loop only repeats to skip an empty entry in the ring of periodic timers.
-        loop {
-            // An event in the queue must wait if a fault or a periodic timer is due at the same
-            // time.
-            let next_planned = self.state.agenda.next_planned;
-            if let Some((time, event)) = self.pop_before(next_planned) {
-                if self.state.optimizations.prefetches_nodes {
-                    self.prefetch_receivers();
-                }
-                if self.state.agenda.queue.has_more_at(time) {
-                    return Some(self.next_simultaneous(time, Some(event)));
-                }
-                return Some((time, NextEvent::Scheduled(event)));
-            }
-
-            if next_planned > self.state.setup.end {
-                return None;
-            }
-            if let Some(event) = self.state.agenda.take_planned() {
-                return Some((next_planned, event));
-            }
-        }
-    }
-
-    /// The first of several events that are due `now`. In the first call for this time, `popped`
-    /// is the event that was already taken from the queue.
-    #[inline(always)]
-    fn next_simultaneous(
-        &mut self,
-        now: Time,
-        popped: Option<EventOf<T>>,
-    ) -> (Time, NextEvent<'a, T>) {
-        let SimulationState { agenda, node_order, properties, .. } = &mut self.state;
-        let rank_of = |event: &_| Rank::of::<T>(event, node_order, properties.speed.has_exchanges);
-        if let Some(event) = popped {
-            agenda.collect_simultaneous(now, event, rank_of);
-        }
-        (now, NextEvent::Scheduled(agenda.next_simultaneous(now, rank_of)))
-    }
-
-    /// The next event in the queue, if it is due before `limit`. The queue shows its events some
-    /// time before, so that their pairs can be loaded.
-    #[inline(always)]
-    fn pop_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
-        let SimulationState { agenda, detectors, optimizations, .. } = &mut self.state;
-        agenda.queue.pop_before(limit, |event| {
-            if !optimizations.prefetches_pairs {
-                return;
-            }
-            match *event {
-                ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
-                    for detector in &*detectors {
-                        detector.prefetch(IndexPair { observer: to, subject: from });
-                    }
-                }
-                ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                    detectors[detector_id.index()].prefetch(indices)
-                }
-                _ => (),
-            }
-        })
-    }
-
-    /// Loads the receivers of the next two events into the cache, in two steps.
-    #[inline(always)]
-    fn prefetch_receivers(&self) {
-        let SimulationState { agenda, node_states, detectors, payloads, .. } = &self.state;
-
-        // For the event after the next, only the node itself is loaded.
-        match agenda.queue.upcoming(1) {
-            Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) => {
-                prefetch(&node_states[*to]);
-                prefetch(&self.nodes[*to]);
-                for detector in detectors {
-                    detector.tables.prefetch(*to);
-                }
-            }
-            Some(ScheduledEvent::CheckTable(id, observer)) => {
-                detectors[id.index()].tables.prefetch(*observer)
-            }
-            _ => (),
-        }
-
-        // The node of the next event is in the cache by now, so what it points to can follow.
-        // Of the detectors that share their messages, the first one stores them.
-        match agenda.queue.upcoming(0) {
-            Some(ScheduledEvent::Arrival { in_flight, .. }) => {
-                if let Some(payload_id) = T::payload_of(&in_flight.message) {
-                    let payload = payloads.get(payload_id);
-                    T::prefetch(&self.nodes[in_flight.to], payload);
-                    detectors[0].tables.prefetch_deadlines(in_flight.to);
-                }
-            }
-            Some(ScheduledEvent::CheckTable(_, observer)) => {
-                detectors[0].tables.prefetch_deadlines(*observer)
-            }
-            _ => (),
         }
     }
 }
@@ -644,178 +535,116 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     }
 }
 
-/// A message has arrived, but something may stand between it and its receiver: a partition, a
-/// crash, a pause, a queue or TCP.
+/// Finds the next event, and loads what the events after it will need into the processor's cache.
+///
+/// *Planned* events are the faults and the ring of periodic timers. They bypass the queue, and are
+/// merged with its events here: see `agenda`. Prefetching only affects speed, never results.
 impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
-    /// A message arrives while there is a partition, or at a node that does not act as usual.
-    #[cold]
-    fn message_arrived_with_faults(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
-        let state = &mut self.state;
-        let [from, to] = state.sender_and_receiver(&in_flight);
-        if state.partitions().blocks_channel(channel, from, to) {
-            state.log_message(channel, &in_flight, MessageStep::Blocked);
-            state.drop_at_partition(&in_flight);
-        } else {
-            let now = state.now;
-            self.message_reached_host(channel, in_flight, now);
+    /// The next event and its time, or `None` at the end of the run.
+    #[inline(always)]
+    fn next_event(&mut self) -> Option<(Time, NextEvent<'a, T>)> {
+        if self.state.agenda.has_simultaneous {
+            return Some(self.next_simultaneous(self.state.now, None));
+        }
+
+        // The loop only repeats to skip an empty entry in the ring of periodic timers.
+        loop {
+            // An event in the queue must wait if a fault or a periodic timer is due at the same
+            // time.
+            let next_planned = self.state.agenda.next_planned;
+            if let Some((time, event)) = self.pop_before(next_planned) {
+                if self.state.optimizations.prefetches_nodes {
+                    self.prefetch_receivers();
+                }
+                if self.state.agenda.queue.has_more_at(time) {
+                    return Some(self.next_simultaneous(time, Some(event)));
+                }
+                return Some((time, NextEvent::Scheduled(event)));
+            }
+
+            if next_planned > self.state.setup.end {
+                return None;
+            }
+            if let Some(event) = self.state.agenda.take_planned() {
+                return Some((next_planned, event));
+            }
         }
     }
 
-    /// A message is at the host of its receiver. It `arrived` there now, or earlier if it has
-    /// waited in the backlog or for the end of a pause.
-    fn message_reached_host(
+    /// The first of several events that are due `now`. In the first call for this time, `popped`
+    /// is the event that was already taken from the queue.
+    #[inline(always)]
+    fn next_simultaneous(
         &mut self,
-        channel: u8,
-        in_flight: InFlight<T::Message>,
-        arrived: Time,
-    ) {
-        let state = &mut self.state;
-        // A message that has waited has already had its turn in the backlog.
-        let has_waited = arrived != state.now;
-        if !has_waited
-            && let Some(busy_nodes) = &mut self.busy_nodes
-            && busy_nodes.delay_message(state, channel, in_flight)
-        {
-            return;
+        now: Time,
+        popped: Option<EventOf<T>>,
+    ) -> (Time, NextEvent<'a, T>) {
+        let SimulationState { agenda, node_order, properties, .. } = &mut self.state;
+        let rank_of = |event: &_| Rank::of::<T>(event, node_order, properties.speed.has_exchanges);
+        if let Some(event) = popped {
+            agenda.collect_simultaneous(now, event, rank_of);
         }
+        (now, NextEvent::Scheduled(agenda.next_simultaneous(now, rank_of)))
+    }
 
-        match Reception::of(&in_flight, state) {
-            Reception::Lost { is_refused } => {
-                state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
-                state.lose_message(&in_flight);
-                if is_refused {
-                    send_refusal(state, in_flight);
-                }
+    /// The next event in the queue, if it is due before `limit`. The queue shows its events some
+    /// time before, so that their pairs can be loaded.
+    #[inline(always)]
+    fn pop_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
+        let SimulationState { agenda, detectors, optimizations, .. } = &mut self.state;
+        agenda.queue.pop_before(limit, |event| {
+            if !optimizations.prefetches_pairs {
+                return;
             }
-            Reception::Waits(scope) => wait_for_paused_receiver(state, channel, in_flight, scope),
-            Reception::Queued => self.receive_queues.enqueue(state, channel, in_flight, arrived),
-            Reception::Handled => {
-                state.log_message(channel, &in_flight, MessageStep::Received);
-                self.process_message(channel, in_flight);
-            }
-        }
-    }
-
-    /// A node has handled a message from its receive queue; now the message takes effect.
-    fn finish_handling(&mut self, node_index: NodeIndex, generation: u32) {
-        // If the node has crashed since, its receive queue is gone.
-        if self.state.node_states[node_index].generation() != generation {
-            return;
-        }
-        let event = ScheduledEvent::MessageHandled { node_index, generation };
-        if self.state.delay_io(node_index, event) {
-            return;
-        }
-
-        let Some((channel, in_flight)) =
-            self.receive_queues.next_handled(&mut self.state, node_index)
-        else {
-            return;
-        };
-
-        // The application may have stalled while the message was in the queue.
-        if self.state.node_states[node_index].has(NodeFlag::ApplicationPaused)
-            && self.state.needs_application(&in_flight.message)
-        {
-            wait_for_paused_receiver(&mut self.state, channel, in_flight, PauseScope::Application);
-        } else {
-            self.state.log_message(channel, &in_flight, MessageStep::Received);
-            self.process_message(channel, in_flight);
-        }
-    }
-
-    /// The answer "connection refused" reaches the host of the sender.
-    fn refusal_arrived(&mut self, in_flight: InFlight<T::Message>) {
-        let [from, to] = self.state.sender_and_receiver(&in_flight);
-        if !self.state.partitions().blocks(to, from) {
-            self.process_refusal(in_flight);
-        }
-    }
-
-    /// The sender handles the answer "connection refused".
-    fn process_refusal(&mut self, in_flight: InFlight<T::Message>) {
-        let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
-        let is_up = self.state.node_states[from].is_up();
-        if is_up && !self.state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
-            let receiver = self.state.node_order.node_at(to);
-            self.state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
-            let refusal = ConnectionEvent::Refused { sent, message };
-            self.act(from, |topology, node, context| {
-                topology.on_connection(node, context, receiver, refusal)
-            });
-            self.notify_observers();
-        }
-    }
-
-    /// A node has reached the first task in its backlog, unless it was paused in the meantime.
-    #[cold]
-    fn handle_served_tasks(&mut self, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let event = ScheduledEvent::BacklogServed(node_index);
-        if state.node_states[node_index].has(NodeFlag::ApplicationPaused) {
-            return state.delay(node_index, PauseScope::Application, event);
-        }
-        if state.delay_io(node_index, event) {
-            return;
-        }
-
-        while let Some(busy_nodes) = &mut self.busy_nodes
-            && let Some(task) = busy_nodes.take_served(&mut self.state, node_index)
-        {
-            match task {
-                Task::Message { channel, in_flight, arrived } => {
-                    self.message_reached_host(channel, in_flight, arrived)
-                }
-                Task::Timer { timer, .. } => self.timer_expired(node_index, timer),
-            }
-        }
-    }
-
-    /// Something happens on a TCP connection. If a packet arrives, all messages are delivered that
-    /// no longer wait for an earlier one.
-    #[inline(never)]
-    fn handle_tcp_event(&mut self, id: ConnectionId, event: TcpEvent) {
-        if let Some(direction) = self.tcp().handle_event(id, event) {
-            while let Some(delivered) = self.tcp().next_in_order(id, direction) {
-                match delivered {
-                    Delivered::Message(channel, in_flight) => {
-                        self.message_reached_host(channel, in_flight, self.state.now)
+            match *event {
+                ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
+                    for detector in &*detectors {
+                        detector.prefetch(IndexPair { observer: to, subject: from });
                     }
-                    // A paused process sends its next heartbeat when it resumes.
-                    Delivered::Connected { client, event: ConnectionEvent::Reopened, .. }
-                        if self.state.node_states[client].stops_io().is_some() => {}
-                    Delivered::Connected { client, server, event } => {
-                        self.act(client, |topology, node, context| {
-                            topology.on_connection(node, context, server, event)
-                        })
-                    }
-                    Delivered::Nothing => (),
+                }
+                ScheduledEvent::CheckDeadline(detector_id, indices) => {
+                    detectors[detector_id.index()].prefetch(indices)
+                }
+                _ => (),
+            }
+        })
+    }
+
+    /// Loads the receivers of the next two events into the cache, in two steps.
+    #[inline(always)]
+    fn prefetch_receivers(&self) {
+        let SimulationState { agenda, node_states, detectors, payloads, .. } = &self.state;
+
+        // For the event after the next, only the node itself is loaded.
+        match agenda.queue.upcoming(1) {
+            Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) => {
+                prefetch(&node_states[*to]);
+                prefetch(&self.nodes[*to]);
+                for detector in detectors {
+                    detector.tables.prefetch(*to);
                 }
             }
-        }
-        self.tcp.release_if_idle(id);
-    }
-
-    /// An observer learns that a connection is closed.
-    #[cold]
-    fn connection_closed(&mut self, close: ConnectionClose) {
-        if !close.reaches_process(&mut self.state) {
-            return;
+            Some(ScheduledEvent::CheckTable(id, observer)) => {
+                detectors[id.index()].tables.prefetch(*observer)
+            }
+            _ => (),
         }
 
-        let policy = self.state.setup.network.connections.on_disconnect;
-        if policy == DisconnectPolicy::Suspect {
-            self.state.suspect_at_once(close.pair, close.crashed_at.0);
+        // The node of the next event is in the cache by now, so what it points to can follow.
+        // Of the detectors that share their messages, the first one stores them.
+        match agenda.queue.upcoming(0) {
+            Some(ScheduledEvent::Arrival { in_flight, .. }) => {
+                if let Some(payload_id) = T::payload_of(&in_flight.message) {
+                    let payload = payloads.get(payload_id);
+                    T::prefetch(&self.nodes[in_flight.to], payload);
+                    detectors[0].tables.prefetch_deadlines(in_flight.to);
+                }
+            }
+            Some(ScheduledEvent::CheckTable(_, observer)) => {
+                detectors[0].tables.prefetch_deadlines(*observer)
+            }
+            _ => (),
         }
-        let subject = self.state.node_order.node_at(close.pair.subject);
-        self.act(close.pair.observer, |topology, node, context| {
-            topology.on_connection(node, context, subject, ConnectionEvent::Closed(policy))
-        });
-        self.notify_observers();
-    }
-
-    fn tcp(&mut self) -> Tcp<'_, 'a, T, D> {
-        Tcp::new(&mut self.tcp, &mut self.state)
     }
 }
 

@@ -60,48 +60,8 @@ pub(crate) const CONTROL_KIND: usize = 6;
 /// acknowledgement.
 const SMALLEST_WINDOW: u8 = 2;
 
-/// The shortest retransmission timeout of Linux, with the lateness of its timers.
-pub const USUAL_RTO: Span = Span::from_millis(208);
-
-/// How long a sender waits after this many retransmissions. The first is the tail loss probe, which
-/// doubles nothing. So the waits are 1, 1, 2, 4, 8, … times `rto`.
-pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
-    const LONGEST: Span = Span::from_secs(120);
-    const MAX_DOUBLINGS: u8 = 40;
-
-    let doublings = retransmissions.saturating_sub(1).min(MAX_DOUBLINGS);
-    rto.times(1 << doublings).min(LONGEST.max(rto))
-}
-
-/// The timeout during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then
-/// twice as long each time.
-pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
-    // `retransmission_timeout` begins with two equal waits, so three more make five.
-    retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
-}
-
-/// The coarse levels of the timer wheel of Linux, with 250 ticks per second: from which length on
-/// a timer is in each, and the distance of its slots. Shorter timers are late by a few
-/// milliseconds, which the default `rto` includes.
-const TIMER_WHEEL: [(Span, Span); 3] = [
-    (Span::from_millis(129_024), Span::from_millis(16_384)),
-    (Span::from_millis(16_128), Span::from_millis(2_048)),
-    (Span::from_millis(2_016), Span::from_millis(256)),
-];
-
-/// When a timer expires that the kernel of a host sets now. A long one waits for the next slot of
-/// the timer wheel, so it is late by up to an eighth. The slots of each host have a random phase.
-pub(crate) fn expiry(now: Time, timeout: Span, host: u64, streams: RandomStreams) -> Time {
-    let due = now.saturating_add(timeout);
-    let Some((_, slot)) = TIMER_WHEEL.into_iter().find(|(shortest, _)| timeout >= *shortest) else {
-        return due;
-    };
-    let phase = streams.of(RandomPurpose::KernelClock).at(host, 0).bits() % slot.nanos();
-    Time::from_nanos((due.nanos() + phase).next_multiple_of(slot.nanos()) - phase)
-}
-
 /// Tells a connection from all others that exist at the same time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ConnectionKey {
     /// The client and the server.
     pub ends: [Endpoint; 2],
@@ -110,14 +70,14 @@ pub(crate) struct ConnectionKey {
 }
 
 /// The process at one end of a connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Endpoint {
     pub node: NodeIndex,
     /// How often the node had crashed when the connection was opened.
     pub generation: u32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Direction {
     ToServer,
     ToClient,
@@ -133,8 +93,8 @@ impl Direction {
     }
 }
 
-/// A connection begins as `Open`. `simulation/tcp.rs` moves it on, and has a table of the steps.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// A connection begins as `Open`. `simulation/tcp/connecting.rs` has a diagram of the steps.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConnectionPhase {
     /// The client waits before it connects again.
     Closed,
@@ -155,21 +115,16 @@ impl ConnectionPhase {
 }
 
 /// A connection that has something to deliver. `M` is a message.
-#[derive(Debug)]
 pub(crate) struct Connection<M> {
+    pub id: ConnectionId,
     pub key: ConnectionKey,
     pub phase: ConnectionPhase,
-    /// When the client checks whether to give up. It is set when a message gets stuck, a reply is
-    /// awaited, or the client connects again. The timer, `establish` and `renew` clear it.
+    /// When the client checks whether to give up. A timer that expires before then is outdated.
     pub give_up_at: Option<Time>,
-    /// Since when the client waits for a reply, if it gives up on late ones. The first request
-    /// without a reply sets it. It lasts through `Closed` and `Handshake`, and so tells that a
-    /// greeting must follow. A reply, a refusal, `establish` and `discard_all` clear it. `abandon`
-    /// moves it to the successor.
+    /// Since when the client waits for a reply, if it gives up on late ones. This stays set while
+    /// the client connects again, and so tells that a greeting must follow the handshake.
     pub unanswered_since: Option<Time>,
     streams: [Stream<M>; 2],
-    /// Changes when the connection is closed. Packets and timers of earlier epochs do nothing.
-    epoch: u32,
 }
 
 impl<M> Connection<M> {
@@ -190,6 +145,14 @@ impl<M> Connection<M> {
             .min()
     }
 
+    /// Gives the connection a new id and phase, so that its packets and timers that are still in
+    /// the event queue do nothing. Its streams stay as they are.
+    pub(crate) fn renew(&mut self, phase: ConnectionPhase) {
+        self.id.epoch = self.id.epoch.wrapping_add(1);
+        self.phase = phase;
+        self.give_up_at = None;
+    }
+
     /// The connection can carry messages from now on.
     pub(crate) fn establish(&mut self, now: Time) {
         self.unanswered_since = None;
@@ -205,7 +168,6 @@ impl<M> Connection<M> {
 }
 
 /// One direction of a connection.
-#[derive(Debug)]
 pub(crate) struct Stream<M> {
     /// What has not been delivered, in order.
     pub segments: VecDeque<Segment<M>>,
@@ -215,7 +177,7 @@ pub(crate) struct Stream<M> {
 }
 
 /// A sender misses an acknowledgement.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct Stall {
     /// Why the last packet or its acknowledgement did not arrive.
     pub reason: MissingReason,
@@ -226,7 +188,7 @@ pub(crate) struct Stall {
 }
 
 /// One message in a stream. A packet can carry several.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct Segment<M> {
     /// `None` is a step of the handshake, or a greeting.
     pub message: Option<M>,
@@ -240,7 +202,7 @@ pub(crate) struct Segment<M> {
     since: Time,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SegmentState {
     Unsent,
     /// In the packet with this number.
@@ -339,100 +301,59 @@ impl<M: Copy> Stream<M> {
     }
 }
 
-/// What a sender has learned about the latency that faults add. `departure` in
-/// `simulation/tcp/added_delay.rs` uses it, and that file has an example.
-#[derive(Debug, Default)]
-pub(crate) struct AddedDelay {
-    /// The part of the round trip that its retransmission timeout allows for.
-    pub expected: Span,
-    /// When it sends nothing new, because it waits for a late acknowledgement.
-    pub silence: Range<Time>,
-}
-
 /// Identifies a connection until it is closed or has nothing to deliver.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) struct ConnectionId {
     slot: u32,
+    /// Tells apart the connections that use a slot one after the other.
     epoch: u32,
 }
 
-/// All connections that have something to deliver.
-///
-/// Each occupies a slot, which is reused when the connection is idle. An abandoned connection keeps
-/// its slot, but its key leads to its successor.
-///
-/// | method            | the id  | the key leads to | the slot | the streams       |
-/// |-------------------|---------|------------------|----------|-------------------|
-/// | `abandon`         | stays   | a new connection | stays    | stay              |
-/// | `renew`           | changes | the same slot    | stays    | stay              |
-/// | `release_if_idle` | ends    | nothing ¹        | is free  | are empty already |
-/// | [`Stream::reset`] | stays   | the same slot    | stays    | one is emptied    |
-///
-/// 1. Unless the connection was abandoned.
-#[derive(Debug)]
+/// All connections that have something to deliver. Each occupies a slot, which is reused when the
+/// connection is idle.
 pub(crate) struct TcpConnections<M> {
+    /// An abandoned connection is not listed here, because its key leads to its successor.
     slots_by_key: BTreeMap<ConnectionKey, u32>,
     slots: Vec<Connection<M>>,
+    /// The connections in these slots are open and empty, and only need a new key.
     free_slots: Vec<u32>,
-    /// Pairs of client and server. A monitor that takes over can have a new address, which a client
-    /// only looks up after a timeout or a refusal. These clients have done so: see
-    /// `has_old_address` in `simulation/tcp/discovery.rs`.
-    pub redirected: BTreeSet<[Endpoint; 2]>,
-    /// For each direction of the connections that a fault delays, also while they are idle.
-    pub delays: BTreeMap<ConnectionKey, [AddedDelay; 2]>,
 }
 
 impl<M> TcpConnections<M> {
-    pub(crate) fn new() -> TcpConnections<M> {
-        TcpConnections {
-            slots_by_key: BTreeMap::new(),
-            slots: Vec::new(),
-            free_slots: Vec::new(),
-            redirected: BTreeSet::new(),
-            delays: BTreeMap::new(),
-        }
+    pub(crate) fn new() -> Self {
+        TcpConnections { slots_by_key: BTreeMap::new(), slots: Vec::new(), free_slots: Vec::new() }
     }
 
     /// The connection with this key. If it had no state, it is open and healthy.
-    pub(crate) fn find_or_create(&mut self, key: ConnectionKey) -> ConnectionId {
+    pub(crate) fn find_or_create(&mut self, key: ConnectionKey) -> &mut Connection<M> {
         let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
-            // A free slot is clean: `release_if_idle` only frees one with no segments, no stall and
-            // no awaited reply, and `recycle` resets its phase and `give_up_at`. The key is set
-            // below, and the packet numbers simply run on.
             if let Some(slot) = self.free_slots.pop() {
                 return slot;
             }
 
-            let streams = Direction::BOTH.map(|_| Stream {
-                segments: VecDeque::new(),
-                stall: None,
-                last_packet: 0,
-            });
+            let slot = self.slots.len() as u32;
+            let empty_stream = || Stream { segments: VecDeque::new(), stall: None, last_packet: 0 };
             self.slots.push(Connection {
+                id: ConnectionId { slot, epoch: 0 },
                 key,
                 phase: ConnectionPhase::Open,
                 give_up_at: None,
                 unanswered_since: None,
-                streams,
-                epoch: 0,
+                streams: [empty_stream(), empty_stream()],
             });
-            self.slots.len() as u32 - 1
+            slot
         });
 
         let connection = &mut self.slots[slot as usize];
         connection.key = key;
-        ConnectionId { slot, epoch: connection.epoch }
+        connection
     }
 
+    /// The connection with this id, unless it has been renewed or released.
     #[inline]
-    pub(crate) fn exists(&self, id: ConnectionId) -> bool {
-        self.slots[id.slot as usize].epoch == id.epoch
-    }
-
-    #[inline]
-    pub(crate) fn get(&mut self, id: ConnectionId) -> &mut Connection<M> {
-        debug_assert!(self.exists(id));
-        &mut self.slots[id.slot as usize]
+    pub(crate) fn get(&mut self, id: ConnectionId) -> Option<&mut Connection<M>> {
+        let connection = &mut self.slots[id.slot as usize];
+        (connection.id.epoch == id.epoch).then_some(connection)
     }
 
     /// Whether this connection is open, and has nothing to deliver or to wait for.
@@ -441,49 +362,92 @@ impl<M> TcpConnections<M> {
     }
 
     /// Leaves a connection to the kernel. Returns a new one between the same nodes.
-    pub(crate) fn abandon(&mut self, id: ConnectionId) -> ConnectionId {
-        let old = self.get(id);
+    pub(crate) fn abandon(&mut self, id: ConnectionId) -> &mut Connection<M> {
+        let old = &mut self.slots[id.slot as usize];
         old.phase = ConnectionPhase::Abandoned;
         let unanswered_since = old.unanswered_since.take();
         let key = old.key;
 
         self.slots_by_key.remove(&key);
         let new = self.find_or_create(key);
-        self.get(new).unanswered_since = unanswered_since;
+        new.unanswered_since = unanswered_since;
         new
     }
 
-    /// Gives a connection a new id and phase, so that its packets and timers that are still in the
-    /// event queue do nothing. Its streams stay as they are.
-    pub(crate) fn renew(&mut self, id: ConnectionId, phase: ConnectionPhase) -> ConnectionId {
-        let epoch = id.epoch.wrapping_add(1);
-        let connection = self.get(id);
-        connection.epoch = epoch;
-        connection.phase = phase;
-        connection.give_up_at = None;
-        ConnectionId { epoch, ..id }
-    }
-
-    /// Deletes the state of a connection on which everything is delivered and acknowledged.
+    /// Frees the slot of a connection on which everything is delivered, acknowledged and answered.
     pub(crate) fn release_if_idle(&mut self, id: ConnectionId) {
-        let Connection { key, phase, streams, epoch, unanswered_since, .. } =
-            &self.slots[id.slot as usize];
-        if *epoch != id.epoch || unanswered_since.is_some() {
+        let connection = &mut self.slots[id.slot as usize];
+        if connection.id.epoch != id.epoch || connection.unanswered_since.is_some() {
             return;
         }
-        if streams.iter().all(|stream| stream.segments.is_empty() && stream.stall.is_none()) {
-            // The key of an abandoned connection already belongs to its successor.
-            if *phase != ConnectionPhase::Abandoned {
-                self.slots_by_key.remove(key);
+
+        let is_done = |stream: &Stream<M>| stream.segments.is_empty() && stream.stall.is_none();
+        if connection.streams.iter().all(is_done) {
+            if connection.phase != ConnectionPhase::Abandoned {
+                self.slots_by_key.remove(&connection.key);
             }
-            self.recycle(id);
+            connection.renew(ConnectionPhase::Open);
+            self.free_slots.push(id.slot);
         }
     }
+}
 
-    /// Ends the id of an idle connection, and leaves its slot ready for the next one.
-    #[inline]
-    fn recycle(&mut self, id: ConnectionId) {
-        self.renew(id, ConnectionPhase::Open);
-        self.free_slots.push(id.slot);
-    }
+/// What nodes remember of their connections, even of those that are idle.
+#[derive(Default)]
+pub(crate) struct TcpMemory {
+    /// The pairs of client and server in which the client has dropped the address of the server's
+    /// predecessor: see `simulation/tcp/discovery.rs`.
+    pub redirected: BTreeSet<[Endpoint; 2]>,
+    /// An item for each direction of the connections that a fault delays.
+    pub delays: BTreeMap<ConnectionKey, [AddedDelay; 2]>,
+}
+
+/// What a sender has learned about the latency that faults add. `departure` in
+/// `simulation/tcp/added_delay.rs` uses it, and that file has an example.
+#[derive(Default)]
+pub(crate) struct AddedDelay {
+    /// The part of the round trip that its retransmission timeout allows for.
+    pub expected: Span,
+    /// When it sends nothing new, because it waits for a late acknowledgement.
+    pub silence: Range<Time>,
+}
+
+/// The shortest retransmission timeout of Linux, with the lateness of its timers.
+pub const USUAL_RTO: Span = Span::from_millis(208);
+
+/// How long a sender waits after this many retransmissions. The first is the tail loss probe, which
+/// doubles nothing. So the waits are 1, 1, 2, 4, 8, … times `rto`.
+pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
+    const LONGEST: Span = Span::from_secs(120);
+    const MAX_DOUBLINGS: u8 = 40;
+
+    let doublings = retransmissions.saturating_sub(1).min(MAX_DOUBLINGS);
+    rto.times(1 << doublings).min(LONGEST.max(rto))
+}
+
+/// The timeout during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then
+/// twice as long each time.
+pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
+    // `retransmission_timeout` begins with two equal waits, so three more make five.
+    retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
+}
+
+/// The coarse levels of the timer wheel of Linux, with 250 ticks per second: from which length on
+/// a timer is in each, and the distance of its slots. Shorter timers are late by a few
+/// milliseconds, which the default `rto` includes.
+const TIMER_WHEEL: [(Span, Span); 3] = [
+    (Span::from_millis(129_024), Span::from_millis(16_384)),
+    (Span::from_millis(16_128), Span::from_millis(2_048)),
+    (Span::from_millis(2_016), Span::from_millis(256)),
+];
+
+/// When a timer expires that the kernel of a host sets now. A long one waits for the next slot of
+/// the timer wheel, so it is late by up to an eighth. The slots of each host have a random phase.
+pub(crate) fn expiry(now: Time, timeout: Span, host: u64, streams: RandomStreams) -> Time {
+    let due = now.saturating_add(timeout);
+    let Some((_, slot)) = TIMER_WHEEL.into_iter().find(|(shortest, _)| timeout >= *shortest) else {
+        return due;
+    };
+    let phase = streams.of(RandomPurpose::KernelClock).at(host, 0).bits() % slot.nanos();
+    Time::from_nanos((due.nanos() + phase).next_multiple_of(slot.nanos()) - phase)
 }

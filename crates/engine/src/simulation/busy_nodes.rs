@@ -17,16 +17,18 @@ use std::collections::VecDeque;
 use hbsim_base::units::{Span, Time};
 use rustc_hash::FxHashMap;
 
+use super::EventLoop;
 use super::events::{InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::paused_nodes::TimerPosition;
+use super::reception::message_reached_host;
 use super::state::{SimulationState, single_detector};
 use crate::event_log::{Event, MessageStep};
 use crate::monitoring::evidence;
 use crate::network::MissingReason;
 use crate::node_order::NodeIndex;
 use crate::outcome::load::{Backlogs, Load, Work};
-use crate::protocol::{Detector, FullTopology};
+use crate::protocol::{Detector, FullTopology, PauseScope};
 
 /// A task does not wait for less work than this many seconds. Sums of requests are not exact.
 const NEGLIGIBLE_SECONDS: f64 = 1e-3;
@@ -40,7 +42,7 @@ pub(super) struct BusyNodes<T: FullTopology> {
 }
 
 /// What the protocol asks of the application. It takes no capacity, and is never refused.
-pub(super) enum Task<T: FullTopology> {
+enum Task<T: FullTopology> {
     Message { channel: u8, in_flight: InFlight<T::Message>, arrived: Time },
     Timer { timer: T::Timer, periodic: Option<TimerPosition> },
 }
@@ -52,10 +54,15 @@ struct WaitingTask<T: FullTopology> {
 }
 
 impl<T: FullTopology> BusyNodes<T> {
-    /// Also prepares `state` with [`share_backlogs`], if the applications send the heartbeats.
+    /// If the applications send the heartbeats, all messages and timers of members become tasks.
     pub(super) fn new(load: &dyn Load, state: &mut SimulationState<'_, T, impl Detector>) -> Self {
         if state.properties.process.application_sends {
-            share_backlogs(state);
+            for member in state.setup.cluster.all_members() {
+                let node_index = state.node_order.index_of(member);
+                state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
+            }
+            // A waiting timer is known by its position, which could change in the ring of timers.
+            state.agenda.periodic_timers.disable_ring();
         }
         BusyNodes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
     }
@@ -146,10 +153,7 @@ impl<T: FullTopology> BusyNodes<T> {
     }
 
     /// Takes the first task of a node if it is its turn. Otherwise it plans when to look again.
-    ///
-    /// The caller must repeat this until it returns `None`. Only that last call schedules the event
-    /// for the tasks that remain.
-    pub(super) fn take_served(
+    fn take_served(
         &mut self,
         state: &mut SimulationState<'_, T, impl Detector>,
         node_index: NodeIndex,
@@ -175,7 +179,7 @@ impl<T: FullTopology> BusyNodes<T> {
     ) {
         for waiting in self.by_node.remove(&node_index).unwrap_or_default() {
             if let Task::Message { channel, in_flight, .. } = waiting.task {
-                state.discard_unread(channel, &in_flight);
+                state.lose_message(channel, &in_flight, MessageStep::DiscardedUnread);
             }
         }
     }
@@ -195,15 +199,28 @@ impl<T: FullTopology> BusyNodes<T> {
     }
 }
 
-/// Makes the messages and timers of all members wait in their backlogs. Must be called before any
-/// timer is added, because it disables the [ring](super::periodic_timers).
-fn share_backlogs(state: &mut SimulationState<'_, impl FullTopology, impl Detector>) {
-    for member in state.setup.cluster.all_members() {
-        let node_index = state.node_order.index_of(member);
-        state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
+/// A node handles the tasks whose turn has come. If it is paused, it does so when it resumes.
+#[cold]
+pub(super) fn handle_served_tasks(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    node_index: NodeIndex,
+) {
+    let event = ScheduledEvent::BacklogServed(node_index);
+    if run.state.node_states[node_index].has(NodeFlag::ApplicationPaused) {
+        return run.state.delay(node_index, PauseScope::Application, event);
+    }
+    if run.state.delay_io(node_index, event) {
+        return;
     }
 
-    // Most periodic timers are usually kept in a sorted list, the *ring*. A waiting timer is known
-    // by its position, which could change there.
-    state.agenda.periodic_timers.disable_ring();
+    while let Some(busy_nodes) = &mut run.busy_nodes
+        && let Some(task) = busy_nodes.take_served(&mut run.state, node_index)
+    {
+        match task {
+            Task::Message { channel, in_flight, arrived } => {
+                message_reached_host(run, channel, in_flight, arrived)
+            }
+            Task::Timer { timer, .. } => run.timer_expired(node_index, timer),
+        }
+    }
 }

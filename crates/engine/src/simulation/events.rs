@@ -8,7 +8,7 @@ use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{NodeId, Topology};
 
 /// An event in the queue. `M` is a message, `T` a timer of the topology.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum ScheduledEvent<M, T> {
     /// A message arrives. `channel` says on which of several parallel channels it was sent.
     Arrival { channel: u8, in_flight: InFlight<M> },
@@ -46,7 +46,7 @@ pub(super) enum ScheduledEvent<M, T> {
 }
 
 /// A message on its way, with its sender and receiver.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct InFlight<M> {
     pub sent: PackedTime,
     pub from: NodeIndex,
@@ -56,17 +56,14 @@ pub(super) struct InFlight<M> {
 
 /// A `Time` that is aligned to 4 bytes, which makes [`InFlight`] smaller. Messages are most of what
 /// the queue holds.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 #[repr(Rust, packed(4))]
 pub(super) struct PackedTime(pub Time);
-
-/// A message and the channel on which it arrived.
-pub(super) type DeliveredOf<T> = (u8, InFlight<<T as Topology>::Message>);
 
 pub(super) type EventOf<T> = ScheduledEvent<<T as Topology>::Message, <T as Topology>::Timer>;
 
 /// What can happen on a connection.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum TcpEvent {
     /// A packet reaches the host of its receiver.
     Arrival { direction: Direction, packet: u16, loses_acknowledgement: bool },
@@ -80,19 +77,17 @@ pub(super) enum TcpEvent {
 
 /// The message that a connection was closed, on its way from the host of a crashed process to an
 /// observer.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct ConnectionClose {
     pub pair: IndexPair,
     /// When the process crashed.
     pub crashed_at: PackedTime,
     /// How often it was sent before.
     pub previous_attempts: u8,
-    /// Whether it has reached the host of the observer, whose process is paused.
-    pub has_arrived: bool,
 }
 
 /// A step of a restart.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum RestartStep {
     /// The process is killed.
     Kill,
@@ -103,7 +98,7 @@ pub(super) enum RestartStep {
 }
 
 /// A step of a leave or of a start.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum MembershipStep {
     /// The node tells its observers that it leaves.
     Announce,

@@ -421,7 +421,7 @@ fn quiet_link<'a>(
 
     // Where each request opens a connection, the packets of its handshake must arrive, too. As in
     // `tcp`, their direction serves as their position, which selects their random numbers.
-    if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
+    if requests_need_handshake(state) && state.transport(sender, receiver) != Transport::Udp {
         let syn = stable_link(state, sender, receiver, CONTROL_KIND, Direction::ToServer as u32)?;
         if is_up {
             let syn_ack =
@@ -448,15 +448,6 @@ fn is_unaffected_by_faults<T: FullTopology>(
     node_state.is_unimpaired()
 }
 
-fn uses_tcp<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
-    from: NodeIndex,
-    to: NodeIndex,
-) -> bool {
-    state.network.transport([from, to].map(|node| state.node_order.node_at(node)), 0)
-        != Transport::Udp
-}
-
 /// The link for one kind of message, unless it has bursts of loss or a partition blocks it.
 fn stable_link<'a, T: FullTopology>(
     state: &SimulationState<'a, T, impl Detector>,
@@ -465,10 +456,9 @@ fn stable_link<'a, T: FullTopology>(
     kind: usize,
     position: u32,
 ) -> Option<StableLink<'a>> {
-    let sender = state.node_order.node_at(from);
-    let receiver = state.node_order.node_at(to);
+    let [sender, receiver] = state.node_order.nodes_at([from, to]);
     let blocks_acknowledgements =
-        state.partitions().blocks(receiver, sender) && uses_tcp(state, from, to);
+        state.partitions().blocks(receiver, sender) && state.transport(from, to) != Transport::Udp;
     if state.partitions().blocks(sender, receiver) || blocks_acknowledgements {
         return None;
     }

@@ -26,7 +26,7 @@ use super::fault_records::{active_fault, record_end, record_start};
 use super::node_state::NodeFlag;
 use super::restarts::RestartAction;
 use super::state::{SimulationState, scorers};
-use super::{EventLoop, membership, pauses};
+use super::{EventLoop, membership, pauses, tcp};
 use crate::event_log::ActiveFault;
 use crate::outcome::Leaders;
 use crate::protocol::{
@@ -247,7 +247,7 @@ fn end_independent(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, fa
         }
         (FaultEffect::Degradation(_), node) => {
             state.network.end_degradation(fault.id, node);
-            run.tcp().forget_ended_delays();
+            tcp::added_delay::forget_ended(state);
         }
         (FaultEffect::SlowProcessing(_), Some(node)) => {
             let node_index = state.node_order.index_of(node);

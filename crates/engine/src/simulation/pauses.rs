@@ -48,7 +48,8 @@ use super::faults::start_fault;
 use super::paused_nodes::PausedNode;
 use super::resuming::resume;
 use super::state::{SimulationState, scorers};
-use crate::event_log::ActiveFault;
+use super::tcp::Tcp;
+use crate::event_log::{ActiveFault, MessageStep};
 use crate::monitoring::evidence;
 use crate::node_order::NodeIndex;
 use crate::outcome::history::Status;
@@ -233,11 +234,15 @@ pub(super) fn clear(
     for event in waiting {
         match event {
             ScheduledEvent::Arrival { channel, in_flight } => {
-                run.state.discard_unread(channel, &in_flight)
+                run.state.lose_message(channel, &in_flight, MessageStep::DiscardedUnread)
             }
             ScheduledEvent::Departure(in_flight) => run.state.release_payload(&in_flight),
             // This may have been the connection's last timer, so nothing else would end it.
-            ScheduledEvent::Tcp(id, _) => run.tcp().discard_all(id),
+            ScheduledEvent::Tcp(id, _) => {
+                if let Some(mut tcp) = Tcp::find(run, id) {
+                    tcp.discard_all();
+                }
+            }
             _ => (),
         }
     }

@@ -10,14 +10,16 @@ use std::sync::Arc;
 
 use hbsim_base::units::{Span, Time};
 
-use super::events::{DeliveredOf, InFlight, ScheduledEvent};
+use super::EventLoop;
+use super::events::{InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
+use super::reception::wait_for_paused_receiver;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
 use crate::network::MissingReason;
 use crate::network::receive_queue::{Admission, ReceiveQueue, UNLIMITED_CAPACITY, WaitTimes};
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, FaultId, FullTopology, Latency, RandomPurpose};
+use crate::protocol::{Detector, FaultId, FullTopology, Latency, PauseScope, RandomPurpose};
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
 /// identifies the fault in the scenario.
@@ -25,13 +27,15 @@ const OCCURRENCE_BITS: u64 = 0xFFFF_FFFF;
 
 /// The receive queues of all nodes that have a capacity, or that a fault slows down.
 pub(super) struct ReceiveQueues<T: FullTopology> {
-    by_node: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
+    by_node: BTreeMap<NodeIndex, ReceiveQueue<Received<T::Message>>>,
     /// The extra time that nodes need for each message, by fault.
     slow_nodes: BTreeMap<NodeIndex, ExtraDelays>,
     /// The waiting times in queues that were removed.
     past_wait_times: Option<WaitTimes>,
 }
 
+/// A message and the channel on which it arrived.
+type Received<M> = (u8, InFlight<M>);
 type ExtraDelays = Vec<(FaultId, Arc<dyn Latency>)>;
 
 impl<T: FullTopology> ReceiveQueues<T> {
@@ -84,25 +88,6 @@ impl<T: FullTopology> ReceiveQueues<T> {
         }
     }
 
-    /// Takes the message that a node has just handled. The node begins with the next one.
-    pub(super) fn next_handled(
-        &mut self,
-        state: &mut SimulationState<'_, T, impl Detector>,
-        node_index: NodeIndex,
-    ) -> Option<DeliveredOf<T>> {
-        let extra_delay = self.processing_delay(state, node_index);
-        let receive_queue = self.by_node.get_mut(&node_index)?;
-        let (handled, next) =
-            receive_queue.finish(state.now, state.setup.count_from, extra_delay)?;
-
-        if let Some(done) = next {
-            let generation = state.node_states[node_index].generation();
-            state.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
-        }
-        self.remove_if_unused(state, node_index);
-        Some(handled)
-    }
-
     /// How much longer faults make a node need for the message that it handles now.
     fn processing_delay(
         &self,
@@ -139,7 +124,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
     ) {
         let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
         for (channel, in_flight) in receive_queue.clear() {
-            state.discard_unread(channel, &in_flight);
+            state.lose_message(channel, &in_flight, MessageStep::DiscardedUnread);
         }
         self.remove_if_unused(state, node_index);
     }
@@ -209,5 +194,39 @@ impl<T: FullTopology> ReceiveQueues<T> {
             self.past_wait_times.get_or_insert_default().add(receive_queue.wait_times);
             state.node_states[node_index].set(NodeFlag::QueuesMessages, false);
         }
+    }
+}
+
+/// A node is done with the first message in its queue. It begins with the next one, and the
+/// protocol sees the first.
+pub(super) fn finish_handling(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    node_index: NodeIndex,
+    generation: u32,
+) {
+    let EventLoop { state, receive_queues, .. } = run;
+    let event = ScheduledEvent::MessageHandled { node_index, generation };
+    let has_crashed = state.node_states[node_index].generation() != generation;
+    if has_crashed || state.delay_io(node_index, event) {
+        return;
+    }
+
+    let extra_delay = receive_queues.processing_delay(state, node_index);
+    let Some(queue) = receive_queues.by_node.get_mut(&node_index) else { return };
+    let finished = queue.finish(state.now, state.setup.count_from, extra_delay);
+    let Some(((channel, in_flight), next_done)) = finished else { return };
+    if let Some(time) = next_done {
+        state.schedule(time, event);
+    }
+    receive_queues.remove_if_unused(state, node_index);
+
+    // The application may have stalled while the message was in the queue.
+    if state.node_states[node_index].has(NodeFlag::ApplicationPaused)
+        && state.needs_application(&in_flight.message)
+    {
+        wait_for_paused_receiver(state, channel, in_flight, PauseScope::Application);
+    } else {
+        state.log_message(channel, &in_flight, MessageStep::Received);
+        run.process_message(channel, in_flight);
     }
 }

@@ -1,57 +1,71 @@
 //! What becomes of a message that has reached the host of its receiver.
+//!
+//! A healthy node handles the message at once. If the node is paused, busy or slow, the message
+//! waits. If the node is down, the message is lost, and the host may answer "connection refused".
 
-use super::events::{InFlight, ScheduledEvent};
+use hbsim_base::units::Time;
+
+use super::EventLoop;
+use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::node_state::NodeFlag;
+use super::sending::packet_from_host;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
-use crate::network::{Delivery, MessageKey, MissingReason, SendAttempt};
-use crate::protocol::{Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope};
+use crate::network::{Delivery, MissingReason};
+use crate::protocol::{
+    ConnectionEvent, Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope,
+};
 
-pub(super) enum Reception {
-    /// No process receives it. The host may answer "connection refused".
-    Lost { is_refused: bool },
-    /// It waits until this part of the receiver resumes.
-    Waits(PauseScope),
-    /// It goes into the receive queue.
-    Queued,
-    /// It is handled at once.
-    Handled,
-}
+/// A message is at the host of its receiver. It `arrived` there now, or earlier if it has waited
+/// behind the requests of clients or for the end of a pause.
+pub(super) fn message_reached_host<T: FullTopology>(
+    run: &mut EventLoop<'_, T, impl Detector>,
+    channel: u8,
+    in_flight: InFlight<T::Message>,
+    arrived: Time,
+) {
+    let state = &mut run.state;
+    // Only a message that has not waited yet must go behind the requests of clients.
+    if arrived == state.now
+        && let Some(busy_nodes) = &mut run.busy_nodes
+        && busy_nodes.delay_message(state, channel, in_flight)
+    {
+        return;
+    }
 
-impl Reception {
-    #[inline(always)]
-    pub(super) fn of<T: FullTopology>(
-        in_flight: &InFlight<T::Message>,
-        state: &SimulationState<'_, T, impl Detector>,
-    ) -> Reception {
-        let receiver = &state.node_states[in_flight.to];
-        if receiver.has(NodeFlag::Down) {
-            return Reception::Lost { is_refused: receiver.has(NodeFlag::RefusesConnections) };
+    let receiver = state.node_states[in_flight.to];
+    if !receiver.is_up() {
+        state.lose_message(channel, &in_flight, MessageStep::ReceiverDown);
+        if receiver.has(NodeFlag::RefusesConnections) {
+            send_refusal(state, in_flight);
         }
+        return;
+    }
 
-        // The host itself answers one kind of message in some topologies, even during a pause.
-        let is_for_host =
-            state.properties.process.host_message == Some(T::message_kind(&in_flight.message));
-        let is_for_application = state.needs_application(&in_flight.message);
+    // The host itself answers one kind of message in some topologies, even during a pause.
+    let is_for_host =
+        state.properties.process.host_message == Some(T::message_kind(&in_flight.message));
+    let is_for_application = state.needs_application(&in_flight.message);
 
-        // An application only opens its port when it has started. Until then, new connections are
-        // refused.
-        let connects_to_port =
-            state.setup.network.connections.is_per_request && (is_for_host || is_for_application);
-        let startup = || FaultId::Startup(state.node_order.node_at(in_flight.to));
-        if connects_to_port && state.faults.by_id.contains_key(&startup()) {
-            return Reception::Lost { is_refused: true };
-        }
+    // An application only opens its port when it has started. Until then, new connections are
+    // refused.
+    let connects_to_port =
+        state.setup.network.connections.is_per_request && (is_for_host || is_for_application);
+    let startup = || FaultId::Startup(state.node_order.node_at(in_flight.to));
+    if connects_to_port && state.faults.by_id.contains_key(&startup()) {
+        state.lose_message(channel, &in_flight, MessageStep::ReceiverDown);
+        return send_refusal(state, in_flight);
+    }
 
-        if !is_for_host && let Some(scope) = receiver.stops_io() {
-            Reception::Waits(scope)
-        } else if is_for_application && receiver.has(NodeFlag::ApplicationPaused) {
-            Reception::Waits(PauseScope::Application)
-        } else if !is_for_host && receiver.has(NodeFlag::QueuesMessages) {
-            Reception::Queued
-        } else {
-            Reception::Handled
-        }
+    if !is_for_host && let Some(scope) = receiver.stops_io() {
+        wait_for_paused_receiver(state, channel, in_flight, scope);
+    } else if is_for_application && receiver.has(NodeFlag::ApplicationPaused) {
+        wait_for_paused_receiver(state, channel, in_flight, PauseScope::Application);
+    } else if !is_for_host && receiver.has(NodeFlag::QueuesMessages) {
+        run.receive_queues.enqueue(state, channel, in_flight, arrived);
+    } else {
+        state.log_message(channel, &in_flight, MessageStep::Received);
+        run.process_message(channel, in_flight);
     }
 }
 
@@ -76,24 +90,41 @@ pub(super) fn send_refusal<T: FullTopology>(
         return; // The sender keeps trying to connect.
     }
 
-    // The answer travels in the opposite direction.
-    let [sender, refuser] = state.sender_and_receiver(&in_flight);
-    if state.partitions().blocks(refuser, sender) {
+    let InFlight { from: sender, to: refuser, message, .. } = in_flight;
+    let kind = T::message_kind(&message);
+    if let Delivery::Arrives(latency) = packet_from_host(state, refuser, sender, kind, 0) {
+        state.record_in_flight(refuser, sender, state.now + latency);
+        state.schedule(state.now + latency, ScheduledEvent::ConnectionRefused(in_flight));
+    }
+}
+
+/// The refusal of a message reaches the host of its sender, unless a partition has begun since.
+pub(super) fn refusal_arrived<T: FullTopology>(
+    run: &mut EventLoop<'_, T, impl Detector>,
+    in_flight: InFlight<T::Message>,
+) {
+    let [sender, refuser] = run.state.sender_and_receiver(&in_flight);
+    if !run.state.partitions().blocks(refuser, sender) {
+        process_refusal(run, in_flight);
+    }
+}
+
+/// The sender of a message reads its refusal. If it is paused, it does so when it resumes.
+pub(super) fn process_refusal<T: FullTopology>(
+    run: &mut EventLoop<'_, T, impl Detector>,
+    in_flight: InFlight<T::Message>,
+) {
+    let state = &mut run.state;
+    let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
+    let is_up = state.node_states[from].is_up();
+    if !is_up || state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
         return;
     }
 
-    let link = state.link(in_flight.to, in_flight.from);
-    let message_key =
-        MessageKey { time: state.now, kind: T::message_kind(&in_flight.message), position: 0 };
-    let attempt = SendAttempt {
-        ends: [refuser, sender],
-        link,
-        channel: 0,
-        previous_attempts: 0,
-        bytes: SendAttempt::ONE_PACKET,
-    };
-    if let Delivery::Arrives(delay) = state.network.attempt(attempt, message_key) {
-        state.record_in_flight(in_flight.to, in_flight.from, state.now + delay);
-        state.schedule(state.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
-    }
+    state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
+    let refuser = state.node_order.node_at(to);
+    run.act(from, |topology, node, context| {
+        topology.on_connection(node, context, refuser, ConnectionEvent::Refused { sent, message })
+    });
+    run.notify_observers();
 }

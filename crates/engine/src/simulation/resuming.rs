@@ -8,7 +8,7 @@ use super::events::{EventOf, ScheduledEvent};
 use super::faults::end_fault;
 use super::paused_nodes::PausedNode;
 use super::pauses::leave_if_paused_too_long;
-use super::state::SimulationState;
+use super::reception::{message_reached_host, process_refusal};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{Detector, FaultId, FullTopology, PauseScope, ResumeOrder};
 
@@ -56,9 +56,9 @@ fn run_missed_checks(
     paused_since: Time,
 ) {
     for number in 0..run.state.detectors.len() {
-        let SimulationState { detectors, now, .. } = &mut run.state;
-        let detector_id = detectors[number].id;
-        let subjects = detectors[number].missed_checks(observer, paused_since, *now);
+        let detector = &mut run.state.detectors[number];
+        let detector_id = detector.id;
+        let subjects = detector.missed_checks(observer, paused_since, run.state.now);
         run.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
         for subject in subjects {
             let pair = IndexPair { observer, subject };
@@ -79,11 +79,12 @@ fn handle_delayed_events<T: FullTopology>(
             continue;
         }
         match event {
-            // It arrived at the host during the pause, so partitions no longer matter.
+            // These arrived at the host during the pause, so partitions no longer matter.
             ScheduledEvent::Arrival { channel, in_flight } => {
-                run.message_reached_host(channel, in_flight, due_at)
+                message_reached_host(run, channel, in_flight, due_at)
             }
-            ScheduledEvent::ConnectionRefused(in_flight) => run.process_refusal(in_flight),
+            ScheduledEvent::ConnectionRefused(in_flight) => process_refusal(run, in_flight),
+            ScheduledEvent::ConnectionClosed(close) => close.process(run),
             event => run.handle_event_out_of_line(event),
         }
     }

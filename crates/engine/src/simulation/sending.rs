@@ -4,10 +4,11 @@ use hbsim_base::units::Span;
 
 use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::state::SimulationState;
-use super::tcp::{Connections, Tcp};
+use super::tcp::{self, Connections};
 use crate::event_log::MessageStep;
 use crate::network::packets::exceeds_datagram;
 use crate::network::{Delivery, MessageKey, MissingReason, SendAttempt, Transport};
+use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, FullTopology, PauseScope};
 
 /// Sends a message in the usual case: one UDP channel, no partition, no event log.
@@ -27,7 +28,7 @@ pub(super) fn send_plain<T: FullTopology>(
     let link = state.link(in_flight.from, in_flight.to);
     match state.network.deliver(link, message_key, state.bytes_on_link(&in_flight.message)) {
         Delivery::Arrives(delay) => schedule_arrival(state, 0, in_flight, delay),
-        Delivery::Lost => lose_in_network(state, in_flight),
+        Delivery::Lost => lose_in_network(state, 0, in_flight),
     }
 }
 
@@ -35,7 +36,7 @@ pub(super) fn send_plain<T: FullTopology>(
 #[cold]
 pub(super) fn send_with_extras<T: FullTopology>(
     state: &mut SimulationState<'_, T, impl Detector>,
-    tcp: &mut Connections<T>,
+    connections: &mut Connections<T>,
     in_flight: InFlight<T::Message>,
     position: u32,
 ) {
@@ -53,26 +54,20 @@ pub(super) fn send_with_extras<T: FullTopology>(
         // TCP sends again what is lost or blocked, so it handles partitions itself.
         let [from, to] = state.sender_and_receiver(&in_flight);
         if state.network.transport([from, to], channel) != Transport::Udp {
-            Tcp::new(tcp, state).send(channel, in_flight, position);
+            tcp::send(state, connections, channel, in_flight, position);
             continue;
         }
 
         if state.partitions().blocks_channel(channel, from, to) {
-            state.log_message(channel, &in_flight, MessageStep::Blocked);
-            state.drop_at_partition(&in_flight);
+            state.drop_at_partition(channel, &in_flight);
             continue;
         }
 
         let bytes = state.bytes_on_link(&in_flight.message);
         let attempt = SendAttempt { ends: [from, to], link, channel, previous_attempts: 0, bytes };
         match state.network.attempt(attempt, message_key) {
-            Delivery::Arrives(delay) => {
-                schedule_arrival(state, channel, in_flight, delay);
-            }
-            Delivery::Lost => {
-                state.log_message(channel, &in_flight, MessageStep::Lost);
-                lose_in_network(state, in_flight);
-            }
+            Delivery::Arrives(delay) => schedule_arrival(state, channel, in_flight, delay),
+            Delivery::Lost => lose_in_network(state, channel, in_flight),
         }
     }
 }
@@ -92,7 +87,7 @@ pub(super) fn hold_back<T: FullTopology>(
 #[cold]
 pub(super) fn depart<T: FullTopology>(
     state: &mut SimulationState<'_, T, impl Detector>,
-    tcp: &mut Connections<T>,
+    connections: &mut Connections<T>,
     in_flight: InFlight<T::Message>,
 ) {
     if !state.delay_io(in_flight.from, ScheduledEvent::Departure(in_flight)) {
@@ -100,10 +95,30 @@ pub(super) fn depart<T: FullTopology>(
         // numbers. So the time at which each was held back serves as its position.
         let position = in_flight.sent.0.nanos() as u32;
         let sent = PackedTime(state.now);
-        send_with_extras(state, tcp, InFlight { sent, ..in_flight }, position);
+        send_with_extras(state, connections, InFlight { sent, ..in_flight }, position);
         // Sending has added its own references. This ends the one of `hold_back`.
         state.release_payload(&in_flight);
     }
+}
+
+/// What happens to a packet that a host sends by itself, such as "connection refused". It is not
+/// counted as a message.
+pub(super) fn packet_from_host(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    from: NodeIndex,
+    to: NodeIndex,
+    kind: usize,
+    previous_attempts: u8,
+) -> Delivery {
+    let ends = state.node_order.nodes_at([from, to]);
+    if state.partitions().blocks(ends[0], ends[1]) {
+        return Delivery::Lost;
+    }
+
+    let link = state.link(from, to);
+    let attempt =
+        SendAttempt { ends, link, channel: 0, previous_attempts, bytes: SendAttempt::ONE_PACKET };
+    state.network.attempt(attempt, MessageKey { time: state.now, kind, position: 0 })
 }
 
 #[inline(always)]
@@ -126,6 +141,7 @@ fn schedule_arrival<T: FullTopology>(
 #[cold]
 fn lose_in_network<T: FullTopology>(
     state: &mut SimulationState<'_, T, impl Detector>,
+    channel: u8,
     in_flight: InFlight<T::Message>,
 ) {
     let bytes = state.bytes_on_link(&in_flight.message);
@@ -133,7 +149,7 @@ fn lose_in_network<T: FullTopology>(
         state.counters.traffic.too_large.get_or_insert(bytes);
     }
     state.report_missing(&in_flight, MissingReason::Lost);
-    state.lose_message(&in_flight);
+    state.lose_message(channel, &in_flight, MessageStep::Lost);
 }
 
 #[inline(always)]

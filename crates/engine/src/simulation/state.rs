@@ -26,7 +26,8 @@ use super::setup::RunSetup;
 use crate::event_log::{Event, MessageInfo, MessageStep};
 use crate::monitoring::{DetectorId, FailureDetector, evidence};
 use crate::network::partitions::Partitions;
-use crate::network::{Link, MissingReason, NetworkState, SendAttempt};
+use crate::network::tcp::TcpMemory;
+use crate::network::{Link, MissingReason, NetworkState, SendAttempt, Transport};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::message_counts::MessageCounts;
 use crate::outcome::peak_load::PeakLoad;
@@ -49,6 +50,7 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) node_order: NodeOrder,
     pub(super) node_states: Vec<NodeState>,
     pub(super) network: NetworkState<'a>,
+    pub(super) tcp_memory: TcpMemory,
     pub(super) payloads: Payloads<T::PayloadItem>,
     /// What nodes keep over a crash.
     pub(super) disks: BTreeMap<NodeId, Vec<u8>>,
@@ -257,6 +259,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             node_order: facts.node_order.clone(),
             node_states: vec![NodeState::default(); cluster.nodes() as usize],
             network: NetworkState::new(setup.network, setup.random_streams),
+            tcp_memory: TcpMemory::default(),
             payloads: Payloads::new(),
             disks: BTreeMap::new(),
             faults: ActiveFaults::none(),
@@ -526,7 +529,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn count_between_regions(&mut self, ends: [NodeIndex; 2], count: u64, bytes: u64) {
         if !self.setup.network.regions.is_empty()
             && self.is_measuring()
-            && self.network.is_between_regions(ends.map(|end| self.node_order.node_at(end)))
+            && self.network.is_between_regions(self.node_order.nodes_at(ends))
         {
             self.counters.traffic.between_regions += count;
             self.counters.traffic.bytes_between_regions += count * bytes;
@@ -578,7 +581,8 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         self.log(Event::Message { message, step, packet });
     }
 
-    pub(super) fn drop_at_partition(&mut self, in_flight: &InFlight<T::Message>) {
+    pub(super) fn drop_at_partition(&mut self, channel: u8, in_flight: &InFlight<T::Message>) {
+        self.log_message(channel, in_flight, MessageStep::Blocked);
         if self.is_measuring() {
             self.counters.traffic.blocked[T::message_kind(&in_flight.message)] += 1;
         }
@@ -598,18 +602,18 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
-    /// A message is lost, or no process receives it.
-    pub(super) fn lose_message(&mut self, in_flight: &InFlight<T::Message>) {
+    /// A message is lost, or no process receives it. `step` tells the event log why.
+    pub(super) fn lose_message(
+        &mut self,
+        channel: u8,
+        in_flight: &InFlight<T::Message>,
+        step: MessageStep,
+    ) {
+        self.log_message(channel, in_flight, step);
         if self.is_measuring() {
             self.counters.traffic.lost[T::message_kind(&in_flight.message)] += 1;
         }
         self.release_payload(in_flight);
-    }
-
-    /// A message that had arrived is lost before the node reads it.
-    pub(super) fn discard_unread(&mut self, channel: u8, in_flight: &InFlight<T::Message>) {
-        self.log_message(channel, in_flight, MessageStep::DiscardedUnread);
-        self.lose_message(in_flight);
     }
 
     #[inline]
@@ -621,7 +625,13 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
 
     #[inline]
     pub(super) fn sender_and_receiver(&self, in_flight: &InFlight<T::Message>) -> [NodeId; 2] {
-        [self.node_order.node_at(in_flight.from), self.node_order.node_at(in_flight.to)]
+        self.node_order.nodes_at([in_flight.from, in_flight.to])
+    }
+
+    /// The transport of a link, on its first channel.
+    #[inline]
+    pub(super) fn transport(&self, from: NodeIndex, to: NodeIndex) -> Transport {
+        self.network.transport(self.node_order.nodes_at([from, to]), 0)
     }
 
     /// Identifies the random streams that decide the latency and loss of messages on this link.

@@ -16,34 +16,33 @@ use hbsim_base::units::{Span, Time};
 
 use super::Tcp;
 use crate::network::Transport;
-use crate::network::tcp::{ConnectionId, Direction};
+use crate::network::tcp::Direction;
 use crate::protocol::{Detector, FullTopology};
+use crate::simulation::state::SimulationState;
 
 /// When a packet leaves that is ready now, and will travel for `latency`. Also updates what its
 /// sender knows of the delay.
 #[cold]
 pub(super) fn departure(
     tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>,
-    id: ConnectionId,
     direction: Direction,
     latency: Span,
 ) -> Time {
     let now = tcp.state.now;
-    let ends = tcp.nodes_of(id, direction);
-    let key = tcp.connections.get(id).key;
+    let ends = tcp.nodes(direction);
+    let key = tcp.connection.key;
     let [added_there, added_back] = tcp.state.network.added_latencies(ends, key.channel);
     let added_round_trip = added_there + added_back;
     let Transport::Tcp { rto } = tcp.state.network.transport(ends, key.channel) else {
         return now;
     };
-    let is_new_connection =
-        tcp.state.setup.network.connections.is_per_request && key.carries_heartbeats;
+    let is_new_connection = tcp.policy().is_per_request && key.carries_heartbeats;
     if is_new_connection || added_round_trip.is_zero() {
         return now;
     }
 
-    let is_handshake = !tcp.connections.get(id).phase.has_connected();
-    let delay = &mut tcp.connections.delays.entry(key).or_default()[direction as usize];
+    let is_handshake = !tcp.connection.phase.has_connected();
+    let delay = &mut tcp.state.tcp_memory.delays.entry(key).or_default()[direction as usize];
     if is_handshake {
         // The handshake measures the round trip, so the delay is no surprise.
         delay.silence = now..now;
@@ -66,4 +65,14 @@ pub(super) fn departure(
     }
     delay.expected = added_round_trip;
     now
+}
+
+/// A fault has ended. A connection that is fast again can be surprised by the next fault.
+pub(in crate::simulation) fn forget_ended(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+) {
+    state.tcp_memory.delays.retain(|key, _| {
+        let ends = key.ends.map(|end| state.node_order.node_at(end.node));
+        state.network.added_latencies(ends, key.channel) != [Span::ZERO; 2]
+    });
 }

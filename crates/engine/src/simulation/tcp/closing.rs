@@ -1,14 +1,15 @@
 //! The host of a crashed process closes its TCP connections, so that observers notice the crash at
 //! once.
 
-use hbsim_base::units::Span;
-
-use super::{kernel_timer, reconnect_delay};
+use super::connecting::reconnect_delay;
+use super::kernel_timer;
 use crate::network::tcp::retransmission_timeout;
-use crate::network::{Delivery, MessageKey, SendAttempt, Transport};
+use crate::network::{Delivery, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::protocol::{Detector, DisconnectPolicy, FullTopology};
+use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology};
+use crate::simulation::EventLoop;
 use crate::simulation::events::{ConnectionClose, PackedTime, ScheduledEvent};
+use crate::simulation::sending::packet_from_host;
 use crate::simulation::state::SimulationState;
 
 /// A message kind that no topology uses, so that these messages have random numbers of their own.
@@ -33,8 +34,7 @@ impl ConnectionClose {
         for observer in observers {
             let observer = state.node_order.index_of(observer);
             let pair = IndexPair { observer, subject };
-            ConnectionClose { pair, crashed_at, previous_attempts: 0, has_arrived: false }
-                .send(state);
+            ConnectionClose { pair, crashed_at, previous_attempts: 0 }.send(state);
         }
     }
 
@@ -44,21 +44,12 @@ impl ConnectionClose {
         self,
         state: &mut SimulationState<'_, T, impl Detector>,
     ) {
-        let ConnectionClose { pair: IndexPair { observer, subject }, previous_attempts, .. } = self;
-        let nodes = [subject, observer].map(|node_index| state.node_order.node_at(node_index));
-        let Transport::Tcp { rto } = state.network.transport(nodes, 0) else { return };
+        let IndexPair { observer, subject } = self.pair;
+        if state.transport(subject, observer) == Transport::Udp {
+            return;
+        }
 
-        let message_key = MessageKey { time: state.now, kind: CLOSE_KIND, position: 0 };
-        let link = state.link(subject, observer);
-        let delivery = if state.partitions().blocks(nodes[0], nodes[1]) {
-            Delivery::Lost
-        } else {
-            let attempt =
-                SendAttempt { ends: nodes, link, channel: 0, previous_attempts, bytes: 0 };
-            state.network.attempt(attempt, message_key)
-        };
-
-        match delivery {
+        match packet_from_host(state, subject, observer, CLOSE_KIND, self.previous_attempts) {
             Delivery::Arrives(latency) => {
                 let delay = match state.setup.network.connections.on_disconnect {
                     DisconnectPolicy::Probe => latency + reconnect_delay(state, observer, subject),
@@ -67,38 +58,54 @@ impl ConnectionClose {
                 state.record_in_flight(subject, observer, state.now + delay);
                 state.schedule(state.now + delay, ScheduledEvent::ConnectionClosed(self));
             }
-            Delivery::Lost => self.retry(state, rto),
+            Delivery::Lost => self.retry(state),
         }
     }
 
-    /// The message arrives at the host of the observer. Returns whether the process reads it now.
-    /// If a partition blocks the message, it is sent again. If the process is paused, it waits.
-    pub(in crate::simulation) fn reaches_process<T: FullTopology>(
+    /// The message arrives at the host of the observer, unless a partition has begun since.
+    #[cold]
+    pub(in crate::simulation) fn arrive(
         self,
-        state: &mut SimulationState<'_, T, impl Detector>,
-    ) -> bool {
-        let [subject, observer] = [self.pair.subject, self.pair.observer]
-            .map(|node_index| state.node_order.node_at(node_index));
-        if !self.has_arrived && state.partitions().blocks(subject, observer) {
-            if let Transport::Tcp { rto } = state.network.transport([subject, observer], 0) {
-                self.retry(state, rto);
-            }
-            return false;
+        run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    ) {
+        let pair = self.pair.ids(&run.state.node_order);
+        if run.state.partitions().blocks(pair.subject, pair.observer) {
+            self.retry(&mut run.state);
+        } else {
+            self.process(run);
+        }
+    }
+
+    /// The observer reads the message. If it is paused, it does so when it resumes.
+    pub(in crate::simulation) fn process(
+        self,
+        run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    ) {
+        let state = &mut run.state;
+        let IndexPair { observer, subject } = self.pair;
+        let is_up = state.node_states[observer].is_up();
+        if !is_up || state.delay_io(observer, ScheduledEvent::ConnectionClosed(self)) {
+            return;
         }
 
-        let later = ScheduledEvent::ConnectionClosed(ConnectionClose { has_arrived: true, ..self });
-        state.node_states[self.pair.observer].is_up() && !state.delay_io(self.pair.observer, later)
+        let policy = state.setup.network.connections.on_disconnect;
+        if policy == DisconnectPolicy::Suspect {
+            state.suspect_at_once(self.pair, self.crashed_at.0);
+        }
+        let subject = state.node_order.node_at(subject);
+        run.act(observer, |topology, node, context| {
+            topology.on_connection(node, context, subject, ConnectionEvent::Closed(policy))
+        });
+        run.notify_observers();
     }
 
     /// Sends the message again after the retransmission timeout.
-    fn retry<T: FullTopology>(
-        mut self,
-        state: &mut SimulationState<'_, T, impl Detector>,
-        rto: Span,
-    ) {
+    fn retry<T: FullTopology>(mut self, state: &mut SimulationState<'_, T, impl Detector>) {
+        let IndexPair { observer, subject } = self.pair;
+        let Transport::Tcp { rto } = state.transport(subject, observer) else { return };
         let timeout = retransmission_timeout(rto, self.previous_attempts);
-        let retry_at = kernel_timer(state, self.pair.subject, timeout);
-        state.record_in_flight(self.pair.subject, self.pair.observer, retry_at);
+        let retry_at = kernel_timer(state, subject, timeout);
+        state.record_in_flight(subject, observer, retry_at);
 
         self.previous_attempts = self.previous_attempts.saturating_add(1);
         state.schedule(retry_at, ScheduledEvent::CloseConnection(self));

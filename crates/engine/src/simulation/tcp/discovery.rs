@@ -10,7 +10,6 @@
 
 use hbsim_base::units::Time;
 
-use super::Connections;
 use crate::network::tcp::ConnectionKey;
 use crate::protocol::{Detector, FullTopology, RandomPurpose};
 use crate::simulation::state::SimulationState;
@@ -28,34 +27,31 @@ enum Discovery {
 
 /// Whether a client sends to the predecessor of its server.
 pub(super) fn has_old_address<T: FullTopology>(
-    connections: &Connections<T>,
     state: &SimulationState<'_, T, impl Detector>,
     key: ConnectionKey,
 ) -> bool {
     match discovery(state, key) {
         Discovery::NotNeeded => false,
         Discovery::NoSuccessorYet => true,
-        Discovery::At(time) => state.now < time || !connections.redirected.contains(&key.ends),
+        Discovery::At(time) => state.now < time || !state.tcp_memory.redirected.contains(&key.ends),
     }
 }
 
 pub(super) fn redirect_after_timeout<T: FullTopology>(
-    connections: &mut Connections<T>,
-    state: &SimulationState<'_, T, impl Detector>,
+    state: &mut SimulationState<'_, T, impl Detector>,
     key: ConnectionKey,
 ) {
     if matches!(discovery(state, key), Discovery::At(time) if time <= state.now) {
-        connections.redirected.insert(key.ends);
+        state.tcp_memory.redirected.insert(key.ends);
     }
 }
 
 pub(super) fn redirect_after_refusal<T: FullTopology>(
-    connections: &mut Connections<T>,
-    state: &SimulationState<'_, T, impl Detector>,
+    state: &mut SimulationState<'_, T, impl Detector>,
     key: ConnectionKey,
 ) {
     if discovery(state, key) != Discovery::NotNeeded {
-        connections.redirected.insert(key.ends);
+        state.tcp_memory.redirected.insert(key.ends);
     }
 }
 
