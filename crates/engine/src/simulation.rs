@@ -49,7 +49,7 @@ use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notificat
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::prefetch::prefetch;
 use crate::protocol::{Detector, FullTopology, MissedTimers, Pair, PauseScope, Properties};
-use agenda::{NextEvent, Rank};
+use agenda::NextEvent;
 use busy_nodes::BusyNodes;
 use events::{EventOf, InFlight, PackedTime, ScheduledEvent};
 use fast_path::FastPath;
@@ -231,7 +231,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::DeclareDeaths(detector_id, observer) => {
                 self.declare_deaths(detector_id, observer)
             }
-            ScheduledEvent::Restart(node, step) => faults::handle_restart_step(self, node, step),
+            ScheduledEvent::Restart(node, step) => restarts::handle_step(self, node, step),
             ScheduledEvent::StallLimit(node_index) => pauses::stall_limit_reached(self, node_index),
             ScheduledEvent::Membership(node, step) => membership::handle_step(self, node, step),
         }
@@ -372,7 +372,10 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[cold]
     fn declare_deaths(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         let state = &mut self.state;
-        if !state.delay_if_paused(observer, ScheduledEvent::DeclareDeaths(detector_id, observer)) {
+        if state.is_process_paused(observer) {
+            let event = ScheduledEvent::DeclareDeaths(detector_id, observer);
+            state.delay(observer, PauseScope::Process, event);
+        } else {
             state.detectors[detector_id.index()].declare_deaths(observer, state.now);
             self.notify_observers();
         }
@@ -406,17 +409,15 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     fn periodic_timer_expired(&mut self, number: u32) {
         let state = &mut self.state;
         let periodic_timer = state.agenda.periodic_timers.separate_timer(number);
-        let node_state = &state.node_states[periodic_timer.node_index];
+        let PeriodicTimer { node_index, generation, interval, timer, .. } = periodic_timer;
+        let node_state = &state.node_states[node_index];
 
-        if node_state.is_unimpaired_in(periodic_timer.generation) {
-            state.schedule(
-                state.now + periodic_timer.interval,
-                ScheduledEvent::PeriodicTimer(number),
-            );
-            self.timer_expired(periodic_timer.node_index, periodic_timer.timer);
-        } else if node_state.generation() == periodic_timer.generation {
+        if node_state.is_unimpaired_in(generation) {
+            state.schedule(state.now + interval, ScheduledEvent::PeriodicTimer(number));
+            self.timer_expired(node_index, timer);
+        } else if node_state.generation() == generation {
             // It is the same process, but it may be paused, or its clock may drift.
-            let interval = state.real_duration(periodic_timer.node_index, periodic_timer.interval);
+            let interval = state.real_duration(node_index, interval);
             state.schedule(state.now + interval, ScheduledEvent::PeriodicTimer(number));
             self.expire_or_delay_periodic_timer(periodic_timer, TimerPosition::Separate(number));
         } else {
@@ -478,17 +479,18 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
         let node_state = &state.node_states[node_index];
-        let in_ring = state.agenda.periodic_timers.last_taken();
-        let periodic_timer = match state.agenda.periodic_timers.ring_timer(in_ring) {
-            Some(timer) if node_state.generation() == 0 => timer,
+        let timers = &mut state.agenda.periodic_timers;
+        let in_ring = timers.last_taken();
+        if node_state.generation() != 0 {
             // The ring only has timers of the first process, which has crashed.
-            _ => return state.agenda.periodic_timers.remove_from_ring(in_ring, node_index),
-        };
+            return timers.remove_from_ring(in_ring);
+        }
 
+        let periodic_timer = timers.ring_timer(in_ring, node_index);
         let mut position = TimerPosition::Ring(in_ring);
         if node_state.has(NodeFlag::ClockDrifts) {
             // The clock runs at another rate, so the timer can no longer share the ring.
-            state.agenda.periodic_timers.remove_from_ring(in_ring, node_index);
+            timers.remove_from_ring(in_ring);
             let next = state.now + state.real_duration(node_index, periodic_timer.interval);
             if let Some(number) = state.agenda.periodic_timers.add(next, periodic_timer) {
                 position = TimerPosition::Separate(number);
@@ -544,7 +546,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[inline(always)]
     fn next_event(&mut self) -> Option<(Time, NextEvent<'a, T>)> {
         if self.state.agenda.has_simultaneous {
-            return Some(self.next_simultaneous(self.state.now, None));
+            let now = self.state.now;
+            return Some((now, NextEvent::Scheduled(self.state.agenda.next_simultaneous(now))));
         }
 
         // The loop only repeats to skip an empty entry in the ring of periodic timers.
@@ -556,8 +559,10 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 if self.state.optimizations.prefetches_nodes {
                     self.prefetch_receivers();
                 }
-                if self.state.agenda.queue.has_more_at(time) {
-                    return Some(self.next_simultaneous(time, Some(event)));
+                let agenda = &mut self.state.agenda;
+                if agenda.queue.has_more_at(time) {
+                    agenda.collect_simultaneous(time, event);
+                    return Some((time, NextEvent::Scheduled(agenda.next_simultaneous(time))));
                 }
                 return Some((time, NextEvent::Scheduled(event)));
             }
@@ -569,22 +574,6 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 return Some((next_planned, event));
             }
         }
-    }
-
-    /// The first of several events that are due `now`. In the first call for this time, `popped`
-    /// is the event that was already taken from the queue.
-    #[inline(always)]
-    fn next_simultaneous(
-        &mut self,
-        now: Time,
-        popped: Option<EventOf<T>>,
-    ) -> (Time, NextEvent<'a, T>) {
-        let SimulationState { agenda, node_order, properties, .. } = &mut self.state;
-        let rank_of = |event: &_| Rank::of::<T>(event, node_order, properties.speed.has_exchanges);
-        if let Some(event) = popped {
-            agenda.collect_simultaneous(now, event, rank_of);
-        }
-        (now, NextEvent::Scheduled(agenda.next_simultaneous(now, rank_of)))
     }
 
     /// The next event in the queue, if it is due before `limit`. The queue shows its events some

@@ -35,14 +35,14 @@ impl Absences {
         self.0.keys().copied()
     }
 
-    /// Counts a fault that keeps a node away. Returns whether it is the first.
+    /// Counts a fault that keeps a node away. If it is the first, returns the new absence.
     pub(super) fn add_fault(
         &mut self,
         node: NodeId,
         effect: &FaultEffect,
         process: &Process,
         now: Time,
-    ) -> bool {
+    ) -> Option<Absence> {
         let mut first = Absence { faults: 0, stops_at: now, has_left: false };
         if let FaultEffect::Leave { drain } = effect {
             // The process runs on until it has told the others and drained its requests.
@@ -52,7 +52,7 @@ impl Absences {
 
         let absence = self.0.entry(node).or_insert(first);
         absence.faults += 1;
-        absence.faults == 1
+        (absence.faults == 1).then_some(*absence)
     }
 
     /// A fault that kept a node away ends. Returns whether it was the last.

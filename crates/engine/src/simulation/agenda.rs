@@ -10,11 +10,15 @@ use hbsim_base::units::Time;
 use super::event_queue::Queue;
 use super::events::{EventOf, ScheduledEvent};
 use super::periodic_timers::PeriodicTimers;
-use crate::node_order::{NodeIndex, NodeOrder};
+use super::setup::RunSetup;
+use crate::monitoring::DetectorId;
+use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::protocol::{FaultEvent, FullTopology, NodeId};
 
 /// All events that are still to come.
 pub(super) struct Agenda<'a, T: FullTopology> {
+    /// The end of the run. Later events are not scheduled.
+    end: Time,
     planned_faults: &'a [(Time, FaultEvent)],
     pub(super) periodic_timers: PeriodicTimers<T::Timer>,
     /// When the next fault or timer in the ring is due. Events from the queue never change that.
@@ -26,6 +30,9 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     unranked: VecDeque<EventOf<T>>,
     /// Whether `ranked` or `unranked` has an event. The loop asks that before each event.
     pub(super) has_simultaneous: bool,
+    /// Whether timers have a rank. They need one if the fast path may reorder them.
+    ranks_timers: bool,
+    node_order: NodeOrder,
 }
 
 /// An event, by its source. With a tag of its own, the compiler jumps straight from where the event
@@ -42,7 +49,7 @@ pub(super) enum NextEvent<'a, T: FullTopology> {
 /// The order in which they were scheduled would not do, because it depends on earlier checks and on
 /// the fast path. Events without a rank come last, and do keep the order of scheduling.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Rank {
+enum Rank {
     PeriodicTimer(u32),
     TableCheck { observer: NodeId },
     Check { observer: NodeId, subject: NodeId },
@@ -50,15 +57,46 @@ pub(super) enum Rank {
 }
 
 impl<'a, T: FullTopology> Agenda<'a, T> {
-    pub(super) fn new(planned_faults: &'a [(Time, FaultEvent)]) -> Self {
+    pub(super) fn new(setup: &RunSetup<'a>, node_order: NodeOrder, ranks_timers: bool) -> Self {
         Agenda {
-            planned_faults,
+            end: setup.end,
+            planned_faults: setup.faults,
             periodic_timers: PeriodicTimers::new(),
             next_planned: Time::ZERO,
             queue: Queue::new(),
             ranked: VecDeque::new(),
             unranked: VecDeque::new(),
             has_simultaneous: false,
+            ranks_timers,
+            node_order,
+        }
+    }
+
+    /// Schedules an event, unless it is due after the end of the run.
+    #[inline(always)]
+    pub(super) fn schedule(&mut self, time: Time, event: EventOf<T>) {
+        if time <= self.end {
+            self.queue.push(time, event);
+        }
+    }
+
+    /// Schedules the check of a pair, if the detector has asked for one.
+    #[inline(always)]
+    pub(super) fn schedule_check(&mut self, id: DetectorId, pair: IndexPair, time: Option<Time>) {
+        if let Some(time) = time {
+            self.schedule(time, ScheduledEvent::CheckDeadline(id, pair));
+        }
+    }
+
+    /// Schedules the check of an observer's table, if the detector has asked for one.
+    pub(super) fn schedule_table_check(
+        &mut self,
+        id: DetectorId,
+        observer: NodeIndex,
+        time: Option<Time>,
+    ) {
+        if let Some(time) = time {
+            self.schedule(time, ScheduledEvent::CheckTable(id, observer));
         }
     }
 
@@ -94,15 +132,10 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
 
     /// Takes all events from the queue that are due `now`, together with `first`, and sorts them.
     #[inline(never)]
-    pub(super) fn collect_simultaneous(
-        &mut self,
-        now: Time,
-        first: EventOf<T>,
-        rank_of: impl Fn(&EventOf<T>) -> Option<Rank>,
-    ) {
+    pub(super) fn collect_simultaneous(&mut self, now: Time, first: EventOf<T>) {
         let mut next = Some(first);
         while let Some(event) = next {
-            match rank_of(&event) {
+            match self.rank_of(&event) {
                 Some(rank) => self.ranked.push_back((rank, event)),
                 None => self.unranked.push_back(event),
             }
@@ -116,13 +149,9 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
     /// Removes the first of the simultaneous events. Events that were scheduled for `now` in the
     /// meantime are sorted in first.
     #[inline(never)]
-    pub(super) fn next_simultaneous(
-        &mut self,
-        now: Time,
-        rank_of: impl Fn(&EventOf<T>) -> Option<Rank>,
-    ) -> EventOf<T> {
+    pub(super) fn next_simultaneous(&mut self, now: Time) -> EventOf<T> {
         while let Some(event) = self.pop_due(now) {
-            match rank_of(&event) {
+            match self.rank_of(&event) {
                 Some(rank) => {
                     let position = self.ranked.partition_point(|(other, _)| *other <= rank);
                     self.ranked.insert(position, (rank, event));
@@ -142,17 +171,9 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
     fn pop_due(&mut self, now: Time) -> Option<EventOf<T>> {
         self.queue.pop_before(now.just_after(), |_| ()).map(|(_, event)| event)
     }
-}
 
-impl Rank {
-    /// Checks always have a rank. Timers only have one if the topology has exchanges, because the
-    /// fast path may then schedule them in another order.
-    pub(super) fn of<T: FullTopology>(
-        event: &EventOf<T>,
-        node_order: &NodeOrder,
-        has_exchanges: bool,
-    ) -> Option<Rank> {
-        let id = |node_index| node_order.node_at(node_index);
+    fn rank_of(&self, event: &EventOf<T>) -> Option<Rank> {
+        let id = |node_index| self.node_order.node_at(node_index);
         match *event {
             ScheduledEvent::CheckTable(_, observer) => {
                 Some(Rank::TableCheck { observer: id(observer) })
@@ -160,10 +181,10 @@ impl Rank {
             ScheduledEvent::CheckDeadline(_, pair) => {
                 Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
             }
-            ScheduledEvent::PeriodicTimer(number) if has_exchanges => {
+            ScheduledEvent::PeriodicTimer(number) if self.ranks_timers => {
                 Some(Rank::PeriodicTimer(number))
             }
-            ScheduledEvent::Timer { node_index, timer, .. } if has_exchanges => {
+            ScheduledEvent::Timer { node_index, timer, .. } if self.ranks_timers => {
                 Some(Rank::Timer { node: id(node_index), rank: T::timer_rank(&timer) })
             }
             _ => None,

@@ -262,14 +262,13 @@ impl<'a> FastPath<'a> {
 
         // The checks in the event queue were scheduled for the deadlines before this stretch. So
         // each detector may need a new one, for the deadline after the last counted heartbeat.
-        let (detectors, mut scheduler) = run.state.detectors_and_scheduler();
         for link in links.iter() {
             if let Some(quiet) = link.pair
                 && let Some(arrived) = link.last_heartbeat
             {
-                for detector in &mut *detectors {
+                for detector in &mut run.state.detectors {
                     let check = quiet.check_after_counting(detector, arrived);
-                    scheduler.check_deadline(detector.id, quiet.pair, check);
+                    run.state.agenda.schedule_check(detector.id, quiet.pair, check);
                 }
             }
         }

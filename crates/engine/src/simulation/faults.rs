@@ -1,30 +1,18 @@
 //! Starts and ends faults.
 //!
-//! Crashes, pauses, hangs and absences each have a pair of functions, `start_x` and `end_x`, here
-//! or in `pauses` and `membership`. Such a function first changes the state of the node. If another
-//! fault hides that change, as with the second of two crashes, it stops there. Otherwise it records
-//! the fault (`fault_records`), and carries out the consequences. All other effects are
-//! *independent*: no fault hides them.
+//! Faults can overlap. If a node has one crash from 10 s to 30 s and another from 20 s to 40 s, it
+//! goes down at 10 s and restarts at 40 s, and nothing happens in between. Pauses, hangs and
+//! absences hide each other in the same way: see `pauses` and `membership`. All other faults, such
+//! as partitions, are *independent*: each takes effect by itself.
 //!
-//! Besides the faults of the plan, the engine starts four of its own. So `start_fault` and
-//! `end_fault` can call themselves through these functions:
-//!
-//! | [`FaultId`] | effect | started by                             | ended by                     |
-//! |-------------|--------|----------------------------------------|------------------------------|
-//! | `Action`    | crash  | `handle_restart_step`                  | `end_crashes`, `end_absence` |
-//! | `Stop`      | crash  | `stop_as_planned`                      | `end_crashes`, `end_absence` |
-//! | `Startup`   | hang   | `member_started`                       | `application_started`        |
-//! | `Silence`   | pause  | `stall_started`, `stall_limit_reached` | `resume` of the application  |
-//!
-//! A crash ends the effect of all pauses and hangs, also of `Startup` and `Silence`. They stay in
-//! the list of active faults, but their end changes nothing.
+//! Most faults come from the plan of the run. The engine also starts some of its own, which
+//! [`FaultId`] lists. For example, it restarts a node by starting a crash and ending it later.
 
 use hbsim_base::units::Span;
 
-use super::events::{ConnectionClose, RestartStep};
+use super::events::ConnectionClose;
 use super::fault_records::{active_fault, record_end, record_start};
 use super::node_state::NodeFlag;
-use super::restarts::RestartAction;
 use super::state::{SimulationState, scorers};
 use super::{EventLoop, membership, pauses, tcp};
 use crate::event_log::ActiveFault;
@@ -38,37 +26,35 @@ pub(super) fn apply_event<'a>(
     run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
     event: &'a FaultEvent,
 ) {
-    match event {
-        FaultEvent::Begin { fault_id, target, effect } => {
-            start_fault(run, FaultId::Planned(*fault_id), *target, effect)
-        }
-        FaultEvent::End { fault_id } => end_fault(run, FaultId::Planned(*fault_id)),
-    }
-}
-
-pub(super) fn start_fault<'a>(
-    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
-    id: FaultId,
-    target: FaultTarget,
-    effect: &'a FaultEffect,
-) {
-    let state = &mut run.state;
+    let (fault_id, target, effect) = match event {
+        FaultEvent::Begin { fault_id, target, effect } => (*fault_id, *target, effect),
+        FaultEvent::End { fault_id } => return end_fault(run, FaultId::Planned(*fault_id)),
+    };
 
     // The plan cannot know who leads, so such a target is looked up now. Without a leader, the
     // fault does not start.
-    let leader = state.leaders.as_ref().and_then(Leaders::leader);
+    let leader = run.state.leaders.as_ref().and_then(Leaders::leader);
     let node = match (target, leader) {
         (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
         (FaultTarget::Follower(others), Some(leader)) => {
-            Some(NodeId((leader.0 + others + 1) % state.setup.cluster.members))
+            Some(NodeId((leader.0 + others + 1) % run.state.setup.cluster.members))
         }
         (FaultTarget::Network, _) => None,
         (FaultTarget::Leader | FaultTarget::Follower(_), None) => return,
     };
+    start_fault(run, FaultId::Planned(fault_id), node, effect);
+}
 
+/// Starts a fault at a node, or in the network if `node` is `None`.
+pub(super) fn start_fault<'a>(
+    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
+    id: FaultId,
+    node: Option<NodeId>,
+    effect: &'a FaultEffect,
+) {
     // Even a fault that changes nothing now is kept, because it may outlast the others.
-    state.faults.by_id.insert(id, (node, effect));
-    let fault = &active_fault(id, node, effect, state.setup.cluster);
+    run.state.faults.by_id.insert(id, (node, effect));
+    let fault = &active_fault(id, node, effect, run.state.setup.cluster);
     let has_effect = match (effect, node) {
         (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
             start_crash(run, fault, node, refuses_connections)
@@ -123,7 +109,7 @@ pub(super) fn start_once<'a>(
     effect: &'a FaultEffect,
 ) {
     if !run.state.faults.by_id.contains_key(&id) {
-        start_fault(run, id, FaultTarget::Node(node), effect);
+        start_fault(run, id, Some(node), effect);
     }
 }
 
@@ -158,20 +144,20 @@ fn start_crash(
         detector.observer_crashed(node_index, state.now);
     }
 
-    // Whatever waited in the process is lost with it, and its pauses and hangs are over.
+    // Whatever waited in the process is lost with it, and its pauses and hangs are over. They stay
+    // in the list of active faults, but their end will change nothing.
     run.receive_queues.clear(state, node_index);
     if let Some(busy_nodes) = &mut run.busy_nodes {
         busy_nodes.clear(state, node_index);
     }
     pauses::clear(run, node_index);
-    let state = &mut run.state;
-    state.faults.hangs.remove(&node);
+    run.state.faults.hangs.remove(&node);
 
     // Only a host that is still up can close the connections of the process.
     if refuses_connections
-        && state.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
+        && run.state.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
     {
-        ConnectionClose::send_all(state, node_index);
+        ConnectionClose::send_all(&mut run.state, node_index);
     }
     true
 }
@@ -274,43 +260,14 @@ fn set_drift(
     // Deadlines follow the clock of their observer, so a check can be due earlier now.
     let now = state.now;
     let is_up = state.node_states[node_index].is_up();
-    let (detectors, mut scheduler) = state.detectors_and_scheduler();
-    for detector in detectors {
+    for detector in &mut state.detectors {
         for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
-            scheduler.check_deadline(detector.id, indices, Some(time));
+            state.agenda.schedule_check(detector.id, indices, Some(time));
         }
         // A node that is down keeps its table, but must not check it.
         if is_up {
             let check = detector.tables.reschedule_check(&detector.observers, node_index, now);
-            scheduler.check_table(detector.id, node_index, check);
+            state.agenda.schedule_table_check(detector.id, node_index, check);
         }
-    }
-}
-
-/// An action kills a node, or starts it again.
-#[cold]
-pub(super) fn handle_restart_step(
-    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
-    node: NodeId,
-    step: RestartStep,
-) {
-    let Some(restarts) = &mut run.restarts else { return };
-    match restarts.take_step(&mut run.state, node, step) {
-        Some(RestartAction::Kill(crash)) => start_once(run, FaultId::Action(node), node, crash),
-        Some(RestartAction::Start) => end_crashes(run, node),
-        None => (),
-    }
-}
-
-/// A restart ends all crashes of the node, such as the one that was its reason.
-fn end_crashes(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, node: NodeId) {
-    let mut crashes = Vec::new();
-    for (&id, &(affected, effect)) in &run.state.faults.by_id {
-        if affected == Some(node) && matches!(effect, FaultEffect::Crash { .. }) {
-            crashes.push(id);
-        }
-    }
-    for id in crashes {
-        end_fault(run, id);
     }
 }

@@ -15,16 +15,15 @@
 use hbsim_base::units::Span;
 
 use super::EventLoop;
-use super::absences::Absence;
 use super::events::{MembershipStep, ScheduledEvent};
 use super::fault_records::{record_end, record_start};
 use super::faults::{end_fault, start_fault, start_once};
-use super::state::{SimulationState, scorers, single_detector};
+use super::state::{scorers, single_detector};
 use crate::event_log::ActiveFault;
 use crate::monitoring::{Check, leaves};
 use crate::node_order::NodeIndex;
 use crate::outcome::history::Status;
-use crate::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullTopology, NodeId};
+use crate::protocol::{Detector, FaultEffect, FaultId, FullTopology, NodeId};
 
 /// The process has ended, and its host refuses connections.
 const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
@@ -39,33 +38,31 @@ pub(super) fn start_absence(
     node: NodeId,
 ) -> bool {
     let state = &mut run.state;
-    let is_first =
+    let absence =
         state.faults.absences.add_fault(node, &fault.effect, &state.properties.process, state.now);
-    if !is_first {
-        return false;
-    }
+    let Some(absence) = absence else { return false };
     record_start(state, fault);
 
     let node_index = state.node_order.index_of(node);
-    let Absence { stops_at, has_left, .. } = state.faults.absences.of(node).expect("it has begun");
     if let Some(restarts) = &mut run.restarts {
         restarts.cancel(node);
     }
     for detector in &mut state.detectors {
-        detector.observers.scorer.absence_started(node, has_left, state.now);
+        detector.observers.scorer.absence_started(node, absence.has_left, state.now);
         detector.observers.rejoins.await_return(node_index);
     }
 
-    if has_left {
+    if absence.has_left {
         announce_leave(run, node, node_index);
     } else {
         tell_others_of_absence(run, node);
     }
 
-    if stops_at == run.state.now {
+    if absence.stops_at == run.state.now {
         stop_as_planned(run, node);
     } else {
-        run.state.schedule(stops_at, ScheduledEvent::Membership(node, MembershipStep::Stop));
+        run.state
+            .schedule(absence.stops_at, ScheduledEvent::Membership(node, MembershipStep::Stop));
     }
     true
 }
@@ -132,8 +129,7 @@ pub(super) fn member_started(
     let startup = state.setup.startup;
     let restart_policy = state.setup.restart.as_ref();
 
-    for number in 0..state.detectors.len() {
-        let detector = &mut state.detectors[number];
+    for detector in &mut state.detectors {
         let step = MembershipStep::FirstCheck(detector.id);
         let first_check = detector.observers.rejoins.subject_started(node_index, state.now);
         if state.faults.absences.contains(node) {
@@ -146,7 +142,7 @@ pub(super) fn member_started(
         // if there is a startup time or an initial delay.
         let starts_slowly = startup > Span::ZERO || first_check > state.now;
         if restart_policy.is_some_and(|policy| policy.repeats || starts_slowly) {
-            state.schedule(first_check, ScheduledEvent::Membership(node, step));
+            state.agenda.schedule(first_check, ScheduledEvent::Membership(node, step));
         }
     }
 
@@ -169,9 +165,11 @@ pub(super) fn member_started(
     let ready_at = state.now + startup;
     state.faults.ready_times.insert(node, ready_at);
     state.schedule(ready_at, ScheduledEvent::Membership(node, MembershipStep::Ready));
-    start_fault(run, FaultId::Startup(node), FaultTarget::Node(node), STARTING);
+    start_fault(run, FaultId::Startup(node), Some(node), STARTING);
 }
 
+/// Takes a scheduled step. Events cannot be cancelled, so the step may be left over from an earlier
+/// leave or start. It then does not have the time that the latest one has planned, and is ignored.
 #[cold]
 pub(super) fn handle_step(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
@@ -179,22 +177,26 @@ pub(super) fn handle_step(
     step: MembershipStep,
 ) {
     let state = &mut run.state;
-    if is_left_over(state, node, step) {
-        return;
-    }
-
     let node_index = state.node_order.index_of(node);
+    let absence = state.faults.absences.of(node);
+    let ready_at = state.faults.ready_times.get(&node).copied();
+
     match step {
         MembershipStep::Announce => announce_leave(run, node, node_index),
-        MembershipStep::Stop => stop_as_planned(run, node),
+        MembershipStep::Stop => {
+            if absence.is_some_and(|absence| absence.stops_at == state.now) {
+                stop_as_planned(run, node);
+            }
+        }
         MembershipStep::Ready => {
             // The node may have crashed while it was starting.
-            if state.node_states[node_index].is_up() {
+            if ready_at == Some(state.now) && state.node_states[node_index].is_up() {
                 application_started(run, node);
             }
         }
-        MembershipStep::TooSlow(_) => {
-            if !state.faults.absences.contains(node)
+        MembershipStep::TooSlow(started) => {
+            if ready_at == Some(started + state.setup.startup)
+                && absence.is_none()
                 && let Some(restarts) = &mut run.restarts
             {
                 let scorer = &mut single_detector(&mut state.detectors).observers.scorer;
@@ -203,35 +205,15 @@ pub(super) fn handle_step(
             }
         }
         MembershipStep::FirstCheck(id) => {
-            let now = state.now;
-            let (detectors, mut scheduler) = state.detectors_and_scheduler();
-            for (check, time) in
-                leaves::restart_timeouts(&mut detectors[id.index()], node_index, now)
-            {
-                match check {
-                    Check::Pair(pair) => scheduler.check_deadline(id, pair, Some(time)),
-                    Check::Table(observer) => scheduler.check_table(id, observer, Some(time)),
-                }
+            let detector = &mut state.detectors[id.index()];
+            for (check, time) in leaves::restart_timeouts(detector, node_index, state.now) {
+                let event = match check {
+                    Check::Pair(pair) => ScheduledEvent::CheckDeadline(id, pair),
+                    Check::Table(observer) => ScheduledEvent::CheckTable(id, observer),
+                };
+                state.agenda.schedule(time, event);
             }
         }
-    }
-}
-
-/// Whether a step belongs to an earlier leave or start. Events cannot be cancelled, so its time is
-/// compared with the time that the latest leave or start has planned.
-fn is_left_over(
-    state: &SimulationState<'_, impl FullTopology, impl Detector>,
-    node: NodeId,
-    step: MembershipStep,
-) -> bool {
-    let stops_at = state.faults.absences.of(node).map(|absence| absence.stops_at);
-    let ready_at = state.faults.ready_times.get(&node).copied();
-    match step {
-        MembershipStep::Stop => stops_at != Some(state.now),
-        MembershipStep::Ready => ready_at != Some(state.now),
-        MembershipStep::TooSlow(started) => ready_at != Some(started + state.setup.startup),
-        // These two look at the present state of the node themselves.
-        MembershipStep::Announce | MembershipStep::FirstCheck(_) => false,
     }
 }
 

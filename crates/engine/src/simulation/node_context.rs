@@ -14,7 +14,7 @@ use super::sending;
 use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
 use crate::event_log::{Event, readable};
-use crate::monitoring::leaves;
+use crate::monitoring::{FailureDetector, leaves};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{
     Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
@@ -103,7 +103,9 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
 
     /// The protocol has found a subject silent by itself, or has heard so from others.
     fn adopt_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: SuspicionReason) {
-        self.log_opinion(subject, opinion, Some(reason));
+        let is_report = reason == SuspicionReason::ReportedByOther && self.sender != self.me;
+        self.log_opinion(subject, opinion, is_report.then_some(self.sender));
+
         let pair = self.index_pair(subject);
         for detector in &mut self.state.detectors {
             detector.opinion_of_protocol(pair, opinion, reason, self.state.now);
@@ -111,10 +113,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
     }
 
     /// Records an opinion of the protocol, if this run records events.
-    fn log_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: Option<SuspicionReason>) {
-        let is_report = reason == Some(SuspicionReason::ReportedByOther);
-        let reported_by =
-            if is_report && self.sender != self.me { Some(self.sender) } else { None };
+    fn log_opinion(&mut self, subject: NodeId, opinion: Opinion, reported_by: Option<NodeId>) {
         for detector in &self.state.detectors {
             detector.observers.log_opinion(
                 self.pair(subject),
@@ -235,9 +234,7 @@ impl<T: FullTopology, D: Detector> NodeInfo for NodeContext<'_, '_, T, D> {
 
 impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     fn watch(&mut self, subject: NodeId) {
-        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
-            detector.watch(pair, now)
-        });
+        self.state.tell_detectors(self.index_pair(subject), FailureDetector::watch);
     }
 
     fn unwatch(&mut self, subject: NodeId) {
@@ -292,29 +289,19 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     }
 
     fn watch_all(&mut self) {
-        let node_index = self.node_index;
         let now = self.state.now;
-        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.tables.watch_all(&mut detector.observers, node_index, now);
-            scheduler.check_table(detector.id, node_index, check);
+        for FailureDetector { id, tables, observers, .. } in &mut self.state.detectors {
+            let check = tables.watch_all(observers, self.node_index, now);
+            self.state.agenda.schedule_table_check(*id, self.node_index, check);
         }
     }
 
     #[inline]
     fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
-        let node_index = self.node_index;
         let now = self.state.now;
-        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.tables.heartbeats_received(
-                &mut detector.observers,
-                node_index,
-                entries,
-                sent,
-                now,
-            );
-            scheduler.check_table(detector.id, node_index, check);
+        for FailureDetector { id, tables, observers, .. } in &mut self.state.detectors {
+            let check = tables.heartbeats_received(observers, self.node_index, entries, sent, now);
+            self.state.agenda.schedule_table_check(*id, self.node_index, check);
         }
     }
 }

@@ -21,7 +21,7 @@ pub(super) struct PausedNode<E> {
     pub(super) since: Time,
     /// What it does first when it resumes; `None` leaves that to the topology.
     pub(super) resume_order: Option<ResumeOrder>,
-    /// The pause faults that are active at the node.
+    /// The pause faults that are active at the node; at least one.
     active_faults: Vec<FaultId>,
     /// The events that wait, each with the time at which it was due.
     pub(super) delayed_events: Vec<(Time, E)>,
@@ -78,11 +78,8 @@ impl<E> PausedNodes<E> {
         fault_id: FaultId,
     ) -> Option<PausedNode<E>> {
         let paused_node = self.by_node.get_mut(&node_index)?;
-        let faults_before = paused_node.active_faults.len();
         paused_node.active_faults.retain(|id| *id != fault_id);
-        let resumes =
-            paused_node.active_faults.len() < faults_before && paused_node.active_faults.is_empty();
-        if resumes { self.by_node.remove(&node_index) } else { None }
+        if paused_node.active_faults.is_empty() { self.by_node.remove(&node_index) } else { None }
     }
 
     /// A pause of another scope, `earlier`, has ended. If the node is still paused here, the events

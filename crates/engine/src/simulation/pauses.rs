@@ -17,29 +17,8 @@
 //!
 //! A *hang* works like a stall, but counts as a failure. A slow start is a hang, too.
 //!
-//! Pauses and hangs are *recorded* in the event log and in the history (see `fault_records`).
-//! Pauses also go into `RecentFaults`, in which gossip looks up the cause of a false positive.
-//! Where faults overlap at a node, not all of them are recorded:
-//!
-//! | this fault        | while the node            | has this effect                          |
-//! |-------------------|---------------------------|------------------------------------------|
-//! | a pause or a hang | is down                   | none, not even after the restart         |
-//! | a crash           | is paused or hangs        | ends all that; waiting messages are lost |
-//! | a pause           | has one of the same scope | the two are recorded as one pause        |
-//! | a pause           | has one of another scope  | each is recorded by itself               |
-//! | a hang            | hangs                     | the two are recorded as one hang         |
-//! | a hang            | stalls                    | it is recorded, and the stall goes on    |
-//! | a stall           | hangs                     | its start is not recorded                |
-//!
-//! The application resumes when its last stall or hang ends. The end of a stall during a hang is
-//! not recorded either. `end_hang` makes up for the missing start or end, but only in the history.
-//!
-//! That leaves a known gap in gossip, if heartbeats need the application. When a stall begins
-//! before a hang and ends during it, `RecentFaults` goes on treating the node as paused, usually
-//! until it crashes. Later false positives by or about that node are then blamed on a pause, unless
-//! a partition explains them.
-
-use hbsim_base::units::Span;
+//! Overlapping pauses of one scope act as one long pause, and are recorded as one. The same holds
+//! for hangs. A crash ends them all, and those that begin while the node is down have no effect.
 
 use super::EventLoop;
 use super::events::{EventOf, ScheduledEvent};
@@ -54,8 +33,7 @@ use crate::monitoring::evidence;
 use crate::node_order::NodeIndex;
 use crate::outcome::history::Status;
 use crate::protocol::{
-    Detector, FaultEffect, FaultId, FaultTarget, FullTopology, NodeId, PauseEffect, PauseScope,
-    ResumeOrder,
+    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseEffect, PauseScope, ResumeOrder,
 };
 
 /// The pause of a process whose stalled application sends the heartbeats. Messages come first,
@@ -67,8 +45,7 @@ const STALLED_PROCESS: &FaultEffect = &FaultEffect::Pause(PauseEffect {
 /// The pause of a node that has left at its stall limit.
 const BLOCKED_IO: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
-/// Returns false if the node is down, or this part of it is paused already. `start_fault` then
-/// keeps the fault as active, but does not report it to the scorers or look for restarts.
+/// Returns false if nothing changes, because the node is down or this part is paused already.
 pub(super) fn start_pause(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -94,6 +71,7 @@ pub(super) fn start_pause(
     true
 }
 
+/// The node resumes, unless another fault holds up the same part of it.
 pub(super) fn end_pause(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -109,7 +87,7 @@ pub(super) fn end_pause(
     resume(run, node_index, scope, paused_node);
 }
 
-/// Returns false if the node is down, or hangs already. The caller treats that as in `start_pause`.
+/// Returns false if nothing changes, because the node is down or hangs already.
 pub(super) fn start_hang(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -137,6 +115,11 @@ pub(super) fn start_hang(
     true
 }
 
+/// The application resumes, unless it has another hang or a stall.
+///
+/// A stall that began or ended during the hang was not recorded. This corrects the history, but not
+/// `RecentFaults`, in which gossip looks up the causes of false positives. That is a known gap: if
+/// an earlier stall ends during a hang, later false positives of the node can be blamed on a pause.
 pub(super) fn end_hang(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -155,8 +138,7 @@ pub(super) fn end_hang(
     let observers = state.counted_observers_of(node);
     for scorer in scorers(&mut state.detectors) {
         scorer.close_failure(node, &observers, state.now);
-        // A stall that began or ended during the hang was not recorded, so correct the history.
-        // No hang is left, so if `remove_pause` has not released the application, a stall holds it.
+        // No hang is left, so if the application does not resume, a stall holds it.
         let still_stalls = paused_node.is_none();
         scorer.record(node, Status::Paused(PauseScope::Application), still_stalls, state.now);
     }
@@ -260,7 +242,7 @@ fn stall_started(
         return;
     }
     if state.properties.process.application_sends {
-        start_fault(run, FaultId::Silence(node), FaultTarget::Node(node), STALLED_PROCESS);
+        start_fault(run, FaultId::Silence(node), Some(node), STALLED_PROCESS);
     } else if let Some(limit) = state.properties.process.stall_limit {
         state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
     }
@@ -288,25 +270,11 @@ pub(super) fn stall_limit_reached(
 
     leave_at_stall_limit(run, node_index);
     let node = run.state.node_order.node_at(node_index);
-    start_fault(run, FaultId::Silence(node), FaultTarget::Node(node), BLOCKED_IO);
-}
-
-/// A pause of the whole process also stops the application, so the stall limit applies. But the
-/// node can only leave now that it runs again.
-pub(super) fn leave_if_paused_too_long(
-    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
-    node_index: NodeIndex,
-    pause: Span,
-) {
-    let state = &run.state;
-    let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
-    if is_member && state.properties.process.stall_limit.is_some_and(|limit| pause >= limit) {
-        leave_at_stall_limit(run, node_index);
-    }
+    start_fault(run, FaultId::Silence(node), Some(node), BLOCKED_IO);
 }
 
 /// A node tells its observers that it leaves because of the stall limit.
-fn leave_at_stall_limit(
+pub(super) fn leave_at_stall_limit(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     node_index: NodeIndex,
 ) {

@@ -7,9 +7,6 @@
 //!
 //! The *phase* of a timer is its offset within the interval. With an interval of 1 s and the phases
 //! 0.2 s and 0.7 s, the ring yields 0.2 s and 0.7 s in its first round, then 1.2 s and 1.7 s.
-//!
-//! The agenda gets each timer from [`PeriodicTimers::take_next`]. If a fault affects its node, the
-//! event loop then asks for its position with [`PeriodicTimers::last_taken`].
 
 use hbsim_base::units::{Span, Time};
 
@@ -28,9 +25,8 @@ pub(super) struct PeriodicTimers<T> {
     ring: Vec<RingTimer<T>>,
     /// Whether the ring takes no further timers.
     is_ring_closed: bool,
-    /// How many entries of the ring are empty. They are dropped at the end of a round, unless
-    /// `keeps_positions` is set.
-    removed: usize,
+    /// Empty entries are dropped at the end of a round, unless `keeps_positions` is set.
+    has_empty_entries: bool,
     /// The position in the ring of the timer that expires next.
     cursor: usize,
     /// The start of the current round.
@@ -69,7 +65,7 @@ impl<T: Copy> PeriodicTimers<T> {
             keeps_positions: false,
             ring: Vec::new(),
             is_ring_closed: false,
-            removed: 0,
+            has_empty_entries: false,
             cursor: 0,
             round_start: Time::ZERO,
             separate: Vec::new(),
@@ -83,18 +79,14 @@ impl<T: Copy> PeriodicTimers<T> {
     /// Adds a timer that first expires at `first`. Returns its number if it is separate; the caller
     /// then puts it into the event queue.
     pub(super) fn add(&mut self, first: Time, periodic_timer: PeriodicTimer<T>) -> Option<u32> {
+        let PeriodicTimer { node_index, interval, missed, timer, .. } = periodic_timer;
         let phase = first.since_start();
-        let has_same_schedule =
-            self.interval == periodic_timer.interval && self.missed == periodic_timer.missed;
-        let fits_ring = self.ring.is_empty() || has_same_schedule;
-        if !self.is_ring_closed && fits_ring && phase < periodic_timer.interval {
-            self.interval = periodic_timer.interval;
-            self.missed = periodic_timer.missed;
-            self.ring.push(RingTimer {
-                phase,
-                node_index: Some(periodic_timer.node_index),
-                timer: periodic_timer.timer,
-            });
+        let fits_ring =
+            self.ring.is_empty() || (self.interval == interval && self.missed == missed);
+        if !self.is_ring_closed && fits_ring && phase < interval {
+            self.interval = interval;
+            self.missed = missed;
+            self.ring.push(RingTimer { phase, node_index: Some(node_index), timer });
             return None;
         }
 
@@ -138,30 +130,28 @@ impl<T: Copy> PeriodicTimers<T> {
         taken
     }
 
-    /// Removes the timer at this position, because its node has crashed or needs a separate timer.
-    pub(super) fn remove_from_ring(&mut self, position: usize, node_index: NodeIndex) {
-        if self.ring[position].node_index == Some(node_index) {
-            self.ring[position].node_index = None;
-            self.removed += 1;
-        }
-    }
-
     /// The position in the ring of the timer that was taken last.
     pub(super) fn last_taken(&self) -> usize {
         // At the start of a round, that is the final timer of the round before.
         self.cursor.checked_sub(1).unwrap_or(self.ring.len() - 1)
     }
 
+    /// Removes the timer at this position, because its node has crashed or needs a separate timer.
+    pub(super) fn remove_from_ring(&mut self, position: usize) {
+        self.ring[position].node_index = None;
+        self.has_empty_entries = true;
+    }
+
     /// The timer at this position in the ring, in the form of a separate timer.
-    pub(super) fn ring_timer(&self, position: usize) -> Option<PeriodicTimer<T>> {
-        let RingTimer { node_index, timer, .. } = self.ring[position];
-        Some(PeriodicTimer {
-            node_index: node_index?,
+    pub(super) fn ring_timer(&self, position: usize, node_index: NodeIndex) -> PeriodicTimer<T> {
+        let timer = self.ring[position].timer;
+        PeriodicTimer {
+            node_index,
             generation: 0,
             interval: self.interval,
             missed: self.missed,
             timer,
-        })
+        }
     }
 
     /// The separate timer with this number.
@@ -178,9 +168,9 @@ impl<T: Copy> PeriodicTimers<T> {
     fn next_round(&mut self) {
         self.cursor = 0;
         self.round_start += self.interval;
-        if self.removed > 0 && !self.keeps_positions {
+        if self.has_empty_entries && !self.keeps_positions {
             self.ring.retain(|ring_timer| ring_timer.node_index.is_some());
-            self.removed = 0;
+            self.has_empty_entries = false;
         }
     }
 }
@@ -238,7 +228,7 @@ mod tests {
         periodic_timers.start();
         take(&mut periodic_timers, 2);
         // The round has already ended.
-        periodic_timers.remove_from_ring(periodic_timers.last_taken(), NodeIndex(1));
+        periodic_timers.remove_from_ring(periodic_timers.last_taken());
         assert_eq!(
             take(&mut periodic_timers, 4),
             [(11, Some(0)), (15, None), (21, Some(0)), (31, Some(0))]

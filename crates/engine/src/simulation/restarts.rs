@@ -9,23 +9,18 @@ use std::collections::BTreeMap;
 
 use hbsim_base::units::{Span, Time};
 
+use super::EventLoop;
 use super::events::{RestartStep, ScheduledEvent};
+use super::faults::{end_fault, start_once};
 use super::setup::RestartPolicy;
 use super::state::{SimulationState, single_detector};
-use crate::protocol::{Detector, FaultEffect, FullTopology, NodeId};
+use crate::protocol::{Detector, FaultEffect, FaultId, FullTopology, NodeId};
 
 /// The restarts of a run.
 pub(super) struct Restarts<'a> {
     policy: &'a RestartPolicy,
     /// When each node was last killed, or will be.
     kill_times: BTreeMap<NodeId, Time>,
-}
-
-/// What a step of a restart does to its node.
-pub(super) enum RestartAction<'a> {
-    /// The process is killed, with this kind of crash.
-    Kill(&'a FaultEffect),
-    Start,
 }
 
 impl<'a> Restarts<'a> {
@@ -66,44 +61,60 @@ impl<'a> Restarts<'a> {
     pub(super) fn cancel(&mut self, node: NodeId) {
         self.kill_times.remove(&node);
     }
+}
 
-    /// Takes a step that was scheduled for now, unless it is outdated.
-    pub(super) fn take_step(
-        &mut self,
-        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-        node: NodeId,
-        step: RestartStep,
-    ) -> Option<RestartAction<'a>> {
-        let policy = self.policy;
-        let now = state.now;
-        let killed_at = *self.kill_times.get(&node)?;
+/// Kills a node or starts it again, unless the step is outdated.
+#[cold]
+pub(super) fn handle_step(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    node: NodeId,
+    step: RestartStep,
+) {
+    let Some(restarts) = &mut run.restarts else { return };
+    let Some(killed_at) = restarts.kill_times.get_mut(&node) else { return };
+    let policy = restarts.policy;
+    let state = &mut run.state;
+    let now = state.now;
 
-        // Steps that are left over from an earlier restart are recognized by their times.
-        let is_due = |delay: Span| now == killed_at + delay;
-        let is_still_dead = !is_spared(state, node)
-            && single_detector(&mut state.detectors).observers.scorer.is_marked_down(node);
-
-        let is_valid = match step {
-            RestartStep::Kill => is_due(Span::ZERO),
-            RestartStep::Start => is_due(policy.takes),
-            RestartStep::KillAgain => policy.again_after.is_some_and(is_due) && is_still_dead,
-        };
-        if !is_valid {
-            return None;
+    // Steps that are left over from an earlier restart are recognized by their times.
+    let is_due = |delay: Span| now == *killed_at + delay;
+    let is_spared = is_spared(state, node);
+    let scorer = &mut single_detector(&mut state.detectors).observers.scorer;
+    let is_valid = match step {
+        RestartStep::Kill => is_due(Span::ZERO),
+        RestartStep::Start => is_due(policy.takes),
+        RestartStep::KillAgain => {
+            policy.again_after.is_some_and(is_due) && !is_spared && scorer.is_marked_down(node)
         }
-        if let RestartStep::Start = step {
-            return Some(RestartAction::Start);
-        }
+    };
+    if !is_valid {
+        return;
+    }
+    if let RestartStep::Start = step {
+        return end_crashes(run, node);
+    }
 
-        // Both other steps kill the node, which begins a new restart.
-        let is_repeated = matches!(step, RestartStep::KillAgain);
-        self.kill_times.insert(node, now);
-        single_detector(&mut state.detectors).observers.scorer.node_killed(node, is_repeated, now);
-        state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
-        if let Some(delay) = policy.again_after {
-            state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
+    // Both other steps kill the node, which begins a new restart.
+    *killed_at = now;
+    let is_repeated = matches!(step, RestartStep::KillAgain);
+    scorer.node_killed(node, is_repeated, now);
+    state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
+    if let Some(delay) = policy.again_after {
+        state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
+    }
+    start_once(run, FaultId::Action(node), node, &policy.crash);
+}
+
+/// A restart ends all crashes of the node, such as the one that was its reason.
+fn end_crashes(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, node: NodeId) {
+    let mut crashes = Vec::new();
+    for (&id, &(affected, effect)) in &run.state.faults.by_id {
+        if affected == Some(node) && matches!(effect, FaultEffect::Crash { .. }) {
+            crashes.push(id);
         }
-        Some(RestartAction::Kill(&policy.crash))
+    }
+    for id in crashes {
+        end_fault(run, id);
     }
 }
 

@@ -7,7 +7,7 @@ use super::EventLoop;
 use super::events::{EventOf, ScheduledEvent};
 use super::faults::end_fault;
 use super::paused_nodes::PausedNode;
-use super::pauses::leave_if_paused_too_long;
+use super::pauses::leave_at_stall_limit;
 use super::reception::{message_reached_host, process_refusal};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{Detector, FaultId, FullTopology, PauseScope, ResumeOrder};
@@ -31,7 +31,14 @@ pub(super) fn resume<T: FullTopology>(
         run.act(node_index, |topology, node, context| {
             topology.on_resumed(node, context, pause, resume_order)
         });
-        leave_if_paused_too_long(run, node_index, pause);
+
+        // The pause has stopped the application, too, but the node can only leave now that it runs.
+        let stall_limit = run.state.properties.process.stall_limit;
+        if run.state.node_order.is_member(node_index)
+            && stall_limit.is_some_and(|limit| pause >= limit)
+        {
+            leave_at_stall_limit(run, node_index);
+        }
     } else if scope == PauseScope::Application {
         // The stall is over, so the node sends heartbeats again.
         let node = run.state.node_order.node_at(node_index);

@@ -5,10 +5,6 @@
 //!
 //! The methods here are small steps that several features share. What faults do to this state is in
 //! `faults` and `pauses`.
-//!
-//! "Counted" has two meanings in the names here. The fast path *counts* messages instead of sending
-//! them (`counted_messages`, `counted_link_seconds`). Observers and pairs are *counted* if their
-//! opinions go into the results (`counted_observers_of`, `counted_pairs_of`).
 
 use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,8 +14,7 @@ use hbsim_base::units::{Span, Time};
 use super::absences::Absences;
 use super::agenda::Agenda;
 use super::clocks::DriftingClocks;
-use super::event_queue::Queue;
-use super::events::{EventOf, InFlight, ScheduledEvent};
+use super::events::{EventOf, InFlight};
 use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::PausedNodes;
 use super::setup::RunSetup;
@@ -114,11 +109,8 @@ pub(super) struct Counters {
     pub(super) events: u64,
     /// How many messages the fast path has counted instead of sending them.
     pub(super) counted_messages: u64,
-    /// The simulated time that the fast path has covered, for `share_done`. A *stretch* is a series
-    /// of rounds that it counts in one go, and one of 40 s on three links adds 120.
+    /// The time that the fast path has covered, summed over the links: 40 s on three links add 120.
     pub(super) counted_link_seconds: f64,
-    /// How many pairs can be watched individually.
-    pairs: usize,
 }
 
 /// What only saves time. The results would be the same without it.
@@ -146,62 +138,11 @@ pub(super) struct InFlightUntil {
     pub(super) incoming: Time,
 }
 
-/// The scorer of each detector.
-pub(super) fn scorers<D: Detector>(
-    detectors: &mut [FailureDetector<D>],
-) -> impl Iterator<Item = &mut Scorer> {
-    detectors.iter_mut().map(|detector| &mut detector.observers.scorer)
-}
-
-/// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
-pub(super) fn single_detector<D: Detector>(
-    detectors: &mut [FailureDetector<D>],
-) -> &mut FailureDetector<D> {
-    let [detector] = detectors else { panic!("a run with restarts or load has one detector") };
-    detector
-}
-
 /// Loading state into the cache before it is needed does not pay if there is less than this.
 const CACHE_BYTES: usize = 1 << 20;
 /// A node of gossip or SWIM needs about a kilobyte, and the cache of one core has about a megabyte.
 const NODES_IN_CACHE: u32 = 1000;
 
-/// Lets detectors schedule their next check. A time of `None` means that they need none.
-pub(super) struct Scheduler<'s, T: FullTopology> {
-    queue: &'s mut Queue<EventOf<T>>,
-    end: Time,
-}
-
-impl<T: FullTopology> Scheduler<'_, T> {
-    #[inline(always)]
-    pub(super) fn check_deadline(
-        &mut self,
-        detector_id: DetectorId,
-        indices: IndexPair,
-        time: Option<Time>,
-    ) {
-        if let Some(time) = time
-            && time <= self.end
-        {
-            self.queue.push(time, ScheduledEvent::CheckDeadline(detector_id, indices));
-        }
-    }
-
-    pub(super) fn check_table(
-        &mut self,
-        detector_id: DetectorId,
-        observer: NodeIndex,
-        time: Option<Time>,
-    ) {
-        if let Some(time) = time
-            && time <= self.end
-        {
-            self.queue.push(time, ScheduledEvent::CheckTable(detector_id, observer));
-        }
-    }
-}
-
-/// Nodes, detectors and the agenda.
 impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn new(
         topology: &'a T,
@@ -222,7 +163,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             && !setup.has_unplanned_changes()
             && !detectors.iter().any(|detector| detector.observers.rejoins.has_initial_delay());
 
-        let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let seconds_to_record =
             if setup.details.messages_by_second { setup.end.second() as usize + 1 } else { 0 };
         // The fast path counts messages before they are due, at most until the end of the run.
@@ -233,9 +173,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             counted_messages: 0,
             counted_link_seconds: 0.0,
             events: 0,
-            pairs: pairs / detectors.len(),
         };
 
+        let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let table_entries =
             if properties.has_tables() { facts.followed.count(cluster.members) } else { 0 };
         let table_bytes =
@@ -255,7 +195,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             topology,
             setup,
             now: Time::ZERO,
-            agenda: Agenda::new(setup.faults),
+            agenda: Agenda::new(setup, facts.node_order.clone(), properties.speed.has_exchanges),
             node_order: facts.node_order.clone(),
             node_states: vec![NodeState::default(); cluster.nodes() as usize],
             network: NetworkState::new(setup.network, setup.random_streams),
@@ -284,8 +224,77 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         state
     }
 
+    /// Moves the clock to the next event.
+    #[inline]
+    pub(super) fn advance(&mut self, now: Time) {
+        assert!(now >= self.now, "time ran backwards");
+        self.now = now;
+        self.counters.events += 1;
+    }
+
+    /// Schedules an event, unless it is due after the end of the run.
+    #[inline]
+    pub(super) fn schedule(&mut self, time: Time, event: EventOf<T>) {
+        self.agenda.schedule(time, event);
+    }
+
+    /// Records an event, if this run records events.
+    #[inline]
+    pub(super) fn log(&mut self, event: Event) {
+        self.facts.log(self.now, event);
+    }
+
+    /// The share of the run that is done. The fast path can be ahead of the clock.
+    pub(super) fn share_done(&self) -> f64 {
+        let links = self.detectors[0].pair_count().max(1);
+        let counted = self.counters.counted_link_seconds / links as f64;
+        (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
+    }
+
     pub(super) fn uses_fast_path(&self) -> bool {
         self.optimizations.in_flight.is_some()
+    }
+
+    // Detectors and observers.
+
+    /// A detector checks the deadline of a pair.
+    #[inline(always)]
+    pub(super) fn check_deadline(&mut self, detector_id: DetectorId, indices: IndexPair) {
+        let next = self.detectors[detector_id.index()].check_deadline(indices, self.now);
+        self.agenda.schedule_check(detector_id, indices, next);
+    }
+
+    /// A detector checks the table of an observer.
+    pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
+        // If the observer is leaving, the others no longer talk to it, and silence means nothing.
+        if self.faults.absences.contains(self.node_order.node_at(observer)) {
+            return;
+        }
+        let FailureDetector { tables, observers, .. } = &mut self.detectors[detector_id.index()];
+        let next = tables.check(observers, observer, self.now);
+        self.agenda.schedule_table_check(detector_id, observer, next);
+    }
+
+    /// Calls `tell` with each detector, the pair and the present time. If `tell` returns a time,
+    /// the deadline of the pair is checked then.
+    #[inline(always)]
+    pub(super) fn tell_detectors(
+        &mut self,
+        pair: IndexPair,
+        tell: impl Fn(&mut FailureDetector<D>, IndexPair, Time) -> Option<Time>,
+    ) {
+        let now = self.now;
+        for detector in &mut self.detectors {
+            let check = tell(detector, pair, now);
+            self.agenda.schedule_check(detector.id, pair, check);
+        }
+    }
+
+    /// An observer suspects a subject whose connection has ended at `closed_at`.
+    pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
+        self.tell_detectors(pair, |detector, pair, now| {
+            detector.connection_closed(pair, closed_at, now)
+        });
     }
 
     /// The nodes that watch a subject now.
@@ -329,10 +338,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         count as u64
     }
 
-    /// Whether a message waits while the application of its receiver is paused.
-    pub(super) fn needs_application(&self, message: &T::Message) -> bool {
-        self.properties.process.application_message == Some(T::message_kind(message))
-    }
+    // Crashes, pauses and partitions.
 
     /// The generation of a node, or `None` if it is down.
     pub(super) fn generation_if_up(&self, node_index: NodeIndex) -> Option<u32> {
@@ -344,16 +350,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn is_process_paused(&self, node_index: NodeIndex) -> bool {
         !self.faults.paused_processes.is_empty()
             && self.node_states[node_index].has(NodeFlag::Paused)
-    }
-
-    /// If the process is paused, delays an event until it resumes and returns true.
-    #[inline]
-    pub(super) fn delay_if_paused(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let is_paused = self.is_process_paused(node_index);
-        if is_paused {
-            self.faults.paused_processes.delay(node_index, event, self.now);
-        }
-        is_paused
     }
 
     /// If the process is paused or cannot send and receive, delays an event and returns true.
@@ -377,7 +373,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.log(Event::ActionDelayed(self.node_order.node_at(node_index)));
     }
 
-    /// Must be called when a pause has begun or ended.
+    /// Turns the shortcuts that pauses rule out on or off, after a pause has begun or ended.
     pub(super) fn pauses_changed(&mut self) {
         // A paused process remembers its missed timers by their positions in the ring.
         self.agenda.periodic_timers.keeps_positions =
@@ -385,7 +381,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.update_direct_delivery();
     }
 
-    /// Must be called when a partition has begun or ended.
+    /// Updates [`Optimizations::delivers_directly`] after a partition or pause has begun or ended.
     pub(super) fn update_direct_delivery(&mut self) {
         self.optimizations.delivers_directly = self.faults.paused_io.is_empty()
             && self.partitions().is_empty()
@@ -404,103 +400,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.facts.partitions.borrow()
     }
 
-    /// The detectors, and a way to schedule their checks.
-    #[inline(always)]
-    pub(super) fn detectors_and_scheduler(
-        &mut self,
-    ) -> (&mut [FailureDetector<D>], Scheduler<'_, T>) {
-        let SimulationState { detectors, agenda, setup, .. } = self;
-        (detectors, Scheduler { queue: &mut agenda.queue, end: setup.end })
-    }
+    // The accounting of messages. Sending and receiving are in `sending` and `reception`.
 
-    /// A detector checks the deadline of a pair.
-    #[inline(always)]
-    pub(super) fn check_deadline(&mut self, detector_id: DetectorId, indices: IndexPair) {
-        let now = self.now;
-        let (detectors, mut scheduler) = self.detectors_and_scheduler();
-        let next = detectors[detector_id.index()].check_deadline(indices, now);
-        scheduler.check_deadline(detector_id, indices, next);
-    }
-
-    /// Calls `tell` with each detector, the pair and the present time. If `tell` returns a time,
-    /// the deadline of the pair is checked then.
-    #[inline(always)]
-    pub(super) fn tell_detectors(
-        &mut self,
-        pair: IndexPair,
-        tell: impl Fn(&mut FailureDetector<D>, IndexPair, Time) -> Option<Time>,
-    ) {
-        let now = self.now;
-        let (detectors, mut scheduler) = self.detectors_and_scheduler();
-        for detector in detectors {
-            let check = tell(detector, pair, now);
-            scheduler.check_deadline(detector.id, pair, check);
-        }
-    }
-
-    /// An observer suspects a subject whose connection has ended at `closed_at`.
-    pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
-        self.tell_detectors(pair, |detector, pair, now| {
-            detector.connection_closed(pair, closed_at, now)
-        });
-    }
-
-    /// A detector checks the table of an observer.
-    pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
-        // If the observer is leaving, the others no longer talk to it, and silence means nothing.
-        if self.faults.absences.contains(self.node_order.node_at(observer)) {
-            return;
-        }
-        let now = self.now;
-        let (detectors, mut scheduler) = self.detectors_and_scheduler();
-        let FailureDetector { tables, observers, .. } = &mut detectors[detector_id.index()];
-        let next = tables.check(observers, observer, now);
-        scheduler.check_table(detector_id, observer, next);
-    }
-
-    /// Tells the fast path that a message between these nodes is in flight until `time`.
-    #[inline(always)]
-    pub(super) fn record_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
-        if let Some(in_flight) = &mut self.optimizations.in_flight {
-            let outgoing = &mut in_flight[from.as_usize()].outgoing;
-            *outgoing = time.max(*outgoing);
-            let incoming = &mut in_flight[to.as_usize()].incoming;
-            *incoming = time.max(*incoming);
-        }
-    }
-
-    /// Records an event, if this run records events.
-    #[inline]
-    pub(super) fn log(&mut self, event: Event) {
-        self.facts.log(self.now, event);
-    }
-
-    /// The share of the run that is done. The fast path can be ahead of the clock.
-    pub(super) fn share_done(&self) -> f64 {
-        let counted = self.counters.counted_link_seconds / self.counters.pairs.max(1) as f64;
-        (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
-    }
-
-    /// Moves the clock to the next event.
-    #[inline]
-    pub(super) fn advance(&mut self, now: Time) {
-        assert!(now >= self.now, "time ran backwards");
-        self.now = now;
-        self.counters.events += 1;
-    }
-
-    /// Schedules an event, unless it is due after the end of the run.
-    #[inline]
-    pub(super) fn schedule(&mut self, time: Time, event: EventOf<T>) {
-        if time <= self.setup.end {
-            self.agenda.queue.push(time, event);
-        }
-    }
-}
-
-/// The accounting of messages: counting and logging them, and telling the detectors of those that
-/// go missing. Sending and receiving themselves are in `sending` and `reception`.
-impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.
     #[inline]
     pub(super) fn is_measuring(&self) -> bool {
@@ -520,6 +421,22 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             SendAttempt::ONE_PACKET
         } else {
             self.bytes_of(message)
+        }
+    }
+
+    /// Whether a message waits while the application of its receiver is paused.
+    pub(super) fn needs_application(&self, message: &T::Message) -> bool {
+        self.properties.process.application_message == Some(T::message_kind(message))
+    }
+
+    /// Tells the fast path that a message between these nodes is in flight until `time`.
+    #[inline(always)]
+    pub(super) fn record_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
+        if let Some(in_flight) = &mut self.optimizations.in_flight {
+            let outgoing = &mut in_flight[from.as_usize()].outgoing;
+            *outgoing = time.max(*outgoing);
+            let incoming = &mut in_flight[to.as_usize()].incoming;
+            *incoming = time.max(*incoming);
         }
     }
 
@@ -642,4 +559,19 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             to: self.node_order.random_stream_id(to),
         }
     }
+}
+
+/// The scorer of each detector.
+pub(super) fn scorers<D: Detector>(
+    detectors: &mut [FailureDetector<D>],
+) -> impl Iterator<Item = &mut Scorer> {
+    detectors.iter_mut().map(|detector| &mut detector.observers.scorer)
+}
+
+/// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
+pub(super) fn single_detector<D: Detector>(
+    detectors: &mut [FailureDetector<D>],
+) -> &mut FailureDetector<D> {
+    let [detector] = detectors else { panic!("a run with restarts or load has one detector") };
+    detector
 }
