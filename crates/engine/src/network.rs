@@ -184,11 +184,6 @@ impl<'a> LinkModel<'a> {
         LinkModel { latency, loss: 0.0, bursts: None, transport: Transport::Udp }
     }
 
-    /// Whether each message is delayed or lost independently: there are no bursts, and no TCP.
-    fn is_plain(&self) -> bool {
-        self.is_stable() && self.transport == Transport::Udp
-    }
-
     /// Whether a message is independent of earlier ones as long as none is lost. That also holds
     /// with TCP, but not with bursts.
     fn is_stable(&self) -> bool {
@@ -219,7 +214,7 @@ pub(crate) enum MissingReason {
 }
 
 /// A link between two nodes, given by the ids of their random streams.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) struct Link {
     /// The sender.
     pub from: u64,
@@ -236,7 +231,7 @@ impl Link {
 }
 
 /// Distinguishes a message from all others on its link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) struct MessageKey {
     /// When it is sent.
     pub time: Time,

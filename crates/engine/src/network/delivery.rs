@@ -37,11 +37,8 @@ pub(crate) struct NetworkState<'a> {
     /// Whether all links use the default model, and messages can only be delayed or lost
     /// independently.
     is_plain: bool,
-    extras: NetworkExtras,
-}
 
-/// Features that most networks do not use.
-struct NetworkExtras {
+    // Features that a plain network does not use.
     overrides: LinkOverrides,
     /// The number of the region of each node; empty without regions.
     regions: Vec<u32>,
@@ -51,7 +48,7 @@ struct NetworkExtras {
 }
 
 /// One attempt to send a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) struct SendAttempt {
     /// The sender and the receiver.
     pub ends: [NodeId; 2],
@@ -65,16 +62,27 @@ pub(crate) struct SendAttempt {
     pub bytes: u64,
 }
 
+impl SendAttempt {
+    /// Stands in for the size of a message that is known to need one packet. Every size up to the
+    /// MTU gives the same result.
+    pub(crate) const ONE_PACKET: u64 = 0;
+
+    /// The id of the random streams of this channel.
+    fn channel_stream_id(&self) -> u64 {
+        derived_id(self.link.stream_id(), u64::from(self.channel))
+    }
+
+    /// The id of the random streams of this attempt. For the first attempt on the first channel, it
+    /// is the id of the link.
+    fn stream_id(&self) -> u64 {
+        // The shift keeps the numbers of attempts apart from those of channels.
+        derived_id(self.channel_stream_id(), u64::from(self.previous_attempts) << u8::BITS)
+    }
+}
+
 impl<'a> NetworkState<'a> {
     /// The network before the first message.
     pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
-        let extras = NetworkExtras {
-            overrides: LinkOverrides::new(&network.overrides),
-            regions: regions_by_node(network.regions),
-            burst_states: BurstStates::new(streams),
-            degradations: (0..network.channel_count()).map(|_| Degradations::default()).collect(),
-        };
-
         let mut network_state = NetworkState {
             network,
             sampler: network.default_link.latency.sampler(),
@@ -84,61 +92,17 @@ impl<'a> NetworkState<'a> {
             latency_random: streams.of(RandomPurpose::Latency),
             loss_random: streams.of(RandomPurpose::Loss),
             is_plain: true,
-            extras,
+            overrides: LinkOverrides::new(&network.overrides),
+            regions: regions_by_node(network.regions),
+            burst_states: BurstStates::new(streams),
+            degradations: (0..network.channel_count()).map(|_| Degradations::default()).collect(),
         };
         network_state.update_is_plain();
         network_state
     }
 
-    /// Whether [`NetworkState::deliver`] can be used: all links have the default model, and
-    /// messages can only be delayed or lost independently.
-    #[inline]
-    pub(crate) fn is_plain(&self) -> bool {
-        self.is_plain
-    }
-
-    /// What happens to a message while the network is plain. The result depends only on the link
-    /// and the message, so it does not change if other messages are added or removed.
-    #[inline(always)]
-    pub(crate) fn deliver(&self, link: Link, message_key: MessageKey, bytes: u64) -> Delivery {
-        let entity = link.stream_id();
-        let index = message_key.stream_index();
-
-        let is_lost = if bytes <= self.mtu {
-            self.default_loss.is_possible()
-                && self.default_loss.occurs(self.loss_random.at(entity, index))
-        } else {
-            self.loses_large_message(entity, index, bytes)
-        };
-        if is_lost {
-            return Delivery::Lost;
-        }
-        Delivery::Arrives(self.sampler.latency(self.latency_random.at(entity, index)))
-    }
-
-    /// Whether a plain network loses any of the packets of a message that exceeds the MTU.
-    #[inline(always)]
-    fn loses_large_message(&self, entity: u64, index: u64, bytes: u64) -> bool {
-        if exceeds_datagram(bytes) {
-            return true;
-        }
-
-        // Most draws are above a simple bound for the probability, which saves counting the
-        // packets. The size of a datagram fits into 32 bits.
-        let bound = self.most_loss_per_byte * f64::from(bytes as u32);
-        let may_be_lost = bound > 0.0 && self.loss_random.at(entity, index).fraction() < bound;
-        may_be_lost && self.loses_fragment(entity, index, bytes)
-    }
-
-    /// Compares the same draw with the exact probability.
-    #[inline(never)]
-    fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
-        let packets = packet_count(bytes, self.network.mtu);
-        loses_any(self.network.default_link.loss, packets, self.loss_random.at(entity, index))
-    }
-
-    /// What happens to a message on any network. The result is the same as on a plain one, unless
-    /// an extra feature affects the link.
+    /// What happens to a message on any network. The link (`entity`) and the message (`index`)
+    /// select the random numbers, so these do not change if other messages are added or removed.
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link_model(attempt.ends, attempt.channel);
         let quality = self.quality(attempt.ends, attempt.channel);
@@ -192,9 +156,8 @@ impl<'a> NetworkState<'a> {
         // Bursts come first, because the state of the link must advance with every message that is
         // small enough to be sent, even if it is also lost independently.
         let channel_id = attempt.channel_stream_id();
-        let lost_in_burst = bursts.is_some_and(|bursts| {
-            self.extras.burst_states.loses(&bursts, channel_id, entity, index)
-        });
+        let lost_in_burst = bursts
+            .is_some_and(|bursts| self.burst_states.loses(&bursts, channel_id, entity, index));
         lost_in_burst || (loss > 0.0 && self.loss_random.at(entity, index).chance(loss))
     }
 
@@ -226,6 +189,52 @@ impl<'a> NetworkState<'a> {
             outward = self.transport([from, to], channel).message_loss(outward, packets);
         }
         outward + (1.0 - outward) * loss([to, from])
+    }
+
+    /// Whether [`NetworkState::deliver`] can be used: all links have the default model, and
+    /// messages can only be delayed or lost independently.
+    #[inline]
+    pub(crate) fn is_plain(&self) -> bool {
+        self.is_plain
+    }
+
+    /// A faster [`NetworkState::attempt`] for a plain network.
+    #[inline(always)]
+    pub(crate) fn deliver(&self, link: Link, message_key: MessageKey, bytes: u64) -> Delivery {
+        let entity = link.stream_id();
+        let index = message_key.stream_index();
+
+        let is_lost = if bytes <= self.mtu {
+            self.default_loss.is_possible()
+                && self.default_loss.occurs(self.loss_random.at(entity, index))
+        } else {
+            self.loses_large_message(entity, index, bytes)
+        };
+        if is_lost {
+            return Delivery::Lost;
+        }
+        Delivery::Arrives(self.sampler.latency(self.latency_random.at(entity, index)))
+    }
+
+    /// Whether a plain network loses any of the packets of a message that exceeds the MTU.
+    #[inline(always)]
+    fn loses_large_message(&self, entity: u64, index: u64, bytes: u64) -> bool {
+        if exceeds_datagram(bytes) {
+            return true;
+        }
+
+        // Most draws are above a simple bound for the probability, which saves counting the
+        // packets. The size of a datagram fits into 32 bits.
+        let bound = self.most_loss_per_byte * f64::from(bytes as u32);
+        let may_be_lost = bound > 0.0 && self.loss_random.at(entity, index).fraction() < bound;
+        may_be_lost && self.loses_fragment(entity, index, bytes)
+    }
+
+    /// Compares the same draw with the exact probability.
+    #[inline(never)]
+    fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
+        let packets = packet_count(bytes, self.network.mtu);
+        loses_any(self.network.default_link.loss, packets, self.loss_random.at(entity, index))
     }
 
     /// What the fast path needs to draw the losses and latencies of a link, for messages of one
@@ -272,7 +281,7 @@ impl<'a> NetworkState<'a> {
 
     /// Whether a link leads from one region to another. A plain network has none.
     pub(crate) fn is_between_regions(&self, [from, to]: [NodeId; 2]) -> bool {
-        self.extras.regions.get(from.index()) != self.extras.regions.get(to.index())
+        self.regions.get(from.index()) != self.regions.get(to.index())
     }
 
     /// A degradation starts. Without named links it affects all links of the `affected` node.
@@ -282,7 +291,7 @@ impl<'a> NetworkState<'a> {
         degradation: &Arc<Degradation>,
         affected: Option<NodeId>,
     ) {
-        for (channel, degradations) in (0..).zip(&mut self.extras.degradations) {
+        for (channel, degradations) in (0..).zip(&mut self.degradations) {
             if degradation.channel.is_none_or(|only| only == channel) {
                 degradations.start(fault_id, degradation, affected);
             }
@@ -292,7 +301,7 @@ impl<'a> NetworkState<'a> {
 
     /// A degradation ends.
     pub(crate) fn end_degradation(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
-        for degradations in &mut self.extras.degradations {
+        for degradations in &mut self.degradations {
             degradations.end(fault_id, affected);
         }
         self.update_is_plain();
@@ -301,14 +310,16 @@ impl<'a> NetworkState<'a> {
     fn update_is_plain(&mut self) {
         let Network { default_link, overrides, channels, regions, .. } = self.network;
         let is_uniform = overrides.is_empty() && channels.is_empty() && regions.is_empty();
-        self.is_plain =
-            default_link.is_plain() && is_uniform && self.extras.degradations[0].is_empty();
+        self.is_plain = default_link.is_stable()
+            && default_link.transport == Transport::Udp
+            && is_uniform
+            && self.degradations[0].is_empty();
     }
 
     /// Whether a degradation affects any link of this channel.
     #[inline]
     pub(crate) fn is_degraded(&self, channel: u8) -> bool {
-        !self.extras.degradations[usize::from(channel)].is_empty()
+        !self.degradations[usize::from(channel)].is_empty()
     }
 
     /// What degradations add to the latency of a link, there and back.
@@ -319,7 +330,7 @@ impl<'a> NetworkState<'a> {
     /// What degradations do to a link.
     #[inline]
     fn quality(&self, ends: [NodeId; 2], channel: u8) -> LinkQuality {
-        self.extras.degradations[usize::from(channel)].link_quality(ends)
+        self.degradations[usize::from(channel)].link_quality(ends)
     }
 
     /// The model of a link.
@@ -329,7 +340,7 @@ impl<'a> NetworkState<'a> {
         if let Some(link_model) = network.channels.get(usize::from(channel)) {
             return link_model;
         }
-        match self.extras.overrides.last(from, to) {
+        match self.overrides.last(from, to) {
             Some(number) => &network.overrides[number].link,
             None => &network.default_link,
         }
@@ -345,24 +356,6 @@ fn regions_by_node(regions: &[Region]) -> Vec<u32> {
         }
     }
     by_node
-}
-
-impl SendAttempt {
-    /// Stands in for the size of a message that is known to need one packet. Every size up to the
-    /// MTU gives the same result.
-    pub(crate) const ONE_PACKET: u64 = 0;
-
-    /// The id of the random streams of this channel.
-    fn channel_stream_id(&self) -> u64 {
-        derived_id(self.link.stream_id(), u64::from(self.channel))
-    }
-
-    /// The id of the random streams of this attempt. For the first attempt on the first channel, it
-    /// is the id of the link.
-    fn stream_id(&self) -> u64 {
-        // The shift keeps the numbers of attempts apart from those of channels.
-        derived_id(self.channel_stream_id(), u64::from(self.previous_attempts) << u8::BITS)
-    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,8 @@
 //! Network partitions: which nodes cannot reach which.
+//!
+//! A partition either divides the nodes into *sides*, such as two data centres, or *isolates* a
+//! single node from all others. Many nodes can be isolated at once, so those partitions are only
+//! counted by node. Ended partitions are remembered, because they can explain a false positive.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,13 +13,13 @@ use crate::protocol::{BlockedDirection, Cluster, FaultId, NetworkPartition, Node
 /// The active partitions, and those that ended recently.
 #[derive(Default)]
 pub struct Partitions {
-    of_all_channels: Blocks,
-    of_one_channel: BTreeMap<u8, Blocks>,
+    of_all_channels: PartitionSet,
+    of_one_channel: BTreeMap<u8, PartitionSet>,
 }
 
 /// The partitions that block the same channels.
 #[derive(Default)]
-struct Blocks {
+struct PartitionSet {
     /// The active partitions between groups of nodes.
     active: Vec<ActivePartition>,
     /// The last few partitions of `active` that ended, and when.
@@ -55,7 +59,7 @@ impl Partitions {
     /// Whether no partition is active.
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
-        self.of_all_channels.is_empty() && self.of_one_channel.values().all(Blocks::is_empty)
+        self.of_all_channels.is_empty() && self.of_one_channel.values().all(PartitionSet::is_empty)
     }
 
     /// A partition starts. If it names no nodes, it isolates `node`.
@@ -66,17 +70,36 @@ impl Partitions {
         cluster: Cluster,
         node: Option<NodeId>,
     ) {
-        let blocks = match partition.channel {
+        let set = match partition.channel {
             Some(channel) => self.of_one_channel.entry(channel).or_default(),
             None => &mut self.of_all_channels,
         };
-        blocks.start(fault_id, partition, cluster, node);
+
+        let direction = partition.direction;
+        if partition.sides.is_empty()
+            && let Some(node) = node
+        {
+            set.isolations.resize(cluster.nodes() as usize, NodeIsolation::default());
+            set.isolations[node.index()].update(direction, |count| *count += 1);
+            set.isolated.insert(fault_id, (node, direction));
+            return;
+        }
+
+        // If only one side is named, all other nodes form the second side.
+        let default_side = if partition.sides.len() == 1 { 1 } else { NO_SIDE };
+        let mut sides = vec![default_side; cluster.nodes() as usize];
+        for (side, ranges) in partition.sides.iter().enumerate() {
+            for node in ranges.iter().cloned().flatten() {
+                sides[node as usize] = side as u32;
+            }
+        }
+        set.active.push(ActivePartition { fault_id, direction, sides });
     }
 
     /// A partition ends.
     pub(crate) fn end(&mut self, fault_id: FaultId, now: Time) {
-        for blocks in self.of_one_channel.values_mut().chain([&mut self.of_all_channels]) {
-            blocks.end(fault_id, now);
+        for set in self.of_one_channel.values_mut().chain([&mut self.of_all_channels]) {
+            set.end(fault_id, now);
         }
     }
 
@@ -89,49 +112,21 @@ impl Partitions {
     #[inline(always)]
     pub fn blocks_channel(&self, channel: u8, from: NodeId, to: NodeId) -> bool {
         self.blocks(from, to)
-            || self.of_one_channel.get(&channel).is_some_and(|blocks| blocks.blocks(from, to))
+            || self.of_one_channel.get(&channel).is_some_and(|set| set.blocks(from, to))
     }
 
     /// Whether messages between two nodes, in either direction and on any channel, are blocked now
     /// or were at some time after `since`.
     pub(crate) fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
         let mut all = self.of_one_channel.values().chain([&self.of_all_channels]);
-        all.any(|blocks| blocks.blocked_since(one, other, since))
+        all.any(|set| set.blocked_since(one, other, since))
     }
 }
 
-impl Blocks {
+impl PartitionSet {
     #[inline]
     fn is_empty(&self) -> bool {
         self.active.is_empty() && self.isolated.is_empty()
-    }
-
-    fn start(
-        &mut self,
-        fault_id: FaultId,
-        partition: &NetworkPartition,
-        cluster: Cluster,
-        node: Option<NodeId>,
-    ) {
-        let direction = partition.direction;
-        if partition.sides.is_empty()
-            && let Some(node) = node
-        {
-            self.isolations.resize(cluster.nodes() as usize, NodeIsolation::default());
-            self.isolations[node.index()].update(direction, |count| *count += 1);
-            self.isolated.insert(fault_id, (node, direction));
-            return;
-        }
-
-        // If only one side is named, all other nodes form the second side.
-        let default_side = if partition.sides.len() == 1 { 1 } else { NO_SIDE };
-        let mut sides = vec![default_side; cluster.nodes() as usize];
-        for (side, ranges) in partition.sides.iter().enumerate() {
-            for node in ranges.iter().cloned().flatten() {
-                sides[node as usize] = side as u32;
-            }
-        }
-        self.active.push(ActivePartition { fault_id, direction, sides });
     }
 
     fn end(&mut self, fault_id: FaultId, now: Time) {
@@ -153,8 +148,8 @@ impl Blocks {
     fn blocks(&self, from: NodeId, to: NodeId) -> bool {
         let isolation =
             |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
-        from != to && (isolation(from).outward > 0 || isolation(to).inward > 0)
-            || self.active.iter().any(|partition| partition.blocks(from, to))
+        let is_isolated = from != to && (isolation(from).outward > 0 || isolation(to).inward > 0);
+        is_isolated || self.active.iter().any(|partition| partition.blocks(from, to))
     }
 
     fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
@@ -184,6 +179,7 @@ impl ActivePartition {
         are_separated
             && match self.direction {
                 BlockedDirection::Both => true,
+                // The direction is seen from the first side.
                 BlockedDirection::In => to == 0,
                 BlockedDirection::Out => from == 0,
             }
