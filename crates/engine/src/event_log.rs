@@ -11,7 +11,6 @@
 
 mod lasting_events;
 
-use std::any::Any;
 use std::sync::Arc;
 
 use hbsim_base::error::truncated;
@@ -117,20 +116,6 @@ pub struct MessageInfo {
     /// Tells apart the packets that a node of the user's own protocol sends at the same time.
     #[serde(skip)]
     pub number: u32,
-}
-
-/// Packets can have 64 kB, and a trace keeps 100,000 events in memory.
-const MAX_RECORDED_CHARS: usize = 1000;
-
-/// The beginning of a packet or a printed line, as text that is safe for a terminal.
-pub(crate) fn readable(bytes: &[u8]) -> Box<str> {
-    if let Ok(text) = str::from_utf8(bytes)
-        && !text.contains(|c: char| c.is_control() && c != '\t')
-    {
-        return truncated(&text.replace('\t', r"\t"), MAX_RECORDED_CHARS).into();
-    }
-    let escaped = bytes.escape_ascii().take(MAX_RECORDED_CHARS + 1).map(char::from);
-    truncated(&String::from_iter(escaped), MAX_RECORDED_CHARS).into()
 }
 
 /// The kind of message that says which monitor is active.
@@ -258,8 +243,6 @@ pub struct Silence {
 impl Event {
     /// The nodes that take part, each with its role.
     pub fn nodes(&self) -> impl Iterator<Item = (&'static str, NodeId)> {
-        let of_pair =
-            |pair: Pair| [Some(("observer", pair.observer)), Some(("subject", pair.subject))];
         let nodes = match self {
             Event::Message { message, .. } => {
                 [Some(("from", message.from)), Some(("to", message.to))]
@@ -278,8 +261,10 @@ impl Event {
             | Event::HeartbeatReceived { pair, .. }
             | Event::DeadlineSet { pair, .. }
             | Event::DeclaredDead(pair)
-            | Event::DeclaredAlive(pair) => of_pair(*pair),
-            Event::OpinionChanged(change) => of_pair(change.pair),
+            | Event::DeclaredAlive(pair)
+            | Event::OpinionChanged(OpinionChange { pair, .. }) => {
+                [Some(("observer", pair.observer)), Some(("subject", pair.subject))]
+            }
         };
         nodes.into_iter().flatten()
     }
@@ -469,18 +454,25 @@ impl EventLog {
         }
     }
 
-    /// The run ends with a panic. If that is a [`ProtocolFailure`], adds the recorded events to it.
-    pub(crate) fn add_to_failure(&mut self, panic: &mut dyn Any) {
-        if let Some(failure) = panic.downcast_mut::<ProtocolFailure>() {
-            failure.event_log = self.finish();
-        }
-    }
-
     /// The run ends.
     pub(crate) fn finish(&mut self) -> RecordedEvents {
         self.begin_if_due(Time::NEVER);
         std::mem::take(&mut self.recorded)
     }
+}
+
+/// Packets can have 64 kB, and a trace keeps 100,000 events in memory.
+const MAX_RECORDED_CHARS: usize = 1000;
+
+/// The beginning of a packet or a printed line, as text that is safe for a terminal.
+pub(crate) fn readable(bytes: &[u8]) -> Box<str> {
+    if let Ok(text) = str::from_utf8(bytes)
+        && !text.contains(|c: char| c.is_control() && c != '\t')
+    {
+        return truncated(&text.replace('\t', r"\t"), MAX_RECORDED_CHARS).into();
+    }
+    let escaped = bytes.escape_ascii().take(MAX_RECORDED_CHARS + 1).map(char::from);
+    truncated(&String::from_iter(escaped), MAX_RECORDED_CHARS).into()
 }
 
 #[cfg(test)]

@@ -45,6 +45,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use hbsim_base::units::Time;
 
 use crate::control::{ReportedProgress, RunControl};
+use crate::event_log::ProtocolFailure;
 use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::prefetch::prefetch;
@@ -101,9 +102,13 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
         let has_finished = event_loop.run(control);
         has_finished.then(|| output::collect(event_loop.state, &event_loop.receive_queues))
     };
+
+    // If the user's own protocol fails, its error gets the events that led up to the failure.
     catch_unwind(AssertUnwindSafe(simulate)).unwrap_or_else(|mut panic| {
-        if let Some(event_log) = event_log {
-            event_log.borrow_mut().add_to_failure(&mut *panic);
+        if let Some(event_log) = event_log
+            && let Some(failure) = panic.downcast_mut::<ProtocolFailure>()
+        {
+            failure.event_log = event_log.borrow_mut().finish();
         }
         resume_unwind(panic)
     })

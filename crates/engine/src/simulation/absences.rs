@@ -13,9 +13,9 @@ pub(super) struct Absence {
     /// How many faults keep it away.
     faults: u32,
     /// When its process ends.
-    pub(super) stops_at: Time,
+    pub stops_at: Time,
     /// True if the node leaves, and false if it is away because it has not joined yet.
-    pub(super) has_left: bool,
+    pub has_left: bool,
 }
 
 /// The absences, by node.

@@ -20,16 +20,16 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     /// The end of the run. Later events are not scheduled.
     end: Time,
     planned_faults: &'a [(Time, FaultEvent)],
-    pub(super) periodic_timers: PeriodicTimers<T::Timer>,
+    pub periodic_timers: PeriodicTimers<T::Timer>,
     /// When the next fault or timer in the ring is due. Events from the queue never change that.
-    pub(super) next_planned: Time,
-    pub(super) queue: Queue<EventOf<T>>,
+    pub next_planned: Time,
+    pub queue: Queue<EventOf<T>>,
     /// Events that are due now and have left the queue, sorted by their [`Rank`].
     ranked: VecDeque<(Rank, EventOf<T>)>,
     /// Those that have no rank, in the order in which they were scheduled.
     unranked: VecDeque<EventOf<T>>,
     /// Whether `ranked` or `unranked` has an event. The loop asks that before each event.
-    pub(super) has_simultaneous: bool,
+    pub has_simultaneous: bool,
     /// Whether timers have a rank. They need one if the fast path may reorder them.
     ranks_timers: bool,
     node_order: NodeOrder,

@@ -1,4 +1,5 @@
-//! The event queue.
+//! The event queue: [`Queue::push`] adds an event, and [`Queue::pop_before`] removes the earliest.
+//! It does the job of a binary heap, but is faster with millions of events.
 //!
 //! Simultaneous events are delivered in the order in which they were scheduled. The event loop then
 //! reorders checks and timers: see `agenda`.
@@ -75,37 +76,6 @@ const SLOTS: usize = 256;
 /// How many bits the index of an event in the open slot needs; see [`max_events_to_sort`].
 const INDEX_BITS: u32 = 12;
 
-/// How many events a slot of this level can have to be sorted as a whole. Larger slots are
-/// distributed.
-const fn max_events_to_sort(level: usize) -> usize {
-    match level {
-        // A slot covers at most 17 ms. Sorting thousands of events is faster than distributing
-        // them.
-        0..=3 => 1 << INDEX_BITS,
-        // A slot covers 4 s or more, so many new events will be scheduled into it while it is open.
-        // Each must be inserted in order, which is only cheap in a short list.
-        4..=6 => 1 << 8,
-        // A time within the slot needs 56 bits, which leaves too few for the index in a key.
-        _ => 0,
-    }
-}
-
-/// The sort key of the event `opened[index]`, which is due `offset` nanoseconds after `base`.
-///
-/// The offset is in the high bits, and the index in the low bits. So keys sort by time, and
-/// simultaneous events stay in the order in which they were scheduled. With 12 index bits,
-/// `0x20_003` means that `opened[3]` is due at `base + 0x20`.
-#[inline(always)]
-fn pack_key(offset: u64, index: usize, index_bits: u32) -> u64 {
-    offset << index_bits | index as u64
-}
-
-/// The offset and the index from which [`pack_key`] has made a key.
-#[inline(always)]
-fn unpack_key(key: u64, index_bits: u32) -> (u64, usize) {
-    (key.wrapping_shr(index_bits), (key & !u64::MAX.wrapping_shl(index_bits)) as usize)
-}
-
 /// Up to this many new events are always inserted one by one.
 const MAX_INSERTED: usize = 4;
 
@@ -163,6 +133,137 @@ impl<E: Copy> Queue<E> {
         } else {
             self.insert(entry);
         }
+    }
+
+    /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot
+    /// that is opened, so that the caller can prefetch what the event will need.
+    #[inline(always)]
+    pub(crate) fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
+        if self.unordered > 0 {
+            self.order_new_events();
+        }
+        if self.cursor >= self.order.len() {
+            // The open slot is used up, and no other event is due before its end.
+            if limit.nanos() <= self.opened_until {
+                return None;
+            }
+            let has_opened = self.open_next_slot(limit.nanos());
+            if !has_opened {
+                return None;
+            }
+            self.opened.iter().map(|entry| &entry.event).for_each(on_open);
+        }
+        let time = self.next_opened_time().filter(|time| *time < limit)?;
+        Some((time, self.take_opened().event))
+    }
+
+    /// Directly after an event was removed: whether another one has the same time. Ignores events
+    /// scheduled since then.
+    #[inline(always)]
+    pub(crate) fn has_more_at(&self, time: Time) -> bool {
+        self.next_opened_time() == Some(time)
+    }
+
+    /// Looks ahead in the open slot: `upcoming(0)` is the next event, `upcoming(1)` the one after
+    /// it. This is only a guess, because it ignores events scheduled since the last removal.
+    #[inline(always)]
+    pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
+        let (_, index) = unpack_key(*self.order.get(self.cursor + after)?, self.index_bits);
+        Some(&self.opened[index].event)
+    }
+
+    // The wheel: its slots are unsorted until they are opened.
+
+    /// Stores an event at the level of the highest byte in which its time differs from `base`.
+    #[inline]
+    fn insert(&mut self, entry: QueueEntry<E>) {
+        // The lowest bit is set so that equal times go to level 0.
+        let differing = (entry.time ^ self.base) | 1;
+        let level = differing.ilog2() as usize / 8;
+        let index = (entry.time >> (8 * level)) as usize % SLOTS;
+        self.occupied[level][index / 64] |= 1 << (index % 64);
+        self.arena.append(&mut self.slots[level * SLOTS + index], entry);
+    }
+
+    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. Returns
+    /// whether a slot was opened. `base` can advance in either case, but stays before `limit`,
+    /// because the caller may still schedule events from there on.
+    #[inline(never)]
+    fn open_next_slot(&mut self, limit: u64) -> bool {
+        // Each pass moves the earliest events to a lower level, and level 0 is never distributed.
+        loop {
+            // All slots of a lower level are earlier than those of a higher one.
+            let Some((level, index)) = self.earliest_slot() else { return false };
+
+            // The start of the slot shares its higher bytes with `base`.
+            let shift = 8 * level;
+            let higher_bytes = self.base & (!0xFF << shift);
+            let start = higher_bytes | (index as u64) << shift;
+            if start >= limit {
+                return false;
+            }
+
+            self.base = start;
+            self.occupied[level][index / 64] &= !(1 << (index % 64));
+            let slot = std::mem::take(&mut self.slots[level * SLOTS + index]);
+            if level == 0 || slot.len as usize <= max_events_to_sort(level) {
+                self.open(slot, level);
+                return true;
+            }
+            self.redistribute(slot);
+        }
+    }
+
+    /// The level and the index of the earliest slot that contains events.
+    fn earliest_slot(&self) -> Option<(usize, usize)> {
+        self.occupied.iter().enumerate().find_map(|(level, words)| {
+            let word = words.iter().position(|word| *word != 0)?;
+            Some((level, word * 64 + words[word].trailing_zeros() as usize))
+        })
+    }
+
+    /// Sorts the events of a slot for delivery.
+    fn open(&mut self, slot: QueueSlot, level: usize) {
+        self.opened_until = self.base + (1 << (8 * level));
+        self.opened.clear();
+        self.arena.drain(slot, &mut self.opened);
+        // On the lowest level, all events of a slot have the same time. Such a slot cannot be
+        // distributed however large it is, so its indices get more bits.
+        self.index_bits = if level == 0 { u32::BITS } else { INDEX_BITS };
+        self.cursor = 0;
+        self.order.clear();
+        self.append_to_order(0);
+    }
+
+    /// Inserts the events of a large slot again, now at lower levels.
+    fn redistribute(&mut self, slot: QueueSlot) {
+        let mut chunk = slot.first;
+        let mut remaining = slot.len as usize;
+        while remaining > 0 {
+            for position in 0..remaining.min(CHUNK) {
+                self.insert(self.arena.cells[chunk as usize * CHUNK + position]);
+            }
+            remaining -= remaining.min(CHUNK);
+            chunk = self.arena.release(chunk);
+        }
+    }
+
+    // The open slot: its events are sorted, and new ones must be sorted in.
+
+    #[inline(always)]
+    fn next_opened_time(&self) -> Option<Time> {
+        let (offset, _) = unpack_key(*self.order.get(self.cursor)?, self.index_bits);
+        // This is `base + offset` without a check for overflow. A slot starts at a multiple of its
+        // length, so the two have no bit in common.
+        Some(Time::from_nanos(self.base | offset))
+    }
+
+    /// Removes the next event of the open slot, which must not be empty.
+    #[inline(always)]
+    fn take_opened(&mut self) -> QueueEntry<E> {
+        let (_, index) = unpack_key(self.order[self.cursor], self.index_bits);
+        self.cursor += 1;
+        self.opened[index]
     }
 
     /// Adds the new events of the open slot to `order`. Sorts again if there are many, and
@@ -238,147 +339,37 @@ impl<E: Copy> Queue<E> {
             self.insert(self.opened[index]);
         }
     }
+}
 
-    /// Removes the earliest event. Simultaneous events are removed in the order in which they were
-    /// scheduled.
-    #[cfg(test)]
-    fn pop(&mut self) -> Option<(Time, E)> {
-        self.pop_before(Time::NEVER, |_| ())
+/// How many events a slot of this level can have to be sorted as a whole. Larger slots are
+/// distributed.
+const fn max_events_to_sort(level: usize) -> usize {
+    match level {
+        // A slot covers at most 17 ms. Sorting thousands of events is faster than distributing
+        // them.
+        0..=3 => 1 << INDEX_BITS,
+        // A slot covers 4 s or more, so many new events will be scheduled into it while it is open.
+        // Each must be inserted in order, which is only cheap in a short list.
+        4..=6 => 1 << 8,
+        // A time within the slot needs 56 bits, which leaves too few for the index in a key.
+        _ => 0,
     }
+}
 
-    /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot
-    /// that is opened, so that the caller can prefetch what the event will need.
-    #[inline(always)]
-    pub(crate) fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
-        if self.unordered > 0 {
-            self.order_new_events();
-        }
-        if self.cursor >= self.order.len() {
-            // The open slot is used up, and no other event is due before its end.
-            if limit.nanos() <= self.opened_until {
-                return None;
-            }
-            let has_opened = self.open_next_slot(limit.nanos());
-            if !has_opened {
-                return None;
-            }
-            self.opened.iter().map(|entry| &entry.event).for_each(on_open);
-        }
-        let time = self.next_opened_time().filter(|time| *time < limit)?;
-        Some((time, self.take_opened().event))
-    }
+/// The sort key of the event `opened[index]`, which is due `offset` nanoseconds after `base`.
+///
+/// The offset is in the high bits, and the index in the low bits. So keys sort by time, and
+/// simultaneous events stay in the order in which they were scheduled. With 12 index bits,
+/// `0x20_003` means that `opened[3]` is due at `base + 0x20`.
+#[inline(always)]
+fn pack_key(offset: u64, index: usize, index_bits: u32) -> u64 {
+    offset << index_bits | index as u64
+}
 
-    /// Directly after an event was removed: whether another one has the same time. Ignores events
-    /// scheduled since then.
-    #[inline(always)]
-    pub(crate) fn has_more_at(&self, time: Time) -> bool {
-        self.next_opened_time() == Some(time)
-    }
-
-    /// Looks ahead in the open slot: `upcoming(0)` is the next event, `upcoming(1)` the one after
-    /// it. This is only a guess, because it ignores events scheduled since the last removal.
-    #[inline(always)]
-    pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
-        let (_, index) = unpack_key(*self.order.get(self.cursor + after)?, self.index_bits);
-        Some(&self.opened[index].event)
-    }
-
-    /// Whether no event is waiting.
-    #[cfg(test)]
-    fn is_empty(&self) -> bool {
-        self.cursor == self.order.len() && self.unordered == 0 && self.earliest_slot().is_none()
-    }
-
-    #[inline(always)]
-    fn next_opened_time(&self) -> Option<Time> {
-        let (offset, _) = unpack_key(*self.order.get(self.cursor)?, self.index_bits);
-        // This is `base + offset` without a check for overflow. A slot starts at a multiple of its
-        // length, so the two have no bit in common.
-        Some(Time::from_nanos(self.base | offset))
-    }
-
-    /// Removes the next event of the open slot, which must not be empty.
-    #[inline(always)]
-    fn take_opened(&mut self) -> QueueEntry<E> {
-        let (_, index) = unpack_key(self.order[self.cursor], self.index_bits);
-        self.cursor += 1;
-        self.opened[index]
-    }
-
-    /// Stores an event at the level of the highest byte in which its time differs from `base`.
-    #[inline]
-    fn insert(&mut self, entry: QueueEntry<E>) {
-        // The lowest bit is set so that equal times go to level 0.
-        let differing = (entry.time ^ self.base) | 1;
-        let level = differing.ilog2() as usize / 8;
-        let index = (entry.time >> (8 * level)) as usize % SLOTS;
-        self.occupied[level][index / 64] |= 1 << (index % 64);
-        self.arena.append(&mut self.slots[level * SLOTS + index], entry);
-    }
-
-    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. Returns
-    /// whether a slot was opened. `base` can advance in either case, but stays before `limit`,
-    /// because the caller may still schedule events from there on.
-    #[inline(never)]
-    fn open_next_slot(&mut self, limit: u64) -> bool {
-        // Each pass moves the earliest events to a lower level, and level 0 is never distributed.
-        loop {
-            // All slots of a lower level are earlier than those of a higher one.
-            let Some((level, index)) = self.earliest_slot() else { return false };
-
-            // The start of the slot shares its higher bytes with `base`.
-            let shift = 8 * level;
-            let higher_bytes =
-                if level + 1 == LEVELS { 0 } else { self.base >> (shift + 8) << (shift + 8) };
-            let start = higher_bytes | (index as u64) << shift;
-            if start >= limit {
-                return false;
-            }
-
-            self.base = start;
-            self.occupied[level][index / 64] &= !(1 << (index % 64));
-            let slot = std::mem::take(&mut self.slots[level * SLOTS + index]);
-            if level == 0 || slot.len as usize <= max_events_to_sort(level) {
-                self.open(slot, level);
-                return true;
-            }
-            self.redistribute(slot);
-        }
-    }
-
-    /// The level and the index of the earliest slot that contains events.
-    fn earliest_slot(&self) -> Option<(usize, usize)> {
-        self.occupied.iter().enumerate().find_map(|(level, words)| {
-            let word = words.iter().position(|word| *word != 0)?;
-            Some((level, word * 64 + words[word].trailing_zeros() as usize))
-        })
-    }
-
-    /// Sorts the events of a slot for delivery.
-    fn open(&mut self, slot: QueueSlot, level: usize) {
-        self.opened_until = self.base + (1 << (8 * level));
-        self.opened.clear();
-        self.arena.drain(slot, &mut self.opened);
-        // On the lowest level, all events of a slot have the same time. Such a slot cannot be
-        // distributed however large it is, so its indices get more bits.
-        self.index_bits = if level == 0 { u32::BITS } else { INDEX_BITS };
-        self.cursor = 0;
-        self.order.clear();
-        self.append_to_order(0);
-    }
-
-    /// Inserts the events of a large slot again, now at lower levels.
-    fn redistribute(&mut self, slot: QueueSlot) {
-        let mut chunk = slot.first;
-        let mut remaining = slot.len as usize;
-        while remaining > 0 {
-            for position in 0..remaining.min(CHUNK) {
-                self.insert(self.arena.cells[chunk as usize * CHUNK + position]);
-            }
-            remaining -= remaining.min(CHUNK);
-            chunk = self.arena.release(chunk);
-        }
-    }
+/// The offset and the index from which [`pack_key`] has made a key.
+#[inline(always)]
+fn unpack_key(key: u64, index_bits: u32) -> (u64, usize) {
+    (key.wrapping_shr(index_bits), (key & !u64::MAX.wrapping_shl(index_bits)) as usize)
 }
 
 /// The chunks of all slots, and a linked list of free ones.
@@ -403,10 +394,18 @@ impl<E: Copy> ChunkArena<E> {
         slot.len += 1;
     }
 
-    /// Adds a chunk to a slot whose chunks are full.
+    /// Adds a chunk to a slot whose chunks are full. `filler` only initializes new cells.
     #[cold]
     fn add_chunk(&mut self, slot: &mut QueueSlot, filler: QueueEntry<E>) {
-        let chunk = self.acquire(filler);
+        let mut chunk = self.free;
+        if chunk == NO_CHUNK {
+            chunk = self.next.len() as u32;
+            self.cells.resize(self.cells.len() + CHUNK, filler);
+            self.next.push(NO_CHUNK);
+        } else {
+            self.free = self.next[chunk as usize];
+        }
+
         if slot.len == 0 {
             slot.first = chunk;
         } else {
@@ -429,18 +428,6 @@ impl<E: Copy> ChunkArena<E> {
         }
     }
 
-    /// Takes a free chunk, or allocates one. `filler` only initializes new cells.
-    fn acquire(&mut self, filler: QueueEntry<E>) -> u32 {
-        if self.free == NO_CHUNK {
-            self.cells.resize(self.cells.len() + CHUNK, filler);
-            self.next.push(NO_CHUNK);
-            return (self.next.len() - 1) as u32;
-        }
-        let chunk = self.free;
-        self.free = self.next[chunk as usize];
-        chunk
-    }
-
     /// Frees a chunk and returns the next one of the list.
     #[inline]
     fn release(&mut self, chunk: u32) -> u32 {
@@ -454,6 +441,18 @@ impl<E: Copy> ChunkArena<E> {
 mod tests {
     use super::*;
     use crate::protocol::rng::{RandomPurpose, RandomStreams};
+
+    impl<E: Copy> Queue<E> {
+        /// Removes the earliest event.
+        fn pop(&mut self) -> Option<(Time, E)> {
+            self.pop_before(Time::NEVER, |_| ())
+        }
+
+        /// Whether no event is waiting.
+        fn is_empty(&self) -> bool {
+            self.cursor == self.order.len() && self.unordered == 0 && self.earliest_slot().is_none()
+        }
+    }
 
     /// A simple list that is searched for the earliest event.
     #[derive(Default)]

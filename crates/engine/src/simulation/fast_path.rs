@@ -21,9 +21,12 @@
 //! In this file, a function that gives up (with `None` or false) leaves the round to the event
 //! queue, which is always correct.
 //!
-//! A formula for a whole quiet period would be faster still, but only right on average. Here each
-//! message has the latency that it would have had in the queue. So tests can demand equal results,
-//! without any statistics.
+//! A formula for a whole stretch would be faster still, but only right on average. With exact
+//! latencies, tests can demand equal results without any statistics.
+//!
+//! [`FastPath::skip_timer`] finds the exchange of a timer, and [`FastPath::count_stretch`] counts
+//! its rounds. That uses [`quiet_link`] to check each link, a [`Stretch`] to calculate the times,
+//! and [`count_messages`] to update the statistics.
 
 mod interference;
 mod stretch;
@@ -45,21 +48,6 @@ use crate::protocol::{
 };
 use interference::FaultTimes;
 use stretch::{QuietLink, RoundStart, Stretch};
-
-/// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch turns
-/// out to be short.
-const BATCH_GROWTH: usize = 16;
-/// The most rounds in a batch, summed over all receivers.
-const MAX_BATCH: usize = 1024;
-/// A stretch ends after this many batches, so that a run can report its progress.
-const MAX_BATCHES: usize = 32;
-/// After repeated failures, the fast path is tried only once in this many rounds. With a prime
-/// number, each monitor that probes a member gets its turn.
-const RETRY_EVERY: u8 = 17;
-/// That backoff begins after this many failures in a row.
-const FAILURES_BEFORE_BACKOFF: u8 = 4;
-/// A stretch of fewer intervals counts as a failure.
-const WORTHWHILE_INTERVALS: u64 = 4;
 
 /// The state of the fast path.
 pub(super) struct FastPath<'a> {
@@ -185,12 +173,20 @@ impl<'a> FastPath<'a> {
 
     /// Calls `count_stretch`, but less often where that keeps failing, for example with high packet
     /// loss.
-    fn count_with_backoff<T: FullTopology>(
+    fn count_with_backoff(
         &mut self,
-        run: &mut EventLoop<'a, T, impl Detector>,
+        run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
+        /// A stretch of fewer intervals counts as a failure.
+        const WORTHWHILE_INTERVALS: u64 = 4;
+        /// The backoff begins after this many failures in a row.
+        const FAILURES_BEFORE_BACKOFF: u8 = 4;
+        /// The fast path is then tried only once in this many rounds. With a prime number, each
+        /// monitor that probes a member gets its turn.
+        const RETRY_EVERY: u8 = 17;
+
         // The backoff is kept by member. A monitor that probes has an exchange for each member, and
         // takes its jitter from that member.
         let member = if run.state.node_order.is_member(sender) {
@@ -215,12 +211,20 @@ impl<'a> FastPath<'a> {
 
     /// Counts as many rounds with `self.receivers` as possible. Returns the start of the next one,
     /// or `None` if none was counted.
-    fn count_stretch<T: FullTopology>(
+    fn count_stretch(
         &mut self,
-        run: &mut EventLoop<'a, T, impl Detector>,
+        run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
+        /// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch
+        /// turns out to be short.
+        const BATCH_GROWTH: usize = 16;
+        /// The most rounds in a batch, summed over all receivers.
+        const MAX_BATCH: usize = 1024;
+        /// A stretch ends after this many batches, so that a run can report its progress.
+        const MAX_BATCHES: usize = 32;
+
         self.links.clear();
         for (position, receiver) in (0..).zip(&self.receivers) {
             let receiver = run.state.node_order.index_of(*receiver);
@@ -230,7 +234,7 @@ impl<'a> FastPath<'a> {
             return None;
         }
 
-        let mut stretch = self.plan_stretch(&run.state, sender, exchange, &self.links);
+        let mut stretch = self.plan_stretch(&run.state, sender, exchange);
         let FastPath { receivers, links, rounds, .. } = self;
         rounds.reuse_for(receivers);
 
@@ -278,13 +282,12 @@ impl<'a> FastPath<'a> {
         (length > Span::ZERO).then_some(stretch.next)
     }
 
-    /// The limits of a stretch that begins now on these links.
+    /// The limits of a stretch that begins now on `self.links`.
     fn plan_stretch(
         &self,
         state: &SimulationState<'a, impl FullTopology, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
-        links: &[QuietLink<'a>],
     ) -> Stretch {
         let now = state.now;
 
@@ -300,15 +303,15 @@ impl<'a> FastPath<'a> {
         // Rounds must meet the timeout of the protocol and the deadlines of all detectors.
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
-        deadline.after_previous =
-            deadline.after_previous.min(self.fixed_timeout.unwrap_or(Span::LONGEST));
+        let fixed_timeout = self.fixed_timeout.unwrap_or(Span::LONGEST);
+        deadline.after_previous = deadline.after_previous.min(fixed_timeout);
 
-        for link in links {
+        for link in &self.links {
             until = until.min(self.fault_times.next(link.receiver, now));
             if let Some(pair) = link.pair_if_up() {
-                let deadlines =
-                    state.detectors.iter().map(|detector| pair.plain_deadline(detector));
-                deadline.first = deadlines.fold(deadline.first, Time::min);
+                for detector in &state.detectors {
+                    deadline.first = deadline.first.min(pair.plain_deadline(detector));
+                }
             }
         }
 
@@ -328,14 +331,14 @@ impl<'a> FastPath<'a> {
 
 /// Asks the topology which exchange a timer starts, and fills `receivers`.
 fn exchange_of<T: FullTopology>(
-    run: &mut EventLoop<'_, T, impl Detector>,
+    run: &EventLoop<'_, T, impl Detector>,
     sender: NodeIndex,
     timer: T::Timer,
     receivers: &mut Vec<NodeId>,
 ) -> Option<Exchange> {
-    let SimulationState { node_order, node_states, setup, now, .. } = &mut run.state;
+    let SimulationState { node_order, node_states, setup, now, .. } = &run.state;
     let state_of = |node| {
-        let index = node_order.index_of(node).as_usize();
+        let index = node_order.index_of(node);
         node_states[index].is_up().then(|| &run.nodes[index])
     };
     let view = ClusterView {
@@ -435,8 +438,8 @@ fn quiet_link<'a>(
 }
 
 /// Whether no fault affects how a node sends and receives.
-fn is_unaffected_by_faults<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
+fn is_unaffected_by_faults(
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeIndex,
 ) -> bool {
     // A stall does not matter if no message needs the application, so a copy drops that flag.
@@ -448,8 +451,8 @@ fn is_unaffected_by_faults<T: FullTopology>(
 }
 
 /// The link for one kind of message, unless it has bursts of loss or a partition blocks it.
-fn stable_link<'a, T: FullTopology>(
-    state: &SimulationState<'a, T, impl Detector>,
+fn stable_link<'a>(
+    state: &SimulationState<'a, impl FullTopology, impl Detector>,
     from: NodeIndex,
     to: NodeIndex,
     kind: usize,
@@ -465,8 +468,8 @@ fn stable_link<'a, T: FullTopology>(
 }
 
 /// Adds the messages of these rounds to the statistics. Returns how many there are.
-fn count_messages<T: FullTopology>(
-    state: &mut SimulationState<'_, T, impl Detector>,
+fn count_messages(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     sender: NodeIndex,
     exchange: &Exchange,
     links: &[QuietLink<'_>],

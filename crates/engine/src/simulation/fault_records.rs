@@ -1,10 +1,8 @@
-//! The three records of a fault, and who reads them.
+//! Records that a fault starts or ends, in up to three places:
 //!
-//! | record         | written by                   | read for                                |
-//! |----------------|------------------------------|-----------------------------------------|
-//! | the event log  | `record_start`, `record_end` | traces                                  |
-//! | `History`      | `record_start`, `record_end` | the results of clients, and timelines   |
-//! | `RecentFaults` | `record_possible_cause`      | the causes of false positives in gossip |
+//! - The event log is for traces.
+//! - The `History` is for timelines, and for the results of clients.
+//! - In `RecentFaults`, gossip looks up whether a pause has caused a false positive.
 
 use super::state::{SimulationState, scorers};
 use crate::event_log::{ActiveFault, Event};
@@ -30,6 +28,7 @@ pub(super) fn record_start(
 ) {
     state.log(Event::FaultStarted(fault.clone()));
     add_to_history(state, fault, true);
+    add_to_recent_faults(state, fault, true);
 }
 
 pub(super) fn record_end(
@@ -38,22 +37,22 @@ pub(super) fn record_end(
 ) {
     state.log(Event::FaultEnded(fault.clone()));
     add_to_history(state, fault, false);
+    add_to_recent_faults(state, fault, false);
 }
 
-/// A pause begins or ends, which may be the cause of a false positive. A pause of the application
-/// only counts if heartbeats need the application.
-pub(super) fn record_possible_cause(
+/// Only pauses are added, and a pause of the application only if heartbeats need the application.
+fn add_to_recent_faults(
     state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-    node: NodeId,
-    scope: PauseScope,
-    is_paused: bool,
+    fault: &ActiveFault,
+    begins: bool,
 ) {
-    if scope == PauseScope::Application && !state.properties.process.needs_application() {
+    let (FaultEffect::Pause(pause), Some(node)) = (&fault.effect, fault.node) else { return };
+    if pause.scope == PauseScope::Application && !state.properties.process.needs_application() {
         return;
     }
     for scorer in scorers(&mut state.detectors) {
         if let Some(recent_faults) = &mut scorer.recent_faults {
-            recent_faults.set_paused(node, is_paused, state.now);
+            recent_faults.set_paused(node, begins, state.now);
         }
     }
 }

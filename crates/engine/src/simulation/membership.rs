@@ -61,8 +61,8 @@ pub(super) fn start_absence(
     if absence.stops_at == run.state.now {
         stop_as_planned(run, node);
     } else {
-        run.state
-            .schedule(absence.stops_at, ScheduledEvent::Membership(node, MembershipStep::Stop));
+        let stop = ScheduledEvent::Membership(node, MembershipStep::Stop);
+        run.state.schedule(absence.stops_at, stop);
     }
     true
 }

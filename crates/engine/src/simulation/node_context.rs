@@ -27,11 +27,11 @@ pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
     me: NodeId,
     node_index: NodeIndex,
     /// The node whose message is being handled, or else this node.
-    pub(super) sender: NodeId,
+    pub sender: NodeId,
     /// The index of `sender`. Most calls are about the sender, so this saves looking it up.
-    pub(super) sender_index: NodeIndex,
+    pub sender_index: NodeIndex,
     /// The channel on which the message arrived, or else 0.
-    pub(super) channel: u8,
+    pub channel: u8,
     /// How many messages the node has sent while handling this event.
     sent_messages: u32,
     state: &'s mut SimulationState<'a, T, D>,

@@ -36,9 +36,11 @@ pub(super) fn collect<T: FullTopology>(
     mut state: SimulationState<'_, T, impl Detector>,
     receive_queues: &ReceiveQueues<T>,
 ) -> Vec<EngineOutput> {
+    state.counters.traffic.wait_times = receive_queues.wait_times(&state);
+
     // The busiest node is only known at the end.
+    let traffic = &mut state.counters.traffic;
     for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
-        let traffic = &mut state.counters.traffic;
         traffic.handled_messages += node_state.message_count;
         if node_state.message_count > traffic.busiest_node_messages {
             traffic.busiest_node = Some(state.node_order.node_at(node_index));
@@ -48,9 +50,7 @@ pub(super) fn collect<T: FullTopology>(
                 + node_state.extra_bytes;
         }
     }
-    state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
-
-    state.counters.traffic.wait_times = receive_queues.wait_times(&state);
+    traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
 
     // A failure that lasts beyond the run is judged by the observers that the node has now.
     let mut observers = BTreeMap::new();

@@ -18,13 +18,13 @@ pub(super) struct PausedNodes<E> {
 /// A paused process.
 pub(super) struct PausedNode<E> {
     /// When the pause started.
-    pub(super) since: Time,
+    pub since: Time,
     /// What it does first when it resumes; `None` leaves that to the topology.
-    pub(super) resume_order: Option<ResumeOrder>,
+    pub resume_order: Option<ResumeOrder>,
     /// The pause faults that are active at the node; at least one.
     active_faults: Vec<FaultId>,
     /// The events that wait, each with the time at which it was due.
-    pub(super) delayed_events: Vec<(Time, E)>,
+    pub delayed_events: Vec<(Time, E)>,
     /// The periodic timers with `MissedTimers::One` that have expired during the pause.
     expired_timers: BTreeSet<TimerPosition>,
 }

@@ -22,7 +22,7 @@
 
 use super::EventLoop;
 use super::events::{EventOf, ScheduledEvent};
-use super::fault_records::{record_end, record_possible_cause, record_start};
+use super::fault_records::{record_end, record_start};
 use super::faults::start_fault;
 use super::paused_nodes::PausedNode;
 use super::resuming::resume;
@@ -64,7 +64,6 @@ pub(super) fn start_pause(
     }
 
     record_start(state, fault);
-    record_possible_cause(state, node, pause.scope, true);
     if pause.scope == PauseScope::Application {
         stall_started(run, node, node_index);
     }
@@ -83,7 +82,6 @@ pub(super) fn end_pause(
     let Some(paused_node) = remove_pause(state, node_index, fault.id, scope) else { return };
 
     record_end(state, fault);
-    record_possible_cause(state, node, scope, false);
     resume(run, node_index, scope, paused_node);
 }
 

@@ -20,7 +20,7 @@ pub(super) struct PeriodicTimers<T> {
     /// What happens to timers in the ring that expire while their process is paused.
     missed: MissedTimers,
     /// Whether timers must keep their positions in the ring, because a paused node refers to them.
-    pub(super) keeps_positions: bool,
+    pub keeps_positions: bool,
     /// Sorted by phase once the run has started.
     ring: Vec<RingTimer<T>>,
     /// Whether the ring takes no further timers.
@@ -49,12 +49,12 @@ struct RingTimer<T> {
 /// A periodic timer of a node.
 #[derive(Clone, Copy)]
 pub(super) struct PeriodicTimer<T> {
-    pub(super) node_index: NodeIndex,
+    pub node_index: NodeIndex,
     /// The generation of the node that set the timer.
-    pub(super) generation: u32,
-    pub(super) interval: Span,
-    pub(super) missed: MissedTimers,
-    pub(super) timer: T,
+    pub generation: u32,
+    pub interval: Span,
+    pub missed: MissedTimers,
+    pub timer: T,
 }
 
 impl<T: Copy> PeriodicTimers<T> {

@@ -35,47 +35,47 @@ use crate::run_facts::RunFacts;
 
 /// All that the event loop and its features share.
 pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
-    pub(super) topology: &'a T,
+    pub topology: &'a T,
     /// What the engine knows about the topology, such as who watches whom.
-    pub(super) properties: Properties,
+    pub properties: Properties,
     /// The other inputs of the run, such as the cluster, the network and the planned faults.
-    pub(super) setup: &'a RunSetup<'a>,
-    pub(super) now: Time,
-    pub(super) agenda: Agenda<'a, T>,
-    pub(super) node_order: NodeOrder,
-    pub(super) node_states: Vec<NodeState>,
-    pub(super) network: NetworkState<'a>,
-    pub(super) tcp_memory: TcpMemory,
-    pub(super) payloads: Payloads<T::PayloadItem>,
+    pub setup: &'a RunSetup<'a>,
+    pub now: Time,
+    pub agenda: Agenda<'a, T>,
+    pub node_order: NodeOrder,
+    pub node_states: Vec<NodeState>,
+    pub network: NetworkState<'a>,
+    pub tcp_memory: TcpMemory,
+    pub payloads: Payloads<T::PayloadItem>,
     /// What nodes keep over a crash.
-    pub(super) disks: BTreeMap<NodeId, Vec<u8>>,
-    pub(super) faults: ActiveFaults<'a, T>,
+    pub disks: BTreeMap<NodeId, Vec<u8>>,
+    pub faults: ActiveFaults<'a, T>,
     /// What is shared with the detectors, such as the partitions and the event log.
-    pub(super) facts: RunFacts,
+    pub facts: RunFacts,
     /// The present leaders, if nodes elect one.
-    pub(super) leaders: Option<Leaders>,
+    pub leaders: Option<Leaders>,
     /// Which leader has replaced which. That decides when a former leader is declared dead.
-    pub(super) succession: Succession,
+    pub succession: Succession,
     /// At least one. All receive the same heartbeats.
-    pub(super) detectors: Vec<FailureDetector<D>>,
-    pub(super) counters: Counters,
-    pub(super) optimizations: Optimizations,
+    pub detectors: Vec<FailureDetector<D>>,
+    pub counters: Counters,
+    pub optimizations: Optimizations,
 }
 
 /// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
 /// healthy node, the event loop only reads its flags in [`NodeState`].
 pub(super) struct ActiveFaults<'a, T: FullTopology> {
     /// Each fault, with the affected node.
-    pub(super) by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
-    pub(super) clocks: DriftingClocks,
-    pub(super) paused_processes: PausedNodes<EventOf<T>>,
-    pub(super) paused_applications: PausedNodes<EventOf<T>>,
-    pub(super) paused_io: PausedNodes<EventOf<T>>,
+    pub by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
+    pub clocks: DriftingClocks,
+    pub paused_processes: PausedNodes<EventOf<T>>,
+    pub paused_applications: PausedNodes<EventOf<T>>,
+    pub paused_io: PausedNodes<EventOf<T>>,
     /// The faults by which nodes hang.
-    pub(super) hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
+    pub hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
     /// When the application of a node is ready, or was, after its most recent start.
-    pub(super) ready_times: BTreeMap<NodeId, Time>,
-    pub(super) absences: Absences,
+    pub ready_times: BTreeMap<NodeId, Time>,
+    pub absences: Absences,
 }
 
 impl<T: FullTopology> ActiveFaults<'_, T> {
@@ -104,38 +104,38 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
 
 /// What is counted for the results. None of it affects the run.
 pub(super) struct Counters {
-    pub(super) traffic: MessageCounts,
-    pub(super) peak_load: PeakLoad,
-    pub(super) events: u64,
+    pub traffic: MessageCounts,
+    pub peak_load: PeakLoad,
+    pub events: u64,
     /// How many messages the fast path has counted instead of sending them.
-    pub(super) counted_messages: u64,
+    pub counted_messages: u64,
     /// The time that the fast path has covered, summed over the links: 40 s on three links add 120.
-    pub(super) counted_link_seconds: f64,
+    pub counted_link_seconds: f64,
 }
 
 /// What only saves time. The results would be the same without it.
 pub(super) struct Optimizations {
     /// Until when each node has messages in flight, by [`NodeIndex`]. Only the fast path needs
     /// that, so this is `None` in a run without it.
-    pub(super) in_flight: Option<Box<[InFlightUntil]>>,
+    pub in_flight: Option<Box<[InFlightUntil]>>,
     /// Whether there is no partition, no pause of input and output, no event log and no load, so
     /// that a message needs no further checks.
-    pub(super) delivers_directly: bool,
+    pub delivers_directly: bool,
     /// Whether any detector can have notifications.
-    pub(super) can_have_notifications: bool,
+    pub can_have_notifications: bool,
     /// Whether the state of a pair is loaded before its event. That pays if the detectors need more
     /// memory than the processor caches.
-    pub(super) prefetches_pairs: bool,
+    pub prefetches_pairs: bool,
     /// Whether a node is loaded before its message. That pays if nodes receive messages in random
     /// order, and do not all fit into the cache.
-    pub(super) prefetches_nodes: bool,
+    pub prefetches_nodes: bool,
 }
 
 /// Until when the event queue contains messages from and to a node.
 #[derive(Clone, Copy, Default)]
 pub(super) struct InFlightUntil {
-    pub(super) outgoing: Time,
-    pub(super) incoming: Time,
+    pub outgoing: Time,
+    pub incoming: Time,
 }
 
 /// Loading state into the cache before it is needed does not pay if there is less than this.

@@ -474,16 +474,16 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
 /// The present process of a node.
 #[inline(always)]
-fn endpoint<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
+fn endpoint(
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeIndex,
 ) -> Endpoint {
     Endpoint { node, generation: state.node_states[node].generation() }
 }
 
 /// When a timer expires that the kernel of this node sets now.
-fn kernel_timer<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
+fn kernel_timer(
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeIndex,
     timeout: Span,
 ) -> Time {
@@ -491,14 +491,14 @@ fn kernel_timer<T: FullTopology>(
 }
 
 /// Whether a probe and its reply are themselves the handshake, as in a TCP health check.
-fn probes_only_connect<T: FullTopology>(state: &SimulationState<'_, T, impl Detector>) -> bool {
+fn probes_only_connect(state: &SimulationState<'_, impl FullTopology, impl Detector>) -> bool {
     state.setup.network.connections.is_per_request
         && state.properties.process.host_message.is_some()
 }
 
 /// Whether each heartbeat or probe over TCP waits for a handshake.
-pub(super) fn requests_need_handshake<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
+pub(super) fn requests_need_handshake(
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
 ) -> bool {
     state.setup.network.connections.is_per_request && !probes_only_connect(state)
 }

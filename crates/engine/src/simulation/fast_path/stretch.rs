@@ -22,34 +22,6 @@
 //!
 //! Rounds 0 and 1 are counted. Round 2 is not over when round 3 starts, so it is left to the event
 //! queue. Counting too few rounds is always safe: it only costs speed.
-//!
-//! # The lists of a batch
-//!
-//! From step 1 until the end of step 3, the lists in [`RoundTimes`] differ in length. If `count`
-//! rounds are in time on all links, this holds:
-//!
-//! - `sent` has more than `count` items, so `sent[round + 1]` exists for each counted round.
-//! - `arrived` has at least `count` items on each link, and so has `replied` if the link has a way
-//!   back. Otherwise `replied` is empty.
-//! - The last message of a round may only have an upper bound for its arrival, until `make_exact`
-//!   replaces it. All times are exact if a detector learns or the protocol has its own timeout.
-//!
-//! At the end, all lists are cut to `count` items.
-//!
-//! # When the next round starts
-//!
-//! It is due one interval after a time that depends on the [`IntervalStart`]. Its jitter is a
-//! random number, for which the same time must be used as in the event loop.
-//!
-//! | kind                    | the interval counts from     | the jitter is drawn at       |
-//! |-------------------------|------------------------------|------------------------------|
-//! | `Due`                   | when the last round was due  | the start of the last round  |
-//! | `AfterSending`          | a delay after the last start | the same time                |
-//! | `Reply`                 | the first reply              | the same time                |
-//! | `Reply`, receivers down | the timeout of the probe     | just after that time         |
-//! | `Announcement`          | the reply                    | the arrival of the heartbeat |
-//!
-//! The first two kinds are in `next_start`, and the others in `calculate_round_by_round`.
 
 use hbsim_base::units::{Span, Time};
 
@@ -60,20 +32,44 @@ use crate::protocol::exchange::{IntervalStart, ReceiverTimes, ReplyMeaning, Roun
 use crate::protocol::rng::RandomByTime;
 use crate::protocol::{Detector, Exchange, HeartbeatArrival, MissedReply, RoundTimes};
 
+/// A stretch of time in which nothing interferes with an exchange.
+pub(super) struct Stretch {
+    pub exchange: Exchange,
+    pub jitter: RandomByTime,
+    /// The first round that is not counted yet.
+    pub next: RoundStart,
+    /// All messages and timers of a counted round come before this time.
+    pub until: Time,
+    /// A counted round takes less time than this.
+    pub max_duration: Span,
+    /// The earliest of the timeouts that are known in advance.
+    pub deadline: RoundDeadline,
+    /// Whether a detector needs every heartbeat, and not only the last one.
+    pub detectors_learn: bool,
+}
+
+/// The start of a round.
+#[derive(Clone, Copy)]
+pub(super) struct RoundStart {
+    pub time: Time,
+    /// When the round would start without jitter.
+    pub due: Time,
+}
+
 /// The link to one receiver. It is *quiet*: no fault changes it during the stretch.
 pub(super) struct QuietLink<'a> {
-    pub(super) receiver: NodeIndex,
+    pub receiver: NodeIndex,
     /// Whether the receiver is up.
-    pub(super) is_up: bool,
+    pub is_up: bool,
     /// Set if each round begins with a handshake, there and back.
-    pub(super) handshake: Option<[StableLink<'a>; 2]>,
-    pub(super) outward: StableLink<'a>,
+    pub handshake: Option<[StableLink<'a>; 2]>,
+    pub outward: StableLink<'a>,
     /// Set if the receiver replies.
-    pub(super) back: Option<StableLink<'a>>,
+    pub back: Option<StableLink<'a>>,
     /// The observer and the node that it watches over this link. `None` if the observer is down.
-    pub(super) pair: Option<QuietPair>,
+    pub pair: Option<QuietPair>,
     /// When the last counted heartbeat arrives.
-    pub(super) last_heartbeat: Option<Time>,
+    pub last_heartbeat: Option<Time>,
 }
 
 impl QuietLink<'_> {
@@ -101,30 +97,6 @@ impl QuietLink<'_> {
         arrived.clear();
         arrived.extend(starts.iter().map_while(|start| self.deliver(*start)));
     }
-}
-
-/// The start of a round.
-#[derive(Clone, Copy)]
-pub(super) struct RoundStart {
-    pub(super) time: Time,
-    /// When the round would start without jitter.
-    pub(super) due: Time,
-}
-
-/// A stretch of time in which nothing interferes with an exchange.
-pub(super) struct Stretch {
-    pub(super) exchange: Exchange,
-    pub(super) jitter: RandomByTime,
-    /// The first round that is not counted yet.
-    pub(super) next: RoundStart,
-    /// All messages and timers of a counted round come before this time.
-    pub(super) until: Time,
-    /// A counted round takes less time than this.
-    pub(super) max_duration: Span,
-    /// The earliest of the timeouts that are known in advance.
-    pub(super) deadline: RoundDeadline,
-    /// Whether a detector needs every heartbeat, and not only the last one.
-    pub(super) detectors_learn: bool,
 }
 
 impl Stretch {
@@ -166,8 +138,12 @@ impl Stretch {
         }
     }
 
+    // Step 1: when messages are sent and arrive.
+
     /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time.
-    /// `rounds.sent` also contains the start of the round after them.
+    ///
+    /// The lists in `rounds` cover at least these rounds, and `sent` also has the start of the next
+    /// one. The last arrival of a round can be a mere upper bound, until [`make_exact`] is called.
     fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) -> usize {
         rounds.sent.clear();
         rounds.sent.push(self.next.time);
@@ -306,7 +282,8 @@ impl Stretch {
         RoundStart { time: self.with_jitter(due, start.time), due }
     }
 
-    /// When a timer expires that the event loop would set at `scheduled_at`.
+    /// When a timer expires that the event loop would set at `scheduled_at`. That time selects the
+    /// random number for the jitter, so it must be exactly the same as in the event loop.
     #[inline(always)]
     fn with_jitter(&self, due: Time, scheduled_at: Time) -> Time {
         self.exchange.period.with_jitter(due, scheduled_at, || self.jitter.at(scheduled_at))
@@ -322,11 +299,14 @@ impl Stretch {
         }
 
         // Due times are not stored by round, so the schedule is followed again.
-        let due = rounds.sent[..count]
-            .iter()
-            .fold(self.next.due, |due, sent| period.next_due(due, *sent));
+        let mut due = self.next.due;
+        for sent in &rounds.sent[..count] {
+            due = period.next_due(due, *sent);
+        }
         RoundStart { time, due }
     }
+
+    // Step 2: which rounds are in time.
 
     /// How many rounds of one link can be counted. `ends` has the arrival of the last message of
     /// each round, up to the first loss. `sent` also has the start of the following round.
@@ -376,6 +356,8 @@ impl Stretch {
         let limit = self.max_duration.min(interval).min(until_deadline);
         sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
     }
+
+    // Step 3: what the detectors learn.
 
     /// After this time, the reply to a probe counts as missed.
     fn probe_timeout(&self) -> Option<Span> {

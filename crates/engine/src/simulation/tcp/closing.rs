@@ -18,8 +18,8 @@ const CLOSE_KIND: usize = 7;
 impl ConnectionClose {
     /// The host of a process that has just crashed closes its connections to all observers.
     #[cold]
-    pub(in crate::simulation) fn send_all<T: FullTopology>(
-        state: &mut SimulationState<'_, T, impl Detector>,
+    pub(in crate::simulation) fn send_all(
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
         subject: NodeIndex,
     ) {
         let observers = if state.properties.elects_leader {
@@ -40,9 +40,9 @@ impl ConnectionClose {
 
     /// Sends that a connection is closed. If the message is lost, it is sent again, as TCP does.
     #[cold]
-    pub(in crate::simulation) fn send<T: FullTopology>(
+    pub(in crate::simulation) fn send(
         self,
-        state: &mut SimulationState<'_, T, impl Detector>,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     ) {
         let IndexPair { observer, subject } = self.pair;
         if state.transport(subject, observer) == Transport::Udp {
@@ -100,7 +100,7 @@ impl ConnectionClose {
     }
 
     /// Sends the message again after the retransmission timeout.
-    fn retry<T: FullTopology>(mut self, state: &mut SimulationState<'_, T, impl Detector>) {
+    fn retry(mut self, state: &mut SimulationState<'_, impl FullTopology, impl Detector>) {
         let IndexPair { observer, subject } = self.pair;
         let Transport::Tcp { rto } = state.transport(subject, observer) else { return };
         let timeout = retransmission_timeout(rto, self.previous_attempts);

@@ -26,8 +26,8 @@ enum Discovery {
 }
 
 /// Whether a client sends to the predecessor of its server.
-pub(super) fn has_old_address<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
+pub(super) fn has_old_address(
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
     key: ConnectionKey,
 ) -> bool {
     match discovery(state, key) {
@@ -37,8 +37,8 @@ pub(super) fn has_old_address<T: FullTopology>(
     }
 }
 
-pub(super) fn redirect_after_timeout<T: FullTopology>(
-    state: &mut SimulationState<'_, T, impl Detector>,
+pub(super) fn redirect_after_timeout(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     key: ConnectionKey,
 ) {
     if matches!(discovery(state, key), Discovery::At(time) if time <= state.now) {
@@ -46,8 +46,8 @@ pub(super) fn redirect_after_timeout<T: FullTopology>(
     }
 }
 
-pub(super) fn redirect_after_refusal<T: FullTopology>(
-    state: &mut SimulationState<'_, T, impl Detector>,
+pub(super) fn redirect_after_refusal(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     key: ConnectionKey,
 ) {
     if discovery(state, key) != Discovery::NotNeeded {
@@ -55,8 +55,8 @@ pub(super) fn redirect_after_refusal<T: FullTopology>(
     }
 }
 
-fn discovery<T: FullTopology>(
-    state: &SimulationState<'_, T, impl Detector>,
+fn discovery(
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
     key: ConnectionKey,
 ) -> Discovery {
     let Some(mean) = state.properties.process.discovery_takes else { return Discovery::NotNeeded };
