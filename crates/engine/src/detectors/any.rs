@@ -1,12 +1,16 @@
 //! One type for all detectors, so that the event loop is compiled only once for each topology.
+//!
+//! Each [`Detector`] has its own type of history, so it cannot be a trait object. Instead, the
+//! history is boxed together with a reference to its detector, as a [`DynHistory`]. For example,
+//! the deadline of phi is a virtual call on such a box. [`Timeout`] and [`Misses`] are so common
+//! that they have their own variants, which need neither the box nor the virtual call.
 
 use hbsim_base::units::{Span, Time};
 
 use super::{DetectorKind, Misses, Timeout, misses};
 use crate::protocol::{Detector, HeartbeatArrival, MissedReply};
 
-/// Any detector. The two most common ones are called directly, and their histories need no
-/// allocation.
+/// Any detector.
 #[derive(Clone, Copy)]
 pub struct AnyDetector<'a> {
     variant: Variant<'a>,
@@ -33,16 +37,13 @@ pub enum AnyHistory<'a> {
 impl DetectorKind {
     /// The detector for the simulation.
     pub fn detector(&self) -> AnyDetector<'_> {
-        let any = self.implementation().as_any_detector();
+        let mut any = self.implementation().as_any_detector();
         match self {
-            DetectorKind::Timeout(detector) => {
-                AnyDetector { variant: Variant::Timeout(detector), ..any }
-            }
-            DetectorKind::Misses(detector) => {
-                AnyDetector { variant: Variant::Misses(detector), ..any }
-            }
-            _ => any,
+            DetectorKind::Timeout(detector) => any.variant = Variant::Timeout(detector),
+            DetectorKind::Misses(detector) => any.variant = Variant::Misses(detector),
+            _ => (),
         }
+        any
     }
 }
 

@@ -97,11 +97,6 @@ impl ArrivalEstimate {
         let mean_lateness = libm::round(self.lateness.mean()) as i64;
         offset_time(self.first_arrival, due.saturating_add(mean_lateness))
     }
-
-    /// Heap memory after so many heartbeats.
-    pub(super) fn bytes(max_values: u32, heartbeats: f64) -> f64 {
-        Window::bytes(max_values, heartbeats)
-    }
 }
 
 /// The number of intervals in `distance`, rounded to the nearest.

@@ -104,7 +104,7 @@ impl DetectorFacts for Bertier {
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
-        ArrivalEstimate::bytes(self.window, heartbeats)
+        Window::bytes(self.window, heartbeats)
     }
 }
 

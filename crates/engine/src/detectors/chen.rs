@@ -67,7 +67,7 @@ impl DetectorFacts for Chen {
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
-        ArrivalEstimate::bytes(self.window, heartbeats)
+        Window::bytes(self.window, heartbeats)
     }
 
     fn timeout_key(&self) -> TimeoutKey {

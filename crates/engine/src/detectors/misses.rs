@@ -99,33 +99,15 @@ impl Keyword for OnSuccess {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(Rust, packed(4))] // Saves 8 bytes for each pair.
 pub struct History {
-    /// Holds [`History::watching_since`] or [`History::announced_timeout`]. No mode needs both, and
+    /// With [`Mode::Ticks`], when watching began, measured from the start of the run. With
+    /// [`Mode::Announced`], the timeout after the last heartbeat. The two share a field, because
     /// there is a history for each pair of nodes.
-    start_or_timeout: Time,
+    start_or_timeout: Span,
     /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the
     /// limit.
     last: Time,
     /// Unanswered probes that still count, at most [`Misses::misses`].
     count: u32,
-}
-
-impl History {
-    /// With [`Mode::Ticks`]: the time from which the ticks are counted.
-    #[inline]
-    fn watching_since(&self) -> Time {
-        self.start_or_timeout
-    }
-
-    /// With [`Mode::Announced`]: the timeout after the last heartbeat.
-    #[inline]
-    fn announced_timeout(&self) -> Span {
-        self.start_or_timeout.since_start()
-    }
-
-    #[inline]
-    fn set_announced_timeout(&mut self, timeout: Span) {
-        self.start_or_timeout = Time::ZERO + timeout;
-    }
 }
 
 impl Misses {
@@ -181,15 +163,11 @@ impl Misses {
         self.count_by == Some(MissCounting::Ticks)
     }
 
+    /// The time in which `misses` heartbeats are missed if one is due every `period`, plus the
+    /// margin.
     #[inline]
-    fn missed_time(&self) -> Span {
-        self.missed_time_of(self.interval)
-    }
-
-    /// The time in which `misses` heartbeats are missed, if they are due every `period`.
-    #[inline]
-    fn missed_time_of(&self, period: Span) -> Span {
-        period.times(u64::from(self.misses))
+    fn timeout_for(&self, period: Span) -> Span {
+        period.times(u64::from(self.misses)) + self.margin
     }
 }
 
@@ -197,7 +175,7 @@ impl Detector for Misses {
     type History = History;
 
     fn start(&self, now: Time) -> History {
-        let mut history = History { start_or_timeout: now, last: now, count: 0 };
+        let mut history = History { start_or_timeout: now.since_start(), last: now, count: 0 };
         // Until a heartbeat announces a period, the interval applies.
         self.next_heartbeat_announced(&mut history, self.interval);
         history
@@ -215,7 +193,7 @@ impl Detector for Misses {
     #[inline]
     fn next_heartbeat_announced(&self, history: &mut History, period: Span) {
         if let Mode::Announced(_) = self.mode() {
-            history.set_announced_timeout(self.missed_time_of(period) + self.margin);
+            history.start_or_timeout = self.timeout_for(period);
         }
     }
 
@@ -250,12 +228,12 @@ impl Detector for Misses {
     #[inline]
     fn deadline(&self, history: &History) -> Time {
         match self.mode() {
-            Mode::Elapsed => history.last + self.missed_time() + self.margin,
-            Mode::Announced(_) => history.last + history.announced_timeout(),
+            Mode::Elapsed => history.last + self.timeout_for(self.interval),
+            Mode::Announced(_) => history.last + history.start_or_timeout,
             Mode::Ticks => {
-                let first_tick = history.watching_since() + self.phase.unwrap_or(Span::ZERO);
-                let tick = grid_at_or_after(first_tick.since_start(), self.interval, history.last);
-                tick + self.missed_time() + self.margin
+                let first_tick = history.start_or_timeout + self.phase.unwrap_or(Span::ZERO);
+                let tick = grid_at_or_after(first_tick, self.interval, history.last);
+                tick + self.timeout_for(self.interval)
             }
             // Only failed probes lead to a suspicion, and silence does not.
             Mode::Probes { .. } if history.count < self.misses => Time::NEVER,
@@ -274,12 +252,12 @@ impl DetectorFacts for Misses {
     }
 
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        let mut silence = SilenceBeforeSuspicion::of(self.missed_time() + self.margin);
+        let mut silence = SilenceBeforeSuspicion::of(self.timeout_for(self.interval));
         match self.mode() {
             Mode::Elapsed => {}
             Mode::Announced(periods) => {
-                silence.min = self.missed_time_of(periods.min) + self.margin;
-                silence.max = self.missed_time_of(periods.max) + self.margin;
+                silence.min = self.timeout_for(periods.min);
+                silence.max = self.timeout_for(periods.max);
             }
             // Counting starts with the next tick, which is up to an interval away.
             Mode::Ticks => silence.max += self.interval,

@@ -1,8 +1,7 @@
-//! The keys that all detectors share.
+//! The `[detector]` table of a scenario, with the keys that all detectors share.
 //!
-//! A [`DetectorKind`] has two views. `implementation()` is the configured detector as a trait
-//! object, for questions about its settings. `detector()` wraps it as the [`Detector`] that the
-//! simulation runs.
+//! The second half of this file reads and writes the key `check`, which has three forms:
+//! `"timer"`, `{ every = "5s", phase = "random" }` and `{ bucket = "2s" }`.
 
 use hbsim_base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,

@@ -17,8 +17,6 @@
 //! has the factor 5.6, so a `min_deviation` of 100 ms gives a timeout of 1.56 s. The exponential
 //! distribution has the factor 8 × ln 10, which gives 18.4 s.
 
-#[cfg(test)]
-mod false_positives;
 mod model;
 #[cfg(test)]
 mod tests;

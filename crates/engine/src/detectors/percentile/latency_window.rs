@@ -33,21 +33,17 @@ impl LatencyWindow {
 
     /// Removes messages that arrived at `now` − `window` or earlier.
     pub(super) fn remove_expired(&mut self, now: Time, window: Span) {
-        while let Some((arrived, latency)) = self.arrivals.front().copied() {
-            if arrived.saturating_add(window) > now {
-                return;
-            }
-            self.arrivals.pop_front();
-            self.remove_from_chunks(latency);
+        while let Some((arrived, _)) = self.arrivals.front()
+            && arrived.saturating_add(window) <= now
+        {
+            self.remove_oldest();
         }
     }
 
     /// Adds a message that arrived now.
     pub(super) fn push(&mut self, now: Time, latency: u64) {
-        if self.len() == Self::MAX_VALUES as usize
-            && let Some((_, oldest)) = self.arrivals.pop_front()
-        {
-            self.remove_from_chunks(oldest);
+        if self.len() == Self::MAX_VALUES as usize {
+            self.remove_oldest();
         }
         self.arrivals.push_back((now, latency));
 
@@ -87,8 +83,8 @@ impl LatencyWindow {
         self.chunks.partition_point(|chunk| chunk.last().is_some_and(|last| *last < latency))
     }
 
-    /// Removes one value equal to `latency`.
-    fn remove_from_chunks(&mut self, latency: u64) {
+    fn remove_oldest(&mut self) {
+        let Some((_, latency)) = self.arrivals.pop_front() else { return };
         let position = self.chunk_of(latency);
         let Some(chunk) = self.chunks.get_mut(position) else { return };
         if let Ok(found) = chunk.binary_search(&latency) {

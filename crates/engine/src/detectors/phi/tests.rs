@@ -1,5 +1,7 @@
 //! Deadlines after given heartbeats.
 
+mod false_positives;
+
 use core::f64::consts::LN_10;
 
 use hbsim_base::config::{Document, Table, read_table};

@@ -3,7 +3,6 @@
 
 use rand_distr::{Distribution, StandardNormal};
 
-use super::tests::phi;
 use super::*;
 use crate::protocol::{Random, RandomPurpose, RandomStreams};
 
