@@ -11,10 +11,9 @@ mod formula;
 mod metric;
 mod run_record;
 
-use hbsim_base::statistics::{Bursts, Estimate};
+use hbsim_base::statistics::{Bursts, Estimate, PooledSamples};
 
 use followed::with_unfollowed_members;
-use formula::DetectionTimes;
 pub use formula::{DetectedBy, MetricFormula, Statistic};
 pub use metric::Metric;
 pub use run_record::{PossibleBursts, PossibleEvents, RunRecord, RunSink};
@@ -26,7 +25,8 @@ pub struct Estimates(Vec<Option<Estimate>>);
 impl Estimates {
     /// Estimates all metrics.
     pub fn of(records: &[RunRecord]) -> Estimates {
-        let detection_times = DetectionTimes::of(records);
+        let detection_times =
+            DetectedBy::ALL.map(|observers| PooledSamples::new(observers.samples(records)));
         let estimate = |metric: &Metric| {
             if !metric.applies_to(records) {
                 return None;

@@ -3,15 +3,15 @@
 //! An *exposure* is the denominator of a rate: 6 false positives in an exposure of 3 node-days are
 //! a rate of 2 per node and day. A *burst* is a group of events with one cause, such as all false
 //! positives of one partition. Bursts make an interval wider.
-//!
-//! A crash without a detection time either counts as *infinite* or is left out. Suppose that the
-//! slowest detection of all runs took 5 s. An undetected crash a minute before the end of its run
-//! is infinite. One 2 s before the end is left out, because its observers had too little time.
 
 use hbsim_base::statistics;
 use hbsim_base::statistics::{Bursts, Estimate, Interval, PooledSamples};
 use hbsim_base::units::{Span, Time};
 
+use self::MetricFormula::{
+    Accuracy, DetectionTime, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total,
+    Undetected,
+};
 use super::RunRecord;
 use crate::outcome::run_outcome::{CrashOutcome, CrashRecord};
 
@@ -44,19 +44,6 @@ pub enum MetricFormula {
     Undetected,
 }
 
-/// Which observers must declare a node dead for the crash to count as detected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DetectedBy {
-    /// The observer that decides for the cluster.
-    Authority,
-    /// The first observer.
-    First,
-    /// The majority of the observers that are up.
-    Majority,
-    /// All observers that are up.
-    All,
-}
-
 /// A statistic of several values.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Statistic {
@@ -66,175 +53,75 @@ pub enum Statistic {
     Quantile(f64),
 }
 
-impl DetectedBy {
-    /// All variants.
-    pub const ALL: [DetectedBy; 4] =
-        [DetectedBy::Authority, DetectedBy::First, DetectedBy::Majority, DetectedBy::All];
-
-    /// When these observers declared the node dead.
-    pub fn detection_time(self, crash: &CrashRecord) -> Option<Time> {
-        match self {
-            DetectedBy::Authority => crash.declared,
-            DetectedBy::First => crash.first_detected,
-            DetectedBy::Majority => crash.majority_detected,
-            DetectedBy::All => crash.all_detected,
-        }
-    }
-
-    /// The detection time in seconds for each crash of a run that was detected.
-    pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
-        run.crashes_to_detect()
-            .filter_map(|crash| Some(self.time_to_detect(crash)?.seconds()))
-            .collect()
-    }
-
-    /// The detection times in seconds of each run, with infinity for undetected crashes.
-    pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
-        let longest = self.slowest_detection(runs);
-        let sample = |crash: &CrashRecord, end: Time| match self.time_to_detect(crash) {
-            Some(duration) => Some(duration.seconds()),
-            None => self.is_infinite(crash, end, longest).then_some(f64::INFINITY),
-        };
-        runs.iter()
-            .map(|run| {
-                run.crashes_to_detect().filter_map(|crash| sample(crash, run.outcome.end)).collect()
-            })
-            .collect()
-    }
-
-    /// The crashes whose detection time is infinite: how each ended, and how long it lasted.
-    pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
-        let longest = self.slowest_detection(runs);
-        let mut failures = Vec::new();
-        for run in runs {
-            for crash in run.crashes_to_detect() {
-                if self.time_to_detect(crash).is_none()
-                    && self.is_infinite(crash, run.outcome.end, longest)
-                {
-                    failures.push((crash.outcome(), crash.length(run.outcome.end)));
-                }
-            }
-        }
-        failures
-    }
-
-    /// Whether a crash that these observers did not detect counts as infinite, instead of being
-    /// left out. `longest` is the slowest detection of all runs.
-    fn is_infinite(self, crash: &CrashRecord, end: Time, longest: Option<Span>) -> bool {
-        match crash.restarted {
-            // A node that was back before the cluster noticed is no failure of the detector.
-            Some(_) => crash.outcome() != CrashOutcome::Unnoticed,
-            // The crash has lacked a living observer, so the end of the run is no excuse.
-            None if crash.outcome() == CrashOutcome::Unobserved => true,
-            // The observers have had enough time, or they have never detected any crash.
-            None => longest.is_none_or(|longest| end > crash.at + longest),
-        }
-    }
-
-    fn slowest_detection(self, runs: &[RunRecord]) -> Option<Span> {
-        runs.iter()
-            .flat_map(RunRecord::crashes_to_detect)
-            .filter_map(|crash| self.time_to_detect(crash))
-            .max()
-    }
-
-    /// The time from the crash until its detection, if it was detected.
-    fn time_to_detect(self, crash: &CrashRecord) -> Option<Span> {
-        crash.detection(self.detection_time(crash))
-    }
-}
-
-/// The detection times of all crashes, sorted once for all quantiles.
-pub(crate) struct DetectionTimes {
-    pooled: [PooledSamples; DetectedBy::ALL.len()],
-}
-
-impl DetectionTimes {
-    pub(crate) fn of(records: &[RunRecord]) -> DetectionTimes {
-        let pooled = |observers: DetectedBy| PooledSamples::new(observers.samples(records));
-        DetectionTimes { pooled: DetectedBy::ALL.map(pooled) }
-    }
-
-    fn by(&self, observers: DetectedBy) -> &PooledSamples {
-        &self.pooled[observers as usize]
-    }
-}
-
 impl MetricFormula {
     /// Whether the value is an estimate, which has an interval.
     pub fn is_estimate(self) -> bool {
-        !matches!(self, MetricFormula::Total(_) | MetricFormula::Undetected)
+        !matches!(self, Total(_) | Undetected)
     }
 
     /// Whether the value is a sum over all runs.
     pub fn is_total(self) -> bool {
-        use MetricFormula::{RareCount, Sum, Total, Undetected};
         matches!(self, Total(_) | RareCount(_) | Sum(_) | Undetected)
     }
 
     /// Whether it counts events, and several runs all have the same number of them, above zero.
     pub fn counts_the_same_in(self, runs: &[RunRecord]) -> bool {
         let count = |run| match self {
-            MetricFormula::RareCount(count) => count(run),
-            MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => events(run).0,
+            RareCount(count) => count(run),
+            Rate(events) | Recurrence(events) => events(run).0,
             _ => 0,
         };
         let [first, _, ..] = runs else { return false };
         count(first) > 0 && runs.iter().all(|run| count(run) == count(first))
     }
 
-    /// The value over these runs; `None` if there is none.
+    /// The value over these runs; `None` if there is none. `detection_times` has the samples of
+    /// each of [`DetectedBy::ALL`], so that all quantiles need only one sort.
     pub(crate) fn estimate(
         self,
         runs: &[RunRecord],
-        detection_times: &DetectionTimes,
+        detection_times: &[PooledSamples],
         bursts: Bursts,
     ) -> Option<Estimate> {
         match self {
-            MetricFormula::Total(count) => {
-                without_interval(runs.iter().map(count).sum::<u64>() as f64)
-            }
-            MetricFormula::RareCount(count) => {
-                Some(statistics::count(&per_run(runs, count), bursts))
-            }
-            MetricFormula::Rate(events) => statistics::rate(&per_run(runs, events), bursts),
-            MetricFormula::Recurrence(events) => {
-                let rate = MetricFormula::Rate(events).estimate(runs, detection_times, bursts)?;
+            Total(count) => without_interval(runs.iter().map(count).sum::<u64>() as f64),
+            RareCount(count) => Some(statistics::count(&per_run(runs, count), bursts)),
+            Rate(events) => statistics::rate(&per_run(runs, events), bursts),
+            Recurrence(events) => {
+                let rate = statistics::rate(&per_run(runs, events), bursts)?;
                 let Interval { low, high } = rate.interval?;
                 let interval = Interval { low: 1.0 / high, high: 1.0 / low };
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
             }
-            MetricFormula::Ratio(parts) => ratio(&per_run(runs, parts)),
-            MetricFormula::Share(parts) => share(&per_run(runs, parts)),
-            MetricFormula::Accuracy(parts) => accuracy(&per_run(runs, parts)),
-            MetricFormula::Mean(value) => {
-                statistics::mean(&runs.iter().filter_map(value).collect::<Vec<_>>())
-                    .map(not_negative)
+            Ratio(parts) => ratio(&per_run(runs, parts)),
+            Share(parts) => share(&per_run(runs, parts)),
+            Accuracy(parts) => accuracy(&per_run(runs, parts)),
+            Mean(value) => {
+                statistics::mean(&Vec::from_iter(runs.iter().filter_map(value))).map(not_negative)
             }
-            MetricFormula::Sum(value) => statistics::sum(&per_run(runs, value), bursts),
-            MetricFormula::Maximum(value) => {
+            Sum(value) => statistics::sum(&per_run(runs, value), bursts),
+            Maximum(value) => {
                 let highest = runs.iter().map(value).reduce(f64::max)?;
                 let interval = Some(Interval { low: highest, high: f64::INFINITY });
                 Some(without_interval_at_zero(Estimate { value: highest, interval }))
             }
-            MetricFormula::Undetected => {
-                without_interval(detection_times.by(DetectedBy::Authority).count_infinite() as f64)
+            Undetected => {
+                let times = &detection_times[DetectedBy::Authority as usize];
+                without_interval(times.count_infinite() as f64)
             }
-            MetricFormula::DetectionTime(observers, Statistic::Mean)
-                if detection_times.by(observers).count_infinite() > 0 =>
-            {
-                without_interval(f64::INFINITY)
-            }
-            MetricFormula::DetectionTime(observers, Statistic::Mean) => {
-                let sums: Vec<(f64, f64)> = runs
-                    .iter()
-                    .map(|run| observers.seconds(run))
-                    .map(|times| (times.iter().sum(), times.len() as f64))
-                    .collect();
+            DetectionTime(observers, Statistic::Mean) => {
+                if detection_times[observers as usize].count_infinite() > 0 {
+                    return without_interval(f64::INFINITY);
+                }
+                let mut sums = Vec::new();
+                for run in runs {
+                    let times = observers.seconds(run);
+                    sums.push((times.iter().sum(), times.len() as f64));
+                }
                 ratio(&sums)
             }
-            MetricFormula::DetectionTime(observers, Statistic::Quantile(level)) => {
-                detection_times.by(observers).quantile(level)
+            DetectionTime(observers, Statistic::Quantile(level)) => {
+                detection_times[observers as usize].quantile(level)
             }
         }
     }
@@ -281,4 +168,101 @@ fn accuracy(parts: &[(f64, f64)]) -> Option<Estimate> {
         high: (1.0 - interval.low).min(1.0),
     });
     Some(Estimate { value: 1.0 - value, interval })
+}
+
+/// Which observers must declare a node dead for the crash to count as detected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DetectedBy {
+    /// The observer that decides for the cluster.
+    Authority,
+    /// The first observer.
+    First,
+    /// The majority of the observers that are up.
+    Majority,
+    /// All observers that are up.
+    All,
+}
+
+impl DetectedBy {
+    /// All variants.
+    pub const ALL: [DetectedBy; 4] =
+        [DetectedBy::Authority, DetectedBy::First, DetectedBy::Majority, DetectedBy::All];
+
+    /// When these observers declared the node dead.
+    pub fn detection_time(self, crash: &CrashRecord) -> Option<Time> {
+        match self {
+            DetectedBy::Authority => crash.declared,
+            DetectedBy::First => crash.first_detected,
+            DetectedBy::Majority => crash.majority_detected,
+            DetectedBy::All => crash.all_detected,
+        }
+    }
+
+    /// The detection time in seconds for each crash of a run that was detected.
+    pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
+        run.crashes_to_detect()
+            .filter_map(|crash| Some(self.time_to_detect(crash)?.seconds()))
+            .collect()
+    }
+
+    /// The detection times in seconds of each run, with infinity for undetected crashes.
+    pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
+        let longest = self.slowest_detection(runs);
+        let mut samples = Vec::new();
+        for run in runs {
+            let mut seconds = Vec::new();
+            for crash in run.crashes_to_detect() {
+                if let Some(duration) = self.time_to_detect(crash) {
+                    seconds.push(duration.seconds());
+                } else if is_infinite(crash, run.outcome.end, longest) {
+                    seconds.push(f64::INFINITY);
+                }
+            }
+            samples.push(seconds);
+        }
+        samples
+    }
+
+    /// The crashes whose detection time is infinite: how each ended, and how long it lasted.
+    pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
+        let longest = self.slowest_detection(runs);
+        let mut failures = Vec::new();
+        for run in runs {
+            for crash in run.crashes_to_detect() {
+                if self.time_to_detect(crash).is_none()
+                    && is_infinite(crash, run.outcome.end, longest)
+                {
+                    failures.push((crash.outcome(), crash.length(run.outcome.end)));
+                }
+            }
+        }
+        failures
+    }
+
+    fn slowest_detection(self, runs: &[RunRecord]) -> Option<Span> {
+        runs.iter()
+            .flat_map(RunRecord::crashes_to_detect)
+            .filter_map(|crash| self.time_to_detect(crash))
+            .max()
+    }
+
+    /// The time from the crash until its detection, if it was detected.
+    fn time_to_detect(self, crash: &CrashRecord) -> Option<Span> {
+        crash.detection(self.detection_time(crash))
+    }
+}
+
+/// Whether a crash that was not detected has an infinite detection time, instead of being left out.
+///
+/// Suppose that the `longest` detection of all runs took 5 s. Then an undetected crash a minute
+/// before the `end` of its run is infinite. One 2 s before the end is left out, because its
+/// observers had too little time.
+fn is_infinite(crash: &CrashRecord, end: Time, longest: Option<Span>) -> bool {
+    match crash.outcome() {
+        // A node that was back before the cluster noticed is no failure of the detector.
+        CrashOutcome::Unnoticed => false,
+        // The crash has lacked a living observer, so more time would not have helped.
+        CrashOutcome::Unobserved => true,
+        _ => crash.restarted.is_some() || longest.is_none_or(|longest| end > crash.at + longest),
+    }
 }

@@ -1,6 +1,6 @@
 //! The list of all metrics, which are the columns of the results.
 //!
-//! In a line of the list, a variant of [`MetricFormula`] says how the runs are combined, and the
+//! In a line of the list, a variant of [`MetricFormula`] says how the runs are combined, and any
 //! function around it says where the metric has a meaning. For example, `with_leader(Sum(…))` is
 //! a sum over all runs, and stays empty unless the topology elects a leader. These functions are
 //! defined below the list.
@@ -11,15 +11,16 @@ use hbsim_base::statistics::Bursts;
 
 use super::DetectedBy::{All, Authority, First, Majority};
 use super::MetricFormula::{
-    Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
+    Accuracy, DetectionTime, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total,
+    Undetected,
 };
 use super::Statistic::Quantile;
 use super::run_record::{NANOS_PER_S, SECONDS_PER_DAY};
-use super::{DetectedBy, MetricFormula, PossibleBursts, RunRecord, Statistic};
-use crate::clients::FailureCause;
+use super::{MetricFormula, PossibleBursts, RunRecord, Statistic};
+use crate::clients::FailureCause::{Crash, Deployment, FalsePositive, Overload, Pause};
 use crate::outcome::run_outcome::{Cause, CrashOutcome};
 
-/// Declares [`Metric`]. Each line has an identifier, the name of its column, and its
+/// Declares [`Metric`]. Each line has an identifier, the name of its column, and its formula or
 /// [`Definition`].
 macro_rules! metrics {
     ($($identifier:ident $name:literal => $definition:expr,)+) => {
@@ -44,7 +45,7 @@ macro_rules! metrics {
 
             fn definition(self) -> Definition {
                 match self {
-                    $(Metric::$identifier => $definition,)+
+                    $(Metric::$identifier => Definition::from($definition),)+
                 }
             }
         }
@@ -53,41 +54,40 @@ macro_rules! metrics {
 
 metrics! {
     // Crashes and their detection.
-    Crashes "crashes" => always(Total(|run| run.outcome.crashes.len() as u64)),
-    Detected "detected" => always(Total(|run| run.detected())),
-    Undetected "undetected" => always(Undetected),
-    Unnoticed "unnoticed" => always(Total(|run| run.count_crashes(CrashOutcome::Unnoticed))),
-    Unobserved "unobserved" => always(Total(|run| run.count_crashes(CrashOutcome::Unobserved))),
-    Pending "pending" => always(Total(|run| run.pending())),
-    AlreadyDead "already_dead" => always(Total(|run| run.count_crashes(CrashOutcome::AlreadyDead))),
+    Crashes "crashes" => Total(|run| run.outcome.crashes.len() as u64),
+    Detected "detected" => Total(RunRecord::detected),
+    Undetected "undetected" => Undetected,
+    Unnoticed "unnoticed" => Total(|run| run.count_crashes(CrashOutcome::Unnoticed)),
+    Unobserved "unobserved" => Total(|run| run.count_crashes(CrashOutcome::Unobserved)),
+    Pending "pending" => Total(RunRecord::pending),
+    AlreadyDead "already_dead" => Total(|run| run.count_crashes(CrashOutcome::AlreadyDead)),
     UnnoticedMax "unnoticed_s_max" =>
-        always(Maximum(|run| run.longest_crash(CrashOutcome::Unnoticed).seconds()))
+        Maximum(|run| run.longest_crash(CrashOutcome::Unnoticed).seconds())
             .only_if(|run| run.count_crashes(CrashOutcome::Unnoticed) > 0),
-    Verdicts "verdicts" => always(Total(|run| run.detected() + run.outcome.false_positives)),
-    DetectionMean "detection_s_mean" => detection(Authority, Statistic::Mean),
-    DetectionP50 "detection_s_p50" => detection(Authority, Quantile(0.5)),
-    DetectionP90 "detection_s_p90" => detection(Authority, Quantile(0.9)),
-    DetectionP99 "detection_s_p99" => detection(Authority, Quantile(0.99)),
-    DetectionP999 "detection_s_p999" => detection(Authority, Quantile(0.999)),
-    DetectionMax "detection_s_max" => detection(Authority, Quantile(1.0)),
+    Verdicts "verdicts" => Total(|run| run.detected() + run.outcome.false_positives),
+    DetectionMean "detection_s_mean" => DetectionTime(Authority, Statistic::Mean),
+    DetectionP50 "detection_s_p50" => DetectionTime(Authority, Quantile(0.5)),
+    DetectionP90 "detection_s_p90" => DetectionTime(Authority, Quantile(0.9)),
+    DetectionP99 "detection_s_p99" => DetectionTime(Authority, Quantile(0.99)),
+    DetectionP999 "detection_s_p999" => DetectionTime(Authority, Quantile(0.999)),
+    DetectionMax "detection_s_max" => DetectionTime(Authority, Quantile(1.0)),
     DetectedMean "detected_s_mean" =>
-        always(Ratio(|run| (Authority.seconds(run).iter().sum(), run.detected() as f64))),
+        Ratio(|run| (Authority.seconds(run).iter().sum(), run.detected() as f64)),
     DetectedMax "detected_s_max" =>
-        always(Maximum(|run| Authority.seconds(run).into_iter().fold(0.0, f64::max)))
+        Maximum(|run| Authority.seconds(run).into_iter().fold(0.0, f64::max))
             .only_if(|run| run.detected() > 0),
-    DetectionFirstMean "detection_first_s_mean" => detection(First, Statistic::Mean),
-    DetectionMajorityMean "detection_majority_s_mean" => detection(Majority, Statistic::Mean),
-    DetectionAllMean "detection_all_s_mean" => detection(All, Statistic::Mean),
+    DetectionFirstMean "detection_first_s_mean" => DetectionTime(First, Statistic::Mean),
+    DetectionMajorityMean "detection_majority_s_mean" => DetectionTime(Majority, Statistic::Mean),
+    DetectionAllMean "detection_all_s_mean" => DetectionTime(All, Statistic::Mean),
 
     // False positives of the cluster.
     FalsePositives "false_positives" =>
         of_false_positives(RareCount(|run| run.outcome.false_positives))
             .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
-        of_false_positives(Rate(|run| {
+        of_false_positives(if_recurring(Rate(|run| {
             (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
-        }))
-        .only_if(|run| !run.possible.one_off_fault)
+        })))
         .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesPerRun "false_positives_per_run" =>
         of_false_positives(Rate(|run| (run.outcome.false_positives, 1.0)))
@@ -98,23 +98,21 @@ metrics! {
         false_positives::<{ Cause::ReportedByOther as usize }>(),
     FalsePositivesPartition "false_positives_partition" =>
         false_positives::<{ Cause::Partition as usize }>(),
-    FalsePositivesPause "false_positives_pause" =>
-        false_positives::<{ Cause::Pause as usize }>(),
+    FalsePositivesPause "false_positives_pause" => false_positives::<{ Cause::Pause as usize }>(),
     FalsePositivesObserverPause "false_positives_observer_pause" =>
         false_positives::<{ Cause::ObserverPause as usize }>(),
     FalsePositivesOverload "false_positives_overload" =>
         false_positives::<{ Cause::Overload as usize }>(),
-    FalsePositivesLoss "false_positives_loss" =>
-        false_positives::<{ Cause::Loss as usize }>(),
+    FalsePositivesLoss "false_positives_loss" => false_positives::<{ Cause::Loss as usize }>(),
     FalsePositivesStartUp "false_positives_start_up" =>
         false_positives::<{ Cause::StartUp as usize }>(),
     FalsePositivesLatency "false_positives_latency" =>
         false_positives::<{ Cause::Latency as usize }>(),
-    StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
+    StuckDown "stuck_down" => Total(|run| run.outcome.stuck_down),
 
     // Wrong opinions of single observers.
     WrongOpinions "wrong_opinions" =>
-        always(RareCount(|run| run.outcome.wrong_opinions_total()))
+        Definition::from(RareCount(|run| run.outcome.wrong_opinions_total()))
             .allowing_for(|bursts| bursts.wrong_opinions),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
         if_recurring(Rate(|run| {
@@ -135,41 +133,40 @@ metrics! {
         wrong_opinions::<{ Cause::StartUp as usize }>(),
     WrongOpinionsLatency "wrong_opinions_latency" =>
         wrong_opinions::<{ Cause::Latency as usize }>(),
-    WrongOpinionsCensored "wrong_opinions_censored" =>
-        always(Total(|run| run.wrong_opinions_censored())),
+    WrongOpinionsCensored "wrong_opinions_censored" => Total(RunRecord::wrong_opinions_censored),
     // Total time divided by number of events. The mean of the complete periods would be too short,
     // because the run ends during the long ones.
     WrongOpinionMean "wrong_opinion_s_mean" =>
-        always(Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64))),
+        Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64)),
     WrongOpinionRecurrenceMean "wrong_opinion_recurrence_s_mean" =>
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.pair_s())))
             .allowing_for(|bursts| bursts.wrong_opinions),
     GoodPeriodMean "good_period_s_mean" =>
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
             .allowing_for(|bursts| bursts.wrong_opinions),
-    QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
+    QueryAccuracy "query_accuracy" => Accuracy(|run| (run.wrong_s(), run.pair_s())),
 
     // Downtime, and gaps in the monitoring.
     UndetectedDowntime "undetected_downtime_s" =>
-        always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
+        Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S),
     FalseDowntime "false_downtime_s" =>
-        always(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S))
+        Definition::from(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S))
             .allowing_for(|bursts| bursts.false_downtime_s),
-    Flaps "flaps" => always(RareCount(|run| run.outcome.flaps)),
+    Flaps "flaps" => RareCount(|run| run.outcome.flaps),
     // Without a leader, no member is monitored. `leaderless_s` already counts this time.
-    Unmonitored "unmonitored_s" => always(Sum(|run| run.unmonitored_s()))
+    Unmonitored "unmonitored_s" => Sum(RunRecord::unmonitored_s)
         .only_if(|run| run.outcome.unmonitored_nanos.is_some() && run.outcome.leadership.is_none()),
-    SilentRegions "silent_regions" => always(RareCount(|run| run.silent_regions().count))
+    SilentRegions "silent_regions" => RareCount(|run| run.silent_regions().count)
         .only_if(|run| run.outcome.silent_regions.is_some()),
     SilenceNoticedMean "silence_noticed_s_mean" =>
-        always(Ratio(|run| run.silent_regions().seconds_and_count())),
+        Ratio(|run| run.silent_regions().seconds_and_count()),
 
     // Leaders.
     Leaderless "leaderless_s" =>
         with_leader(Sum(|run| run.leadership().leaderless_nanos as f64 / NANOS_PER_S)),
     TwoLeaders "two_leaders_s" =>
         with_leader(Sum(|run| run.leadership().two_leaders_nanos as f64 / NANOS_PER_S)),
-    SplitBrain "split_brain_s" => always(Sum(|run| run.split_brain_s()))
+    SplitBrain "split_brain_s" => Sum(RunRecord::split_brain_s)
         .only_if(|run| run.outcome.split_brain_nanos.is_some()),
     Elections "elections" => with_leader(RareCount(|run| run.leadership().elections)),
     UnnecessaryElections "unnecessary_elections" =>
@@ -202,43 +199,33 @@ metrics! {
     FailoverMean "failover_s_mean" =>
         with_clients(Ratio(|run| (run.clients().failover_s, run.clients().failovers as f64))),
     FailoverMax "failover_s_max" =>
-        always(Maximum(|run| run.clients().longest_failover_s))
+        Maximum(|run| run.clients().longest_failover_s)
             .only_if(|run| run.clients().failovers > 0),
     Availability "availability" =>
         with_clients(Accuracy(|run| (run.clients().failed_total(), run.clients().requests))),
     FailedRequests "failed_requests" => with_clients(Sum(|run| run.clients().failed_total())),
     FailedRequestsCrash "failed_requests_crash" =>
-        with_clients(Sum(|run| run.clients().failed[FailureCause::Crash as usize])),
+        with_clients(Sum(|run| run.failed_requests(Crash))),
     FailedRequestsPause "failed_requests_pause" =>
-        with_clients(Sum(|run| run.clients().failed[FailureCause::Pause as usize])),
+        with_clients(Sum(|run| run.failed_requests(Pause))),
     FailedRequestsFalsePositive "failed_requests_false_positive" =>
-        with_clients(Sum(|run| run.clients().failed[FailureCause::FalsePositive as usize])),
+        with_clients(Sum(|run| run.failed_requests(FalsePositive))),
     FailedRequestsOverload "failed_requests_overload" =>
-        with_clients(Sum(|run| run.clients().failed[FailureCause::Overload as usize])),
+        with_clients(Sum(|run| run.failed_requests(Overload))),
     FailedRequestsDeployment "failed_requests_deployment" =>
-        with_clients(Sum(|run| run.clients().failed[FailureCause::Deployment as usize])),
+        with_clients(Sum(|run| run.failed_requests(Deployment))),
     FailedRequestsPerMonth "failed_requests_per_month" =>
         in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
     FailedRequestsPerMonthCrash "failed_requests_per_month_crash" =>
-        in_long_term(Share(|run| {
-            (run.clients().failed[FailureCause::Crash as usize], run.months())
-        })),
+        in_long_term(Share(|run| (run.failed_requests(Crash), run.months()))),
     FailedRequestsPerMonthPause "failed_requests_per_month_pause" =>
-        in_long_term(Share(|run| {
-            (run.clients().failed[FailureCause::Pause as usize], run.months())
-        })),
+        in_long_term(Share(|run| (run.failed_requests(Pause), run.months()))),
     FailedRequestsPerMonthFalsePositive "failed_requests_per_month_false_positive" =>
-        in_long_term(Share(|run| {
-            (run.clients().failed[FailureCause::FalsePositive as usize], run.months())
-        })),
+        in_long_term(Share(|run| (run.failed_requests(FalsePositive), run.months()))),
     FailedRequestsPerMonthOverload "failed_requests_per_month_overload" =>
-        in_long_term(Share(|run| {
-            (run.clients().failed[FailureCause::Overload as usize], run.months())
-        })),
+        in_long_term(Share(|run| (run.failed_requests(Overload), run.months()))),
     FailedRequestsPerMonthDeployment "failed_requests_per_month_deployment" =>
-        in_long_term(Share(|run| {
-            (run.clients().failed[FailureCause::Deployment as usize], run.months())
-        })),
+        in_long_term(Share(|run| (run.failed_requests(Deployment), run.months()))),
     CollapsedRuns "collapsed_runs" =>
         with_backlog(Total(|run| run.collapse().began.is_some().into())),
     UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),
@@ -253,31 +240,30 @@ metrics! {
     RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
 
     // Messages and queues.
-    MessagesSent "messages_sent" => always(Total(|run| run.sent())),
-    MessagesDelivered "messages_delivered" =>
-        always(Total(|run| run.traffic.delivered.iter().sum())),
-    MessagesLost "messages_lost" => always(Total(|run| run.traffic.lost.iter().sum())),
-    MessagesBlocked "messages_blocked" => always(Total(|run| run.traffic.blocked.iter().sum()))
-        .only_if(|run| run.can_block_messages()),
-    MessagesDropped "messages_dropped" => always(Total(|run| run.traffic.dropped.iter().sum()))
-        .only_if(|run| run.can_drop_messages()),
-    MessagesPerSecond "messages_per_s" => always(Ratio(|run| (run.sent() as f64, run.counted_s))),
+    MessagesSent "messages_sent" => Total(RunRecord::sent),
+    MessagesDelivered "messages_delivered" => Total(|run| run.traffic.delivered.iter().sum()),
+    MessagesLost "messages_lost" => Total(|run| run.traffic.lost.iter().sum()),
+    MessagesBlocked "messages_blocked" => Total(|run| run.traffic.blocked.iter().sum())
+        .only_if(RunRecord::can_block_messages),
+    MessagesDropped "messages_dropped" => Total(|run| run.traffic.dropped.iter().sum())
+        .only_if(RunRecord::can_drop_messages),
+    MessagesPerSecond "messages_per_s" => Ratio(|run| (run.sent() as f64, run.counted_s)),
     MessagesPerNodePerSecond "messages_per_node_per_s" =>
-        always(Ratio(|run| (run.sent() as f64, run.counted_s * run.nodes))),
+        Ratio(|run| (run.sent() as f64, run.counted_s * run.nodes)),
     MessagesPeakPerSecond "messages_peak_per_s" =>
-        always(Mean(|run| Some(run.traffic.busiest_second_messages as f64))),
-    BytesPerSecond "bytes_per_s" => always(Ratio(|run| (run.traffic.bytes as f64, run.counted_s))),
+        Mean(|run| Some(run.traffic.busiest_second_messages as f64)),
+    BytesPerSecond "bytes_per_s" => Ratio(|run| (run.traffic.bytes as f64, run.counted_s)),
     MessagesBetweenRegionsPerSecond "messages_between_regions_per_s" =>
         with_regions(Ratio(|run| (run.traffic.between_regions as f64, run.counted_s))),
     BytesBetweenRegionsPerSecond "bytes_between_regions_per_s" =>
         with_regions(Ratio(|run| (run.traffic.bytes_between_regions as f64, run.counted_s))),
     BusiestNodeMessagesPerSecond "busiest_node_messages_per_s" =>
-        always(Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s))),
+        Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s)),
     BusiestNodeBytesPerSecond "busiest_node_bytes_per_s" =>
-        always(Ratio(|run| (run.traffic.busiest_node_bytes as f64, run.counted_s))),
-    LoadImbalance "load_imbalance" => always(Mean(|run| run.load_imbalance())),
+        Ratio(|run| (run.traffic.busiest_node_bytes as f64, run.counted_s)),
+    LoadImbalance "load_imbalance" => Mean(RunRecord::load_imbalance),
     FollowedNodes "followed_nodes" =>
-        always(Mean(|run| Some(run.outcome.sample?.followed.into())))
+        Mean(|run| Some(run.outcome.sample?.followed.into()))
             .only_if(|run| run.outcome.sample.is_some()),
     QueueWaitMean "queue_wait_s_mean" =>
         with_queues(Share(|run| {
@@ -381,88 +367,87 @@ struct Definition {
     counts_false_positives: bool,
 }
 
-impl Definition {
-    /// Leaves the metric empty unless it has a meaning in a run. Replaces any earlier condition.
+impl MetricFormula {
+    /// Leaves the metric empty unless it has a meaning in a run.
     fn only_if(self, applies: fn(&RunRecord) -> bool) -> Definition {
-        Definition { applies, ..self }
+        Definition { applies, ..self.into() }
     }
+}
 
+impl Definition {
     /// Lets its interval allow for bursts that the runs may have missed.
     fn allowing_for(self, bursts: fn(&PossibleBursts) -> Bursts) -> Definition {
         Definition { bursts, ..self }
     }
 }
 
-/// A metric for all scenarios.
-fn always(formula: MetricFormula) -> Definition {
-    Definition {
-        formula,
-        applies: |_| true,
-        bursts: |_| Bursts::NONE,
-        counts_false_positives: false,
+impl From<MetricFormula> for Definition {
+    /// A metric for all scenarios.
+    fn from(formula: MetricFormula) -> Definition {
+        Definition {
+            formula,
+            applies: |_| true,
+            bursts: |_| Bursts::NONE,
+            counts_false_positives: false,
+        }
     }
 }
 
 /// A count or a rate of false positives.
-fn of_false_positives(formula: MetricFormula) -> Definition {
-    Definition { counts_false_positives: true, ..always(formula) }
+fn of_false_positives(definition: impl Into<Definition>) -> Definition {
+    Definition { counts_false_positives: true, ..definition.into() }
 }
 
 /// A metric for clusters where messages wait in a queue.
 fn with_queues(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.traffic.wait_times.is_some())
+    formula.only_if(|run| run.traffic.wait_times.is_some())
 }
 
 /// A metric for clusters in several regions.
 fn with_regions(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.possible.several_regions)
+    formula.only_if(|run| run.possible.several_regions)
 }
 
 /// A metric for events that recur, so that a longer run has more of them.
 fn if_recurring(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| !run.possible.one_off_fault)
+    formula.only_if(|run| !run.possible.one_off_fault)
 }
 
 /// A metric for topologies with a leader.
 fn with_leader(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.outcome.leadership.is_some())
+    formula.only_if(|run| run.outcome.leadership.is_some())
 }
 
 /// A metric for scenarios whose actions restart nodes.
 fn with_restarts(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.outcome.restarts.is_some())
+    formula.only_if(|run| run.outcome.restarts.is_some())
 }
 
 /// A metric for scenarios in which nodes leave or join as planned.
 fn with_leaves(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.outcome.leaves_and_joins.is_some())
+    formula.only_if(|run| run.outcome.leaves_and_joins.is_some())
 }
 
 /// A metric for scenarios with clients.
 fn with_clients(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.clients.is_some())
+    formula.only_if(|run| run.clients.is_some())
 }
 
 /// A metric for clients whose requests can wait.
 fn with_backlog(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.clients().collapse.is_some())
+    formula.only_if(|run| run.clients().collapse.is_some())
 }
 
 /// A metric for clients whose faults are typical of a month.
 fn in_long_term(formula: MetricFormula) -> Definition {
-    always(formula).only_if(|run| run.possible.stands_for_long_term)
-}
-
-/// The time from a crash until these observers declare the node dead.
-fn detection(observers: DetectedBy, statistic: Statistic) -> Definition {
-    always(MetricFormula::DetectionTime(observers, statistic))
+    formula.only_if(|run| run.possible.stands_for_long_term)
 }
 
 /// The number of false positives with this cause. `CAUSE` is an index into [`Cause::ALL`]. It is a
 /// constant, because a formula is a function pointer, which cannot capture a variable.
 fn false_positives<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
-    let definition = of_false_positives(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]));
+    let definition = of_false_positives(formula.only_if(|run| run.has_cause(Cause::ALL[CAUSE])));
     match Cause::ALL[CAUSE] {
         Cause::StartUp => definition,
         _ => definition.allowing_for(|bursts| bursts.false_positives),
@@ -472,7 +457,7 @@ fn false_positives<const CAUSE: usize>() -> Definition {
 /// The number of wrong opinions with this cause.
 fn wrong_opinions<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.wrong_opinions_by_cause[CAUSE]);
-    always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
+    formula.only_if(|run| !run.possible.opinions_without_causes && run.has_cause(Cause::ALL[CAUSE]))
 }
 
 /// A longer list would not be read.

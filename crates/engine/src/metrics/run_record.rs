@@ -8,7 +8,7 @@ use std::io;
 use hbsim_base::statistics::Bursts;
 use hbsim_base::units::Span;
 
-use crate::clients::{ClientOutcome, Collapse};
+use crate::clients::{ClientOutcome, Collapse, FailureCause};
 use crate::network::receive_queue::WaitTimes;
 use crate::outcome::digest::Digest;
 use crate::outcome::message_counts::MessageCounts;
@@ -178,11 +178,6 @@ impl RunRecord {
         }
     }
 
-    /// Whether wrong opinions have known causes, and this cause is possible or occurred.
-    pub(crate) fn has_opinions_with_cause(&self, cause: Cause) -> bool {
-        !self.possible.opinions_without_causes && self.has_cause(cause)
-    }
-
     /// Whether a partition can block messages, or did.
     pub fn can_block_messages(&self) -> bool {
         self.possible.partitions || self.traffic.blocked.iter().any(|blocked| *blocked > 0)
@@ -227,6 +222,11 @@ impl RunRecord {
     /// What clients experienced.
     pub fn clients(&self) -> ClientOutcome {
         self.clients.as_deref().copied().unwrap_or_default()
+    }
+
+    /// The requests of clients that failed for this cause.
+    pub(crate) fn failed_requests(&self, cause: FailureCause) -> f64 {
+        self.clients().failed[cause as usize]
     }
 
     /// Whether most requests failed for a while, and when.
