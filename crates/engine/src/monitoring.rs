@@ -21,53 +21,26 @@
 //! at 1 s only moves the deadline to 4 s. So the check finds nothing overdue, and asks for another
 //! just after 4 s. That one suspects the subject.
 //!
-//! # Terms
+//! A *pair* is an observer and a *subject*, the node that it watches. The pair's *slot* is its
+//! index in the vectors of this module. Every opinion goes to the *scorer*, which compares it with
+//! the truth.
 //!
-//! - A *pair* is an observer and a *subject*, the node that it watches. The pair's *slot* is its
-//!   index in the vectors of this module.
-//! - A *scan* checks all deadlines of an observer at a fixed interval, instead of with timers.
-//! - A *pause guard* keeps an observer from suspecting others just after its own pause.
-//! - In a *recovery*, a dead subject sends heartbeats again, but not yet enough to be trusted.
-//! - The *scorer* compares opinions with the truth. *Evidence* tells it why a subject was silent.
+//! # How an opinion changes
 //!
-//! # The states of a pair
+//! | opinion     | a heartbeat arrives       | the check is due                     |
+//! |-------------|---------------------------|--------------------------------------|
+//! | `Trusted`   | the deadline moves        | `Suspected`                          |
+//! | `Suspected` | `Trusted`                 | the suspicion is confirmed: `Dead`   |
+//! | `Dead`      | `Trusted`, or it recovers | a recovery or a new start has failed |
 //!
-//! Options divide the three opinions into further states. There can be millions of pairs, so an
-//! option stores its states outside the `WatchedSubject`:
+//! A suspicion that needs no confirmation leads to `Dead` at once. Options can change these steps.
+//! There can be millions of pairs, so each option keeps its own state, in its own module:
 //!
-//! | state      | opinion     | told apart by         | the pending check is for                  |
-//! |------------|-------------|-----------------------|-------------------------------------------|
-//! | unwatched  | any         | `is_watched`          | nothing                                   |
-//! | trusted    | `Trusted`   |                       | the deadline, or the end of a pause guard |
-//! | closed     | `Trusted`   | `closed_connections`  | the end of a pause guard                  |
-//! | suspected  | `Suspected` |                       | the confirmation, or the end of a guard   |
-//! | queued     | `Suspected` | the rate limit        | nothing; `declare_deaths` follows         |
-//! | dead       | `Dead`      |                       | nothing that matters                      |
-//! | awaited    | `Dead`      | `is_awaited`          | nothing that matters                      |
-//! | starting   | `Dead`      | `has_startup_timeout` | the deadline for the new process          |
-//! | recovering | `Dead`      | `recovery_progress`   | the deadline for the next heartbeat       |
-//!
-//! These events change the state. An empty cell means that it stays:
-//!
-//! | state      | heartbeat that counts  | missed reply | check that is due | closed connection  |
-//! |------------|------------------------|--------------|-------------------|--------------------|
-//! | trusted    |                        |              | suspected ¹       | suspected ²        |
-//! | closed     | trusted                |              | suspected ¹       | suspected ²        |
-//! | suspected  | trusted                |              | queued or dead ¹  |                    |
-//! | queued     | trusted                |              |                   |                    |
-//! | dead       | recovering or trusted  |              |                   |                    |
-//! | awaited    |                        |              |                   |                    |
-//! | starting   | recovering or trusted  |              | dead              |                    |
-//! | recovering | trusted, after enough  | dead ³       | dead              |                    |
-//!
-//! 1. Under a pause guard, the check is put off until the guard ends. A suspicion that needs no
-//!    confirmation goes on to *queued* or *dead* at once.
-//! 2. Under a pause guard: *closed*.
-//! 3. Unless late replies count.
-//!
-//! Besides, `watch` leads from any state to *trusted*, and `unwatch` and `observer_crashed` to
-//! *unwatched*. `declare_deaths` leads from *queued* to *dead*. The states around a planned leave
-//! or a restart, *awaited* and *starting*, are the concern of `leaves` and `rejoins`.
+//! - `pause_guard`: just after its own pause, an observer puts off suspicions and confirmations.
+//! - `rate_limit`: a confirmed subject stays `Suspected` until `declare_deaths` permits its death.
+//! - `recovery`: a dead subject needs several heartbeats in a row to be trusted again.
+//! - `closed_connections`: a subject is suspected before its deadline if its connection closes.
+//! - `leaves` and `rejoins`: a subject that leaves is `Dead` until its next process has started.
 
 mod channels;
 mod check_times;
@@ -102,7 +75,7 @@ use super::run_facts::RunFacts;
 use channels::Channels;
 use closed_connections::ClosedConnections;
 pub(crate) use observers::Notification;
-use observers::{Observers, ResolvedPair};
+use observers::Observers;
 pub(crate) use policy::grid_at_or_after;
 pub use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy};
 pub(crate) use quiet_pair::QuietPair;
@@ -172,8 +145,8 @@ impl<D: Detector> FailureDetector<D> {
         scorer: Scorer,
     ) -> FailureDetector<D> {
         let cluster = facts.node_order.cluster();
-        let watched_pairs = WatchedPairs::new(cluster, &properties.watches);
-        let pair_count = watched_pairs.pair_count();
+        let watched_pairs = WatchedPairs::new(facts.node_order.clone(), &properties.watches);
+        let pair_count = watched_pairs.pair_count;
 
         // A feature that is off gets empty vectors, because there can be millions of pairs.
         let table_count = if properties.has_tables() { cluster.members as usize } else { 0 };
@@ -201,79 +174,23 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// An observer has started. `generation` counts its restarts.
-    pub(crate) fn observer_started(&mut self, observer: NodeIndex, generation: u32, now: Time) {
-        self.observers.pause_guards.clear(observer);
-        self.observers.check_times.observer_started(&self.node_order, observer, generation, now);
-    }
-
-    /// The nodes that watch a subject now.
-    pub(crate) fn current_observers_of(&self, subject: NodeIndex) -> Vec<NodeId> {
-        let mut observers = Vec::new();
-        for observer in self.watched_pairs.observers() {
-            if let Some(slot) = self.slot(IndexPair { observer, subject })
-                && self.subjects[slot].is_watched
-            {
-                observers.push(self.node_order.node_at(observer));
-            }
-        }
-        observers
-    }
-
-    /// An observer has crashed. It checks nothing any more; its last opinions remain.
-    pub(crate) fn observer_crashed(&mut self, observer: NodeIndex, now: Time) {
-        for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
-            self.subjects[slot].cancel_check();
-            if std::mem::take(&mut self.subjects[slot].is_watched) {
-                self.observers.scorer.unwatched(self.node_order.node_at(subject), now);
-            }
-        }
-
-        self.tables.cancel_checks(observer);
-        self.observers.reset_rate_limit(observer, 0);
-    }
-
-    /// How many pairs can be watched individually.
-    pub(crate) fn pair_count(&self) -> usize {
-        self.subjects.len()
-    }
-
-    /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are
-    /// most of the cost of an event, and loading the state of many pairs together is much faster.
-    #[inline]
-    pub(crate) fn prefetch(&self, pair: IndexPair) {
-        if let Some(slot) = self.slot(pair) {
-            prefetch(&self.subjects[slot]);
-        }
-    }
-
     /// Where the state of a pair is stored.
     #[inline(always)]
     fn slot(&self, pair: IndexPair) -> Option<usize> {
-        self.watched_pairs.slot(&self.node_order, pair.observer, pair.subject)
-    }
-
-    #[inline(always)]
-    fn resolve(&self, indices: IndexPair) -> ResolvedPair {
-        ResolvedPair { indices, ids: indices.ids(&self.node_order) }
+        self.watched_pairs.slot(pair)
     }
 
     /// An observer starts to watch a subject and trusts it at first. Returns when to check the
     /// deadline.
     pub(crate) fn watch(&mut self, pair: IndexPair, now: Time) -> Option<Time> {
-        let is_watched = |slot: usize| self.subjects[slot].is_watched;
-        let slot = self.watched_pairs.slot_or_insert(
-            &self.node_order,
-            pair.observer,
-            pair.subject,
-            is_watched,
-        )?;
-        let resolved = self.resolve(pair);
-        self.observers.scorer.reset_opinion(resolved.ids, now);
-        self.observers.facts.log(now, Event::WatchingStarted(resolved.ids));
+        let slot =
+            self.watched_pairs.slot_or_insert(pair, |slot| self.subjects[slot].is_watched)?;
+        let ids = pair.ids(&self.node_order);
+        self.observers.scorer.reset_opinion(ids, now);
+        self.observers.facts.log(now, Event::WatchingStarted(ids));
 
         let before = self.subjects[slot].opinion_if_watched();
-        self.observers.update_rate_limit(resolved, before, Some(Opinion::Trusted));
+        self.observers.update_rate_limit(ids, before, Some(Opinion::Trusted));
         self.observers.schedule_verdicts(pair.observer, now);
         self.subjects[slot] = WatchedSubject::new(&self.observers.policy.detector, now);
         if let Some(channels) = &mut self.channels {
@@ -281,7 +198,7 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         if before.is_none() {
-            self.observers.scorer.watched(resolved.ids.subject, now);
+            self.observers.scorer.watched(ids.subject, now);
         }
         self.reset_recovery(slot);
         self.schedule_check(pair, slot, now)
@@ -292,15 +209,15 @@ impl<D: Detector> FailureDetector<D> {
         let Some(slot) = self.slot(pair) else {
             return;
         };
-        let resolved = self.resolve(pair);
-        self.observers.scorer.reset_opinion(resolved.ids, now);
-        self.observers.facts.log(now, Event::WatchingEnded(resolved.ids));
+        let ids = pair.ids(&self.node_order);
+        self.observers.scorer.reset_opinion(ids, now);
+        self.observers.facts.log(now, Event::WatchingEnded(ids));
 
         let before = self.subjects[slot].opinion_if_watched();
-        self.observers.update_rate_limit(resolved, before, None);
+        self.observers.update_rate_limit(ids, before, None);
         self.observers.schedule_verdicts(pair.observer, now);
         if before.is_some() {
-            self.observers.scorer.unwatched(resolved.ids.subject, now);
+            self.observers.scorer.unwatched(ids.subject, now);
         }
         self.subjects[slot] = WatchedSubject::unwatched(&self.observers.policy.detector);
     }
@@ -327,17 +244,19 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
 
-        let was_recorded = if self.channels.is_some() {
-            self.record_on_channel(pair, slot, channel, exchange_started, sent, now)
-        } else {
-            self.record_heartbeat(pair, slot, exchange_started, sent, now)
-        };
-        if !was_recorded {
+        let counts_from = self.observers.counts_from(pair.observer, sent, now);
+        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        if !self.record_heartbeat(pair, slot, channel, arrival) {
             return None;
         }
 
+        if self.observers.facts.records_events() {
+            let silence = self.silence(pair, slot);
+            let pair = pair.ids(&self.node_order);
+            self.observers.facts.log(now, Event::DeadlineSet { pair, silence });
+        }
+
         // The heartbeat may have moved the deadline, or may restore trust.
-        self.log_deadline(pair, slot, now);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
             Opinion::Suspected | Opinion::Dead => {
@@ -352,18 +271,17 @@ impl<D: Detector> FailureDetector<D> {
         self.subjects[slot].opinion != Opinion::Dead && now > self.deadline(pair, slot)
     }
 
-    /// Passes a heartbeat to the detector, where there is one channel. Returns false instead if a
-    /// newer heartbeat, or the close of the connection, has overtaken it.
+    /// Passes a heartbeat to the detector. Returns false instead if a newer heartbeat, or the close
+    /// of the connection, has overtaken it.
     #[inline(always)]
     fn record_heartbeat(
         &mut self,
         pair: IndexPair,
         slot: usize,
-        exchange_started: Time,
-        sent: Time,
-        now: Time,
+        channel: u8,
+        arrival: HeartbeatArrival,
     ) -> bool {
-        let counts_from = self.observers.counts_from(pair.observer, sent, now);
+        let sent = arrival.sent;
         let detector = &self.observers.policy.detector;
         // The lookup takes time, so it is only made for detectors that need it. For the others,
         // `Time::ZERO` says that the subject has never restarted.
@@ -374,49 +292,26 @@ impl<D: Detector> FailureDetector<D> {
         };
 
         let subject = &mut self.subjects[slot];
+        if let Some(channels) = &mut self.channels {
+            // Only a newer heartbeat on the same channel makes this one useless.
+            let counts =
+                channels.heartbeat_received(detector, slot, channel, last_started, arrival);
+            if counts && !subject.is_overtaken(sent) {
+                subject.hear(sent);
+            }
+            return counts;
+        }
+
         if subject.is_overtaken(sent) {
             return false;
         }
-        if subject.newest_sent() < last_started && sent >= last_started {
+        if subject.newest_sent < last_started && sent >= last_started {
             // The first heartbeat after a restart. The downtime must not count as an interval.
-            subject.history = detector.start(counts_from);
+            subject.history = detector.start(arrival.counts_from);
         }
 
         subject.hear(sent);
-        detector.heartbeat_received(
-            &mut subject.history,
-            HeartbeatArrival { sent, arrived: now, counts_from, exchange_started },
-        );
-        true
-    }
-
-    /// The same where there are several channels. Each has its own history, so [`Channels`] applies
-    /// the rules for overtaking and restarts to each. A closed connection overtakes nothing here.
-    #[cold]
-    fn record_on_channel(
-        &mut self,
-        pair: IndexPair,
-        slot: usize,
-        channel: u8,
-        exchange_started: Time,
-        sent: Time,
-        now: Time,
-    ) -> bool {
-        let counts_from = self.observers.counts_from(pair.observer, sent, now);
-        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
-        let policy = &self.observers.policy;
-        let last_started =
-            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
-        let Some(channels) = &mut self.channels else { return false };
-        if !channels.heartbeat_received(&policy.detector, slot, channel, last_started, arrival) {
-            return false;
-        }
-
-        // Another channel may have delivered a newer heartbeat already.
-        let subject = &mut self.subjects[slot];
-        if !subject.is_overtaken(sent) {
-            subject.hear(sent);
-        }
+        detector.heartbeat_received(&mut subject.history, arrival);
         true
     }
 
@@ -431,17 +326,11 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let opinion = self.subjects[slot].opinion;
         let ids = pair.ids(&self.node_order);
-        if opinion == Opinion::Dead {
-            self.observers.scorer.heartbeat_from_dead(ids, sent, now);
-            if self.observers.rejoins.is_awaited(pair.subject, sent) {
-                return None; // The subject is away as planned, or within its initial delay.
-            }
-        }
-        if now > self.deadline(pair, slot) {
-            return None; // The heartbeat is so old that its deadline has passed.
+        if !self.observers.accept_heartbeat(ids, opinion, sent, self.deadline(pair, slot), now) {
+            return None;
         }
 
-        self.observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        // A dead subject may need several heartbeats, or a time of probation.
         if opinion == Opinion::Dead
             && let Some(recovery) = self.recovery_progress.get_mut(slot)
         {
@@ -458,7 +347,7 @@ impl<D: Detector> FailureDetector<D> {
         // normal one.
         subject.cancel_check();
         self.reset_recovery(slot);
-        self.observers.report_trust(ResolvedPair { indices: pair, ids }, opinion, now);
+        self.observers.report_trust(ids, opinion, now);
         self.schedule_check(pair, slot, now)
     }
 
@@ -472,11 +361,200 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Whether a reply counts even after it was reported as missed.
-    pub(crate) fn counts_late_replies(&self) -> bool {
-        self.observers.policy.detector.counts_late_replies()
+    /// The last moment at which the subject is still trusted if no further heartbeat arrives.
+    #[inline(always)]
+    fn deadline(&self, pair: IndexPair, slot: usize) -> Time {
+        if self.observers.clocks.are_plain() && self.channels.is_none() {
+            return self.observers.policy.detector.deadline(&self.subjects[slot].history);
+        }
+        self.deadline_with_clock_and_channels(pair.observer, slot)
     }
 
+    /// The deadline by the clock of the observer. With several channels, their histories replace
+    /// the history of the subject.
+    #[cold]
+    fn deadline_with_clock_and_channels(&self, observer: NodeIndex, slot: usize) -> Time {
+        match &self.channels {
+            Some(channels) => {
+                channels.deadline(slot, |history| self.observers.deadline(observer, history))
+            }
+            None => self.observers.deadline(observer, &self.subjects[slot].history),
+        }
+    }
+}
+
+/// Checks: a subject whose deadline has passed is suspected, and then declared dead.
+impl<D: Detector> FailureDetector<D> {
+    /// Runs a check that was scheduled for now. Returns the time of the next one.
+    pub(crate) fn check_deadline(&mut self, pair: IndexPair, now: Time) -> Option<Time> {
+        let slot = self.slot(pair)?;
+        let subject = &mut self.subjects[slot];
+        if subject.next_check > now {
+            // Checks are never removed from the queue. This one is outdated.
+            return None;
+        }
+        subject.cancel_check();
+
+        let opinion = subject.opinion;
+        let is_due = match opinion {
+            Opinion::Trusted => {
+                self.is_overdue(pair, slot, now) || self.has_closed_connection(pair, slot)
+            }
+            // The only check of a suspected subject is the one that confirms the suspicion.
+            Opinion::Suspected => true,
+            Opinion::Dead => self.is_overdue(pair, slot, now),
+        };
+        if !is_due {
+            // A heartbeat has moved the deadline since this check was scheduled.
+            return self.schedule_check(pair, slot, now);
+        }
+
+        match (opinion, self.observers.pause_guards.active_until(pair.observer, now)) {
+            (Opinion::Dead, _) => {
+                // It has fallen silent during its recovery, or has not started in time.
+                self.reset_recovery(slot);
+                self.observers.dead_subject_expired(pair.ids(&self.node_order));
+                None
+            }
+            // After its own pause, an observer cannot tell who was silent. So it waits.
+            (_, Some(guard_ends)) => self.subjects[slot].plan_check(guard_ends),
+            (Opinion::Trusted, None) => self.suspect(pair, slot, now),
+            (Opinion::Suspected, None) => {
+                self.declare_or_enqueue(pair, slot, now);
+                None
+            }
+        }
+    }
+
+    /// Whether a check that runs now finds the deadline passed.
+    #[inline(always)]
+    fn is_overdue(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
+        let deadline = self.deadline(pair, slot);
+        match self.observers.policy.check {
+            // On a grid, a deadline only counts as passed from the next grid point on.
+            CheckSchedule::Grid(_) => {
+                now >= self.observers.check_times.first_check_after(pair.observer, deadline)
+            }
+            CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
+        }
+    }
+
+    /// Whether the close of its connection is the last that the observer has heard of a subject.
+    #[inline(always)]
+    fn has_closed_connection(&self, pair: IndexPair, slot: usize) -> bool {
+        self.closed_connections.is_closed(pair, self.subjects[slot].newest_sent)
+    }
+
+    /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
+    fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
+        let ids = pair.ids(&self.node_order);
+        let evidence = evidence::of_silence(self, pair, slot);
+
+        // The event log shows the reason: a closed connection, or a long silence.
+        let mut silence = None;
+        if self.observers.facts.records_events() {
+            if self.has_closed_connection(pair, slot) {
+                self.observers.facts.log(now, Event::ConnectionClosed(ids));
+            } else {
+                silence = Some(self.silence(pair, slot));
+            }
+        }
+        self.observers.report_suspicion(ids, &evidence, silence, now);
+        self.subjects[slot].opinion = Opinion::Suspected;
+
+        let Some(confirmed_at) = self.observers.confirmed_at(ids, now) else {
+            self.declare_or_enqueue(pair, slot, now);
+            return None;
+        };
+        self.subjects[slot].plan_check(confirmed_at)
+    }
+
+    /// The present silence of a subject.
+    #[cold]
+    fn silence(&self, pair: IndexPair, slot: usize) -> Silence {
+        let since = match &self.channels {
+            Some(channels) => channels.silent_from(slot),
+            None => self.observers.policy.detector.silent_since(&self.subjects[slot].history),
+        };
+        Silence { since, deadline: self.deadline(pair, slot) }
+    }
+
+    /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
+    fn declare_or_enqueue(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if self.observers.has_rate_limit() {
+            self.observers.enqueue_death(pair.ids(&self.node_order), now);
+        } else {
+            self.declare_in_slot(pair, slot, now);
+        }
+    }
+
+    /// Declares as many queued deaths as the rate limit permits now. The call was requested by a
+    /// [`Notification`].
+    pub(crate) fn declare_deaths(&mut self, observer: NodeIndex, now: Time) {
+        let Some(limit) = self.observers.policy.verdict.limit else { return };
+        let queue = &mut self.observers.verdict_queues[observer];
+        if queue.next_verdict > now {
+            return; // Replaced by another call.
+        }
+        queue.next_verdict = Time::NEVER;
+
+        let is_guarded = self.observers.pause_guards.active_until(observer, now).is_some();
+        while !is_guarded
+            && let Some(subject) = self.observers.verdict_queues[observer].take_next(&limit, now)
+        {
+            self.declare(IndexPair { observer, subject: self.node_order.index_of(subject) }, now);
+        }
+        self.observers.postpone_remaining_deaths(observer, now);
+    }
+
+    /// An observer declares a subject dead, whether that has a slot or is in a table.
+    fn declare(&mut self, pair: IndexPair, now: Time) {
+        if let Some(slot) = self.slot(pair) {
+            self.declare_in_slot(pair, slot, now);
+        } else if let Some(entry) = self.tables.entry_of(&self.observers, pair) {
+            self.tables.declare(&mut self.observers, pair.observer, entry, now);
+        }
+    }
+
+    fn declare_in_slot(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        self.subjects[slot].opinion = Opinion::Dead;
+        self.reset_recovery(slot);
+        let evidence = evidence::of_silence(self, pair, slot);
+        self.observers.report_death(pair.ids(&self.node_order), &evidence, now);
+    }
+
+    /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
+    /// the pending one.
+    #[inline(always)]
+    fn schedule_check(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
+        let pending = self.subjects[slot].next_check;
+        let deadline = self.deadline(pair, slot);
+        if deadline.just_after() >= pending {
+            return None; // The usual case after a heartbeat.
+        }
+        self.schedule_check_after(deadline, pair, slot, now)
+    }
+
+    /// Schedules a check for when `deadline` has passed, which is before the pending check.
+    fn schedule_check_after(
+        &mut self,
+        deadline: Time,
+        pair: IndexPair,
+        slot: usize,
+        now: Time,
+    ) -> Option<Time> {
+        let check = self.observers.check_times.first_check_after(pair.observer, deadline).max(now);
+        let subject = &mut self.subjects[slot];
+        if check >= subject.next_check {
+            // With scans, an earlier deadline can still fall on the pending check.
+            return None;
+        }
+        subject.plan_check(check)
+    }
+}
+
+/// Events that only some protocols and faults cause.
+impl<D: Detector> FailureDetector<D> {
     /// A subject has not answered a request in time. Returns the time of the next check if it is
     /// earlier than the pending one.
     pub(crate) fn reply_missed(
@@ -527,7 +605,7 @@ impl<D: Detector> FailureDetector<D> {
         let subject = &mut self.subjects[slot];
         let detector = &self.observers.policy.detector;
         let was_counted = subject.is_watched
-            && subject.newest_sent() == sent
+            && subject.newest_sent == sent
             && detector.silent_since(&subject.history) == counts_from;
         if !was_counted {
             return None;
@@ -539,6 +617,38 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Suspected => None,
             Opinion::Trusted | Opinion::Dead => self.schedule_check(pair, slot, now),
         }
+    }
+
+    /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected
+    /// before its deadline. Returns when to check it again.
+    pub(crate) fn connection_closed(
+        &mut self,
+        pair: IndexPair,
+        crashed: Time,
+        now: Time,
+    ) -> Option<Time> {
+        let slot = self.slot(pair)?;
+        // After a restart, the closed connection belongs to an earlier process of the observer.
+        let observer_restarted =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
+        let subject = &mut self.subjects[slot];
+        // Also true if watching began after the crash.
+        let subject_restarted = subject.newest_sent >= crashed;
+        let is_trusted = subject.opinion_if_watched() == Some(Opinion::Trusted);
+        if observer_restarted || subject_restarted || !is_trusted {
+            return None;
+        }
+
+        // Heartbeats from before the crash may still arrive. From now on, they count as overtaken.
+        subject.hear(crashed);
+        self.closed_connections.insert(pair, crashed);
+
+        if let Some(guard_ends) = self.observers.pause_guards.active_until(pair.observer, now) {
+            // The check at the end of the guard will find the closed connection.
+            return subject.plan_check(guard_ends);
+        }
+        subject.cancel_check();
+        self.suspect(pair, slot, now)
     }
 
     /// The topology's protocol suspects a subject or considers it dead, instead of the detector.
@@ -554,7 +664,7 @@ impl<D: Detector> FailureDetector<D> {
             SuspicionReason::Silence(since) => {
                 self.observers.evidence_from(pair, self.slot(pair), Some(since), since)
             }
-            SuspicionReason::ReportedByOther => SilenceEvidence::REPORTED_BY_OTHER,
+            SuspicionReason::ReportedByOther => SilenceEvidence::reported_by_other(),
         };
         let scorer = &mut self.observers.scorer;
         let pair = pair.ids(&self.node_order);
@@ -565,127 +675,23 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Changes the speed of an observer's clock. Returns new check times for its subjects.
-    pub(crate) fn set_clock_rate(
-        &mut self,
-        observer: NodeIndex,
-        rate: f64,
-        now: Time,
-    ) -> Vec<(IndexPair, Time)> {
-        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes());
+    /// An observer has started. `generation` counts its restarts.
+    pub(crate) fn observer_started(&mut self, observer: NodeIndex, generation: u32, now: Time) {
+        self.observers.pause_guards.clear(observer);
+        self.observers.check_times.observer_started(&self.node_order, observer, generation, now);
+    }
 
-        let slots: Vec<(usize, NodeIndex)> =
-            self.watched_pairs.slots_of(&self.node_order, observer).collect();
-        let mut checks = Vec::new();
-        for (slot, subject) in slots {
-            let pair = IndexPair { observer, subject };
-            // The confirmation time of a suspicion does not depend on the clock.
-            if let None | Some(Opinion::Suspected) = self.subjects[slot].opinion_if_watched() {
-                continue;
-            }
-            if let Some(check) = self.schedule_check(pair, slot, now) {
-                checks.push((pair, check));
+    /// An observer has crashed. It checks nothing any more; its last opinions remain.
+    pub(crate) fn observer_crashed(&mut self, observer: NodeIndex, now: Time) {
+        for (slot, subject) in self.watched_pairs.slots_of(observer) {
+            self.subjects[slot].cancel_check();
+            if std::mem::take(&mut self.subjects[slot].is_watched) {
+                self.observers.scorer.unwatched(self.node_order.node_at(subject), now);
             }
         }
-        checks
-    }
 
-    /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
-    pub(crate) fn fixed_timeout(&self) -> Option<Span> {
-        let MonitoringPolicy { detector, at_deadline, .. } = &self.observers.policy;
-        if !detector.has_fixed_timeout() {
-            return None;
-        }
-        let deadline = at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
-        Some(deadline.since_start().min(Span::LONGEST))
-    }
-
-    /// Heartbeats that travel longer than this are ignored.
-    pub(crate) fn max_latency(&self) -> Span {
-        self.observers.policy.max_latency
-    }
-
-    /// The last moment at which the subject is still trusted if no further heartbeat arrives.
-    #[inline(always)]
-    fn deadline(&self, pair: IndexPair, slot: usize) -> Time {
-        if self.observers.clocks.are_plain() && self.channels.is_none() {
-            return self.observers.policy.detector.deadline(&self.subjects[slot].history);
-        }
-        self.deadline_with_clock_and_channels(pair.observer, slot)
-    }
-
-    /// The deadline by the clock of the observer. With several channels, their histories replace
-    /// the history of the subject.
-    #[cold]
-    fn deadline_with_clock_and_channels(&self, observer: NodeIndex, slot: usize) -> Time {
-        let detector = self.observers.clocks.adjusted(&self.observers.policy.detector, observer);
-        match &self.channels {
-            Some(channels) => channels.deadline(&detector, slot),
-            None => detector.deadline(&self.subjects[slot].history),
-        }
-    }
-}
-
-/// Checks: a subject whose deadline has passed is suspected, and then declared dead.
-impl<D: Detector> FailureDetector<D> {
-    /// Runs a check that was scheduled for now. Returns the time of the next one.
-    pub(crate) fn check_deadline(&mut self, pair: IndexPair, now: Time) -> Option<Time> {
-        let slot = self.slot(pair)?;
-        let subject = &mut self.subjects[slot];
-        if subject.next_check() > now {
-            // Checks are never removed from the queue. This one is outdated.
-            return None;
-        }
-        subject.cancel_check();
-
-        let opinion = subject.opinion;
-        let is_due = match opinion {
-            Opinion::Trusted => {
-                self.is_overdue(pair, slot, now) || self.has_closed_connection(pair, slot)
-            }
-            // The only check of a suspected subject is the one that confirms the suspicion.
-            Opinion::Suspected => true,
-            Opinion::Dead => self.is_overdue(pair, slot, now),
-        };
-        if !is_due {
-            // A heartbeat has moved the deadline since this check was scheduled.
-            return self.schedule_check(pair, slot, now);
-        }
-
-        match (opinion, self.observers.pause_guards.active_until(pair.observer, now)) {
-            (Opinion::Dead, _) => {
-                // It has fallen silent during its recovery, or has not started in time.
-                self.reset_recovery(slot);
-                self.observers.dead_subject_expired(self.resolve(pair));
-                None
-            }
-            // After its own pause, an observer cannot tell who was silent. So it waits.
-            (_, Some(guard_ends)) => self.subjects[slot].plan_check(guard_ends),
-            (Opinion::Trusted, None) => self.suspect(pair, slot, now),
-            (Opinion::Suspected, None) => {
-                self.declare_or_enqueue(pair, slot, now);
-                None
-            }
-        }
-    }
-
-    /// Whether a check that runs now finds the deadline passed.
-    #[inline(always)]
-    fn is_overdue(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
-        let deadline = self.deadline(pair, slot);
-        match self.observers.policy.check {
-            // On a grid, a deadline only counts as passed from the next grid point on.
-            CheckSchedule::Grid(_) => {
-                now >= self.observers.check_times.first_check_after(pair.observer, deadline)
-            }
-            CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
-        }
-    }
-
-    /// Whether the close of its connection is the last that the observer has heard of a subject.
-    #[inline(always)]
-    fn has_closed_connection(&self, pair: IndexPair, slot: usize) -> bool {
-        self.closed_connections.is_closed(pair, self.subjects[slot].newest_sent())
+        self.tables.cancel_checks(observer);
+        self.observers.reset_rate_limit(observer, 0);
     }
 
     /// The subjects that an observer must check after a pause, in the order of their ids. If it has
@@ -704,19 +710,16 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         let mut due = Vec::new();
-        for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
+        for (slot, subject) in self.watched_pairs.slots_of(observer) {
             let pair = IndexPair { observer, subject };
             let watched = &self.subjects[slot];
             // A suspicion is confirmed by a timer, not by a scan.
             let is_scanned =
                 missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
-            let is_overdue = is_scanned && now > self.deadline(pair, slot);
-            let watched = &mut self.subjects[slot];
-            if is_overdue {
-                // The event loop learns of this check through `due`.
-                _ = watched.plan_check(now);
+            if is_scanned && now > self.deadline(pair, slot) {
+                self.subjects[slot].next_check = now;
             }
-            if watched.next_check() <= now {
+            if self.subjects[slot].next_check <= now {
                 due.push(subject);
             }
         }
@@ -725,147 +728,77 @@ impl<D: Detector> FailureDetector<D> {
         due
     }
 
-    /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
-    fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
-        let resolved = self.resolve(pair);
-        let evidence = evidence::of_silence(self, pair, slot);
+    /// Changes the speed of an observer's clock. Returns new check times for its subjects.
+    pub(crate) fn set_clock_rate(
+        &mut self,
+        observer: NodeIndex,
+        rate: f64,
+        now: Time,
+    ) -> Vec<(IndexPair, Time)> {
+        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes());
 
-        // The event log shows the reason: a closed connection, or a long silence.
-        let mut silence = None;
-        if self.observers.facts.records_events() {
-            if self.has_closed_connection(pair, slot) {
-                self.observers.facts.log(now, Event::ConnectionClosed(resolved.ids));
-            } else {
-                silence = Some(self.silence(pair, slot));
+        let mut checks = Vec::new();
+        for (slot, subject) in Vec::from_iter(self.watched_pairs.slots_of(observer)) {
+            let pair = IndexPair { observer, subject };
+            // The confirmation time of a suspicion does not depend on the clock.
+            if let None | Some(Opinion::Suspected) = self.subjects[slot].opinion_if_watched() {
+                continue;
+            }
+            if let Some(check) = self.schedule_check(pair, slot, now) {
+                checks.push((pair, check));
             }
         }
-        self.observers.report_suspicion(resolved, &evidence, silence, now);
-        self.subjects[slot].opinion = Opinion::Suspected;
-
-        let Some(confirmed_at) = self.observers.confirmed_at(resolved.ids, now) else {
-            self.declare_or_enqueue(pair, slot, now);
-            return None;
-        };
-        self.subjects[slot].plan_check(confirmed_at)
+        checks
     }
+}
 
-    /// Records the deadline after a heartbeat, if this run records events.
-    #[inline(always)]
-    fn log_deadline(&mut self, pair: IndexPair, slot: usize, now: Time) {
-        if self.observers.facts.records_events() {
-            let silence = self.silence(pair, slot);
-            self.observers
-                .facts
-                .log(now, Event::DeadlineSet { pair: pair.ids(&self.node_order), silence });
+/// What the event loop and the fast path ask of a detector.
+impl<D: Detector> FailureDetector<D> {
+    /// The nodes that watch a subject now.
+    pub(crate) fn current_observers_of(&self, subject: NodeIndex) -> Vec<NodeId> {
+        let mut observers = Vec::new();
+        for observer in self.watched_pairs.observers() {
+            if let Some(slot) = self.slot(IndexPair { observer, subject })
+                && self.subjects[slot].is_watched
+            {
+                observers.push(self.node_order.node_at(observer));
+            }
         }
+        observers
     }
 
-    /// The present silence of a subject.
-    #[cold]
-    fn silence(&self, pair: IndexPair, slot: usize) -> Silence {
-        let since = match &self.channels {
-            Some(channels) => channels.silent_from(slot),
-            None => self.observers.policy.detector.silent_since(&self.subjects[slot].history),
-        };
-        Silence { since, deadline: self.deadline(pair, slot) }
+    /// How many pairs can be watched individually.
+    pub(crate) fn pair_count(&self) -> usize {
+        self.subjects.len()
     }
 
-    /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected
-    /// before its deadline. Returns when to check it again.
-    pub(crate) fn connection_closed(
-        &mut self,
-        pair: IndexPair,
-        crashed: Time,
-        now: Time,
-    ) -> Option<Time> {
-        let slot = self.slot(pair)?;
-        // After a restart, the closed connection belongs to an earlier process of the observer.
-        let observer_restarted =
-            self.observers.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
-        let subject = &mut self.subjects[slot];
-        // Also true if watching began after the crash.
-        let subject_restarted = subject.newest_sent() >= crashed;
-        let is_trusted = subject.opinion_if_watched() == Some(Opinion::Trusted);
-        if observer_restarted || subject_restarted || !is_trusted {
+    /// Whether a reply counts even after it was reported as missed.
+    pub(crate) fn counts_late_replies(&self) -> bool {
+        self.observers.policy.detector.counts_late_replies()
+    }
+
+    /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
+    pub(crate) fn fixed_timeout(&self) -> Option<Span> {
+        let MonitoringPolicy { detector, at_deadline, .. } = &self.observers.policy;
+        if !detector.has_fixed_timeout() {
             return None;
         }
-
-        // Heartbeats from before the crash may still arrive. From now on, they count as overtaken.
-        subject.hear(crashed);
-        self.closed_connections.insert(pair, crashed);
-
-        if let Some(guard_ends) = self.observers.pause_guards.active_until(pair.observer, now) {
-            // The check at the end of the guard will find the closed connection.
-            return subject.plan_check(guard_ends);
-        }
-        subject.cancel_check();
-        self.suspect(pair, slot, now)
+        let deadline = at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
+        Some(deadline.since_start().min(Span::LONGEST))
     }
 
-    /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
-    fn declare_or_enqueue(&mut self, pair: IndexPair, slot: usize, now: Time) {
-        if self.observers.has_rate_limit() {
-            self.observers.enqueue_death(self.resolve(pair), now);
-        } else {
-            self.declare_in_slot(pair, slot, now);
-        }
+    /// Heartbeats that travel longer than this are ignored.
+    pub(crate) fn max_latency(&self) -> Span {
+        self.observers.policy.max_latency
     }
 
-    /// Declares as many queued deaths as the rate limit permits now. The call was requested by a
-    /// [`Notification`].
-    pub(crate) fn declare_deaths(&mut self, observer: NodeIndex, now: Time) {
-        if !self.observers.are_verdicts_due(observer, now) {
-            return; // Replaced by another call.
-        }
-        while let Some(subject) = self.observers.take_permitted_death(observer, now) {
-            self.declare(IndexPair { observer, subject: self.node_order.index_of(subject) }, now);
-        }
-        self.observers.postpone_remaining_deaths(observer, now);
-    }
-
-    /// An observer declares a subject dead, whether that has a slot or is in a table.
-    fn declare(&mut self, pair: IndexPair, now: Time) {
+    /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are
+    /// most of the cost of an event, and loading the state of many pairs together is much faster.
+    #[inline]
+    pub(crate) fn prefetch(&self, pair: IndexPair) {
         if let Some(slot) = self.slot(pair) {
-            self.declare_in_slot(pair, slot, now);
-        } else if let Some(entry) = self.tables.entry_of(&self.observers, pair) {
-            self.tables.declare(&mut self.observers, entry, now);
+            prefetch(&self.subjects[slot]);
         }
-    }
-
-    fn declare_in_slot(&mut self, pair: IndexPair, slot: usize, now: Time) {
-        self.subjects[slot].opinion = Opinion::Dead;
-        self.reset_recovery(slot);
-        let evidence = evidence::of_silence(self, pair, slot);
-        self.observers.report_death(self.resolve(pair), &evidence, now);
-    }
-
-    /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
-    /// the pending one.
-    #[inline(always)]
-    fn schedule_check(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
-        let pending = self.subjects[slot].next_check();
-        let deadline = self.deadline(pair, slot);
-        if deadline.just_after() >= pending {
-            return None; // The usual case after a heartbeat.
-        }
-        self.schedule_check_after(deadline, pair, slot, now)
-    }
-
-    /// Schedules a check for when `deadline` has passed, which is before the pending check.
-    fn schedule_check_after(
-        &mut self,
-        deadline: Time,
-        pair: IndexPair,
-        slot: usize,
-        now: Time,
-    ) -> Option<Time> {
-        let check = self.observers.check_times.first_check_after(pair.observer, deadline).max(now);
-        let subject = &mut self.subjects[slot];
-        if check >= subject.next_check() {
-            // With scans, an earlier deadline can still fall on the pending check.
-            return None;
-        }
-        subject.plan_check(check)
     }
 }
 

@@ -50,6 +50,7 @@ mod dissemination;
 mod evidence;
 mod failures;
 mod flicker;
+mod gauge;
 pub(crate) mod history;
 mod leadership;
 pub(crate) mod load;
@@ -103,22 +104,6 @@ const MAX_EXAMPLES: usize = 10;
 /// A fault of many nodes must leave room for the other faults.
 const MAX_EXAMPLES_PER_FAULT: usize = 4;
 
-/// What the observers together think of a subject that one of them has found silent.
-#[derive(Clone, Debug, Default)]
-struct SubjectOpinions {
-    verdict: Verdict,
-    /// How many false positives about it have been counted. Only a sample needs that.
-    false_positives: u64,
-    /// How many wrong opinions about it have been counted. Only a sample needs that.
-    wrong_opinion_count: u64,
-    /// Observers that started to watch the subject when it was already down, and when they did.
-    watched_since: BTreeMap<NodeId, Time>,
-    /// Why an observer last found it silent while it was alive, since it was last marked up.
-    last_silence: Option<Reason>,
-    /// The causes of the wrong opinions that observers have now, as far as they are needed.
-    details: NodeMap<Box<Details>>,
-}
-
 /// Compares the opinions of the observers in one run with the truth.
 ///
 /// These rules hold between its fields:
@@ -171,7 +156,7 @@ pub struct Scorer {
     /// The nodes that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
     /// When nodes that had crashed last restarted.
-    restarted: BTreeMap<NodeId, Time>,
+    pub(crate) restarted: BTreeMap<NodeId, Time>,
     /// The nodes that actions restart.
     pub(crate) restarts: RestartLog,
     /// Set where heartbeats arrive in tables. These faults then explain the false positives: see
@@ -185,6 +170,23 @@ pub struct Scorer {
 
     /// A list that `load_opinions` reuses, to save an allocation for each message.
     scratch: Vec<usize>,
+}
+
+/// What the observers together think of a subject that one of them has found silent.
+#[derive(Default)]
+struct SubjectOpinions {
+    verdict: Verdict,
+    /// How many false positives about it have been counted. Only a sample needs that.
+    false_positives: u64,
+    /// How many wrong opinions about it have been counted. Only a sample needs that.
+    wrong_opinion_count: u64,
+    /// Observers that started to watch the subject when it was already down, and when they did.
+    watched_since: BTreeMap<NodeId, Time>,
+    /// Why an observer last found it silent while it was alive, since it was last marked up. If
+    /// none has, the cause is a report from another node.
+    last_silence: Reason,
+    /// The causes of the wrong opinions that observers have now, as far as they are needed.
+    details: NodeMap<Box<Details>>,
 }
 
 impl Scorer {
@@ -311,59 +313,6 @@ impl Scorer {
         self.restarted.get(&node).copied().unwrap_or(Time::ZERO)
     }
 
-    /// All nodes that have restarted, and when they last did.
-    pub(crate) fn restarted_nodes(&self) -> impl Iterator<Item = (NodeId, Time)> + '_ {
-        self.restarted.iter().map(|(node, last_started)| (*node, *last_started))
-    }
-
-    /// An observer starts to watch a subject anew and knows nothing about it.
-    pub(crate) fn reset_opinion(&mut self, pair: Pair, now: Time) {
-        self.finalize_detection_by(pair, now);
-        self.trust(pair, now);
-        // `trust` leaves a vote that the protocol has cast itself.
-        self.remove_vote(pair, now);
-        self.opinions.remove(pair);
-        if self.has_failed(pair.subject) {
-            let opinions = self.subjects.get_or_default(pair.subject);
-            opinions.watched_since.insert(pair.observer, now);
-        }
-    }
-
-    /// The opinion of an observer no longer counts. Its vote still does if the
-    /// protocol has the authority.
-    fn drop_opinion(&mut self, pair: Pair, now: Time) {
-        self.opinions.remove(pair);
-        if self.authority.counts_opinions() {
-            self.remove_vote(pair, now);
-        }
-    }
-
-    /// An observer has restarted and knows nothing.
-    fn reset_opinions_of(&mut self, observer: NodeId, now: Time) {
-        for subject in self.subjects_of(observer) {
-            self.reset_opinion(Pair { observer, subject }, now);
-        }
-    }
-
-    /// The subjects that an observer may have considered dead.
-    fn subjects_of(&self, observer: NodeId) -> Vec<NodeId> {
-        if self.declaring_observers.contains(observer) { self.subjects.nodes() } else { Vec::new() }
-    }
-
-    /// A node changes its role. When a node becomes the leader, the votes of crashed nodes end.
-    pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
-        if role == ElectionRole::Leader {
-            assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
-            for failed in self.open_failures() {
-                self.finalize_detection(failed, now);
-            }
-            self.recount_without_crashed_voters(now);
-            // If it leads already, a further term begins, to which clients return.
-            self.record(node, Status::Leading, false, now);
-        }
-        self.record(node, Status::Leading, role == ElectionRole::Leader, now);
-    }
-
     /// The run ends. `failed_nodes` has each node with an open failure, and the observers that
     /// count for it.
     pub(crate) fn finish(mut self, end: Time, failed_nodes: &[(NodeId, Vec<NodeId>)]) -> Outcome {
@@ -427,9 +376,8 @@ impl Scorer {
         if self.has_tables() {
             self.outcome.false_suspicions_without_cause += weight;
         } else {
-            let cause = causes::of_silence(self, pair, evidence, now);
+            let cause = self.note_cause_of_silence(pair, evidence, now);
             self.outcome.false_suspicions_by_cause[cause as usize] += weight;
-            self.note_cause_of_silence(pair.subject, cause, evidence);
         }
     }
 
@@ -457,7 +405,10 @@ impl Scorer {
             return;
         }
 
-        self.note_if_first_timeout(evidence, now);
+        if evidence.is_since_start {
+            self.first_timeout_expired = Some(now);
+        }
+
         let is_wrong = !self.has_failed(pair.subject);
         let belief = if is_wrong { Belief::WronglyDead } else { Belief::Dead };
         let opinion = LastOpinion { belief, since: now };
@@ -477,7 +428,13 @@ impl Scorer {
         }
 
         if is_wrong {
-            self.begin_wrong_opinion(pair, evidence, now);
+            // `count_wrong_opinion` needs the cause when the opinion ends.
+            if *evidence != SilenceEvidence::reported_by_other() && self.wants_evidence() {
+                let cause = self.note_cause_of_silence(pair, evidence, now);
+                let details = Box::new(Details { cause, evidence: *evidence, late: None });
+                self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
+            }
+
             // Opinions in tables get no cause, so only the evidence can point to the start.
             let is_at_start = if self.has_tables() {
                 evidence.is_since_start
@@ -493,38 +450,25 @@ impl Scorer {
         }
     }
 
-    /// Remembers when an observer gives up on a subject of which it has never heard.
+    /// Finds the cause of a silence, and remembers it in case the cluster marks the subject down
+    /// soon. A report from another node is no cause of its own, so it leaves the original one.
     #[inline]
-    fn note_if_first_timeout(&mut self, evidence: &SilenceEvidence, now: Time) {
-        if evidence.is_since_start {
-            self.first_timeout_expired = Some(now);
-        }
-    }
-
-    /// Stores the cause of a new wrong opinion. `count_wrong_opinion` needs it when that ends.
-    fn begin_wrong_opinion(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
-        if *evidence == SilenceEvidence::REPORTED_BY_OTHER || !self.wants_evidence() {
-            return;
-        }
+    fn note_cause_of_silence(
+        &mut self,
+        pair: Pair,
+        evidence: &SilenceEvidence,
+        now: Time,
+    ) -> Cause {
         let cause = causes::of_silence(self, pair, evidence, now);
-        let details = Box::new(Details { cause, evidence: *evidence, late: None });
-        self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
-        self.note_cause_of_silence(pair.subject, cause, evidence);
-    }
-
-    /// Remembers the cause, in case the cluster marks this subject down soon. A report from another
-    /// node is no cause of its own, so it leaves the original one in place.
-    #[inline]
-    fn note_cause_of_silence(&mut self, subject: NodeId, cause: Cause, evidence: &SilenceEvidence) {
         if cause != Cause::ReportedByOther {
-            self.subjects.get_or_default(subject).last_silence = Some(Reason::new(cause, evidence));
+            self.subjects.get_or_default(pair.subject).last_silence = Reason::new(cause, evidence);
         }
+        cause
     }
 
     #[inline]
     fn last_silence(&self, subject: NodeId) -> Reason {
-        let reason = self.subjects.get(subject).and_then(|opinions| opinions.last_silence);
-        reason.unwrap_or(Reason { cause: Cause::ReportedByOther, is_at_start: false })
+        self.subjects.get(subject).map(|opinions| opinions.last_silence).unwrap_or_default()
     }
 
     /// News from this time on may not have reached most members yet.
@@ -543,10 +487,7 @@ impl Scorer {
             && sent < since
         {
             let by_observer = &mut self.subjects.get_or_default(pair.subject).details;
-            let mut details =
-                by_observer.remove(pair.observer).unwrap_or(Box::new(Details::REPORTED));
-            details.late.get_or_insert(now - since);
-            by_observer.insert(pair.observer, details);
+            by_observer.get_or_default(pair.observer).late.get_or_insert(now - since);
         }
     }
 
@@ -563,6 +504,33 @@ impl Scorer {
         if self.authority.counts_opinions() {
             self.remove_vote(pair, now);
         }
+    }
+
+    /// An observer starts to watch a subject anew and knows nothing about it.
+    pub(crate) fn reset_opinion(&mut self, pair: Pair, now: Time) {
+        self.finalize_detection_by(pair, now);
+        self.trust(pair, now);
+        // `trust` leaves a vote that the protocol has cast itself.
+        self.remove_vote(pair, now);
+        self.opinions.remove(pair);
+        if self.has_failed(pair.subject) {
+            let opinions = self.subjects.get_or_default(pair.subject);
+            opinions.watched_since.insert(pair.observer, now);
+        }
+    }
+
+    /// The opinion of an observer no longer counts. Its vote still does if the
+    /// protocol has the authority.
+    fn drop_opinion(&mut self, pair: Pair, now: Time) {
+        self.opinions.remove(pair);
+        if self.authority.counts_opinions() {
+            self.remove_vote(pair, now);
+        }
+    }
+
+    /// The subjects that an observer may have considered dead.
+    fn subjects_of(&self, observer: NodeId) -> Vec<NodeId> {
+        if self.declaring_observers.contains(observer) { self.subjects.nodes() } else { Vec::new() }
     }
 
     /// An opinion no longer counts as wrong, although the observer keeps it.
@@ -606,25 +574,22 @@ impl Scorer {
         if self.has_tables() {
             self.outcome.wrong_opinions_without_cause += weight;
         }
-        if self.wants_evidence() {
-            let Details { cause, evidence, late } = details.map_or(Details::REPORTED, |all| *all);
-            let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
-            self.record_wrong_opinion(
-                WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late },
-                weight,
-            );
+        if !self.wants_evidence() {
+            return;
         }
-    }
 
-    fn record_wrong_opinion(&mut self, wrong_opinion: WrongOpinion, weight: u64) {
+        let Details { cause, evidence, late } = details.map(|boxed| *boxed).unwrap_or_default();
+        let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
+        let record =
+            WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late };
         // With tables, causes are only known while there is room in the list. Results must be the
         // same with and without the list, so such causes go into neither the counts nor the digest.
         if !self.has_tables() {
-            self.outcome.wrong_opinions_by_cause[wrong_opinion.cause as usize] += weight;
-            wrong_opinion.add_to(&mut self.outcome.digest);
+            self.outcome.wrong_opinions_by_cause[cause as usize] += weight;
+            record.add_to(&mut self.outcome.digest);
         }
         if self.has_room_in_list() {
-            self.outcome.wrong_opinions.push(wrong_opinion);
+            self.outcome.wrong_opinions.push(record);
         }
     }
 }
@@ -690,7 +655,7 @@ impl Scorer {
 
         // Only the other members vote, and only while their protocol runs.
         let is_down = self.uptime.is_down(subject);
-        let mut voters = self.uptime.subjects_up.saturating_sub(u32::from(!is_down));
+        let mut voters = self.uptime.subjects_up().saturating_sub(u32::from(!is_down));
         for &observer in &self.frozen {
             if observer != subject {
                 voters -= 1;
@@ -703,17 +668,6 @@ impl Scorer {
             return is_down && self.is_marked_down(subject);
         }
         votes >= majority_of(voters)
-    }
-
-    /// How many votes it takes to mark down a subject that is up. `None` if that depends on the
-    /// subject, because some members hang.
-    #[inline]
-    fn votes_needed_by_all(&self) -> Option<u32> {
-        let needed = match self.authority {
-            Authority::Majority => majority_of(self.uptime.subjects_up - 1),
-            Authority::FirstObserver | Authority::Protocol => 1,
-        };
-        self.frozen.is_empty().then_some(needed)
     }
 
     /// The whole protocol of a node hangs, or works again.
@@ -771,12 +725,21 @@ impl Scorer {
         self.split_brain.set_pairs(self.split_brain.pairs() - pairs, now);
     }
 
-    /// Drops the votes of crashed observers against all subjects, and updates the verdicts.
-    fn recount_without_crashed_voters(&mut self, now: Time) {
-        for subject in self.subjects.nodes() {
-            self.drop_votes_of_crashed(subject);
-            self.update_verdict(subject, now);
+    /// A node changes its role. When a node becomes the leader, the votes of crashed nodes end.
+    pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
+        if role == ElectionRole::Leader {
+            assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
+            for failed in self.open_failures() {
+                self.finalize_detection(failed, now);
+            }
+            for subject in self.subjects.nodes() {
+                self.drop_votes_of_crashed(subject);
+                self.update_verdict(subject, now);
+            }
+            // If it leads already, a further term begins, to which clients return.
+            self.record(node, Status::Leading, false, now);
         }
+        self.record(node, Status::Leading, role == ElectionRole::Leader, now);
     }
 
     fn drop_votes_of_crashed(&mut self, subject: NodeId) {
@@ -854,10 +817,12 @@ impl Scorer {
         self.count_false_downtime(subject, now);
         let opinions = self.subjects.get_or_default(subject);
         opinions.verdict.mark_up(now);
-        opinions.last_silence = None;
+        opinions.last_silence = Reason::default();
 
         self.record(subject, Status::MarkedDown, false, now);
-        self.count_if_joined(subject, now);
+        if let Some(since) = self.joining.remove(&subject) {
+            self.outcome.leaves_and_joins.get_or_insert_default().joins.add(now - since);
+        }
         if let Some(failure) = self.open_failures.get_mut(subject) {
             failure.marked_up.set_running(true, now);
         }
@@ -929,7 +894,7 @@ impl Scorer {
     /// nodes that are up. Elsewhere it is zero, and `uptime` counts who watches the node.
     pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.leave_split_brain(node, now);
-        self.uptime.node_crashed(node, pairs, now);
+        self.uptime.set_down(node, true, pairs, now);
         self.frozen.remove(&node);
         if let Some(recent_faults) = &mut self.recent_faults {
             recent_faults.end_all_pauses(node, now);
@@ -992,13 +957,13 @@ impl Scorer {
 
     /// An observer starts to watch a subject.
     pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
-        self.uptime.add_observer(subject, now);
+        self.uptime.set_watching(subject, true, now);
         self.note_observers_of(subject, now);
     }
 
     /// An observer stops watching a subject.
     pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
-        self.uptime.remove_observer(subject, now);
+        self.uptime.set_watching(subject, false, now);
         self.note_observers_of(subject, now);
     }
 
@@ -1033,8 +998,12 @@ impl Scorer {
         observers: &[NodeId],
         now: Time,
     ) {
-        self.reset_opinions_of(node, now);
-        self.uptime.node_restarted(node, pairs, now);
+        // The new process knows nothing of its subjects.
+        for subject in self.subjects_of(node) {
+            self.reset_opinion(Pair { observer: node, subject }, now);
+        }
+
+        self.uptime.set_down(node, false, pairs, now);
         self.restarted.insert(node, now);
         self.restarts.node_runs(node, now);
 
@@ -1127,7 +1096,7 @@ impl Scorer {
         let results =
             failure.results(dissemination, self.marked_down_since(failure.record.node), now);
         if failure.kind == FailureKind::Leave {
-            return self.count_leave(&results);
+            return self.outcome.leaves_and_joins.get_or_insert_default().add_leave(&results);
         }
         self.outcome.undetected_downtime_nanos += u128::from(failure.marked_up.total(now).nanos());
         self.outcome.crashes.push(results);
@@ -1219,24 +1188,6 @@ impl Scorer {
         let is_repeated = is_repeated || self.starting.contains(&node);
         self.restarts.node_killed(node, is_repeated, self.has_failed(node), now);
     }
-
-    fn count_leave(&mut self, leave: &CrashRecord) {
-        let counts = self.outcome.leaves_and_joins.get_or_insert_default();
-        counts.leaves += 1;
-        if let Some(time) = leave.declared {
-            counts.known.add(time - leave.at);
-        }
-        if let Some(time) = leave.all_detected {
-            counts.known_to_all.add(time - leave.at);
-        }
-    }
-
-    /// Records how long a join has taken, if a node that is now marked up was joining.
-    fn count_if_joined(&mut self, node: NodeId, now: Time) {
-        if let Some(since) = self.joining.remove(&node) {
-            self.outcome.leaves_and_joins.get_or_insert_default().joins.add(now - since);
-        }
-    }
 }
 
 /// What `declare_all` and `trust_all` must still do for a subject after their loop.
@@ -1303,7 +1254,9 @@ impl Scorer {
         }
 
         self.declaring_observers.get_or_default(observer);
-        self.note_if_first_timeout(&evidence, now);
+        if is_since_start {
+            self.first_timeout_expired = Some(now);
+        }
         self.split_brain.set_pairs(split_pairs, now);
         if now >= self.count_from {
             self.outcome.false_suspicions_without_cause += wrong;
@@ -1377,6 +1330,17 @@ impl Scorer {
             }
         }
         self.scratch = entries;
+    }
+
+    /// How many votes it takes to mark down a subject that is up. `None` if that depends on the
+    /// subject, because some members hang.
+    #[inline]
+    fn votes_needed_by_all(&self) -> Option<u32> {
+        let needed = match self.authority {
+            Authority::Majority => majority_of(self.uptime.subjects_up() - 1),
+            Authority::FirstObserver | Authority::Protocol => 1,
+        };
+        self.frozen.is_empty().then_some(needed)
     }
 
     /// These entries as a list. Their opinions are all loaded into the processor's cache together,

@@ -61,6 +61,7 @@ impl<H> Channels<H> {
     }
 
     /// A heartbeat has arrived on a channel. Returns whether it counts.
+    #[cold]
     pub(super) fn heartbeat_received<D: Detector<History = H>>(
         &mut self,
         detector: &D,
@@ -97,8 +98,8 @@ impl<H> Channels<H> {
     }
 
     /// The last moment at which enough channels are trusted.
-    pub(super) fn deadline(&self, detector: &impl Detector<History = H>, slot: usize) -> Time {
-        self.deciding_time(slot, |channel| detector.deadline(&channel.history))
+    pub(super) fn deadline(&self, slot: usize, deadline_of: impl Fn(&H) -> Time) -> Time {
+        self.deciding_time(slot, |channel| deadline_of(&channel.history))
     }
 
     /// The latest time that the required number of channels reach. For example, if two channels are
@@ -148,7 +149,7 @@ mod tests {
             };
             assert!(channels.heartbeat_received(detector, 0, channel, Time::ZERO, arrival));
         }
-        channels.deadline(&Clocks::new(at_deadline).adjusted(detector, OBSERVER), 0)
+        channels.deadline(0, |last| Clocks::new(at_deadline).deadline(OBSERVER, detector, last))
     }
 
     #[test]

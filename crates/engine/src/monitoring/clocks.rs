@@ -5,11 +5,11 @@
 //! is a local time for each node. Then every detector would have to convert times, although few
 //! scenarios have a drifting clock.
 
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Time;
 
 use super::policy::AtDeadline;
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, HeartbeatArrival, MissedReply};
+use crate::protocol::Detector;
 
 /// The clocks of all nodes.
 pub(super) struct Clocks {
@@ -38,26 +38,29 @@ impl Clocks {
         self.are_plain
     }
 
-    /// The detector as it works with the clock of this observer.
-    #[inline]
-    pub(super) fn adjusted<'d, D>(
+    /// The deadline that a detector sets for this history, by the clock of this observer.
+    #[inline(always)]
+    pub(super) fn deadline<D: Detector>(
         &self,
-        detector: &'d D,
         observer: NodeIndex,
-    ) -> AdjustedDetector<'d, D> {
-        let rate = self.rate(observer);
-        AdjustedDetector {
-            detector,
-            clock_rate: rate,
-            at_deadline: self.at_deadline,
-            is_plain: rate == 1.0 && self.at_deadline == AtDeadline::InTime,
+        detector: &D,
+        history: &D::History,
+    ) -> Time {
+        let mut deadline = detector.deadline(history);
+        if self.are_plain || deadline >= Time::AFTER_ANY_RUN {
+            return deadline;
         }
-    }
 
-    /// The speed of a node's clock; 1 is exact.
-    #[inline]
-    fn rate(&self, node: NodeIndex) -> f64 {
-        self.rates.get(node.as_usize()).copied().unwrap_or(1.0)
+        // A fast clock shortens the tolerated silence, and a slow one lengthens it.
+        if let Some(&rate) = self.rates.get(observer.as_usize())
+            && rate != 1.0
+        {
+            let silent_since = detector.silent_since(history);
+            if deadline > silent_since {
+                deadline = silent_since.saturating_add((deadline - silent_since).at_rate(rate));
+            }
+        }
+        self.at_deadline.deadline(deadline)
     }
 
     pub(super) fn set_rate(&mut self, node: NodeIndex, rate: f64, nodes: u32) {
@@ -68,79 +71,5 @@ impl Clocks {
         self.drifting += u32::from(rate != 1.0);
         self.drifting -= u32::from(previous_rate != 1.0);
         self.are_plain = self.at_deadline == AtDeadline::InTime && self.drifting == 0;
-    }
-}
-
-/// A detector adjusted to clock drift and to exclusive deadlines.
-#[derive(Clone)]
-pub(super) struct AdjustedDetector<'a, D> {
-    detector: &'a D,
-    clock_rate: f64,
-    at_deadline: AtDeadline,
-    /// Whether the deadline needs no adjustment.
-    is_plain: bool,
-}
-
-#[deny(clippy::missing_trait_methods)] // Every method must be delegated.
-impl<D: Detector> Detector for AdjustedDetector<'_, D> {
-    type History = D::History;
-
-    #[inline]
-    fn start(&self, now: Time) -> D::History {
-        self.detector.start(now)
-    }
-
-    #[inline]
-    fn heartbeat_received(&self, history: &mut D::History, arrival: HeartbeatArrival) {
-        self.detector.heartbeat_received(history, arrival);
-    }
-
-    fn next_heartbeat_announced(&self, history: &mut D::History, period: Span) {
-        self.detector.next_heartbeat_announced(history, period);
-    }
-
-    fn limit_heartbeats(&self, history: &mut D::History, count: u64) {
-        self.detector.limit_heartbeats(history, count);
-    }
-
-    fn has_fixed_timeout(&self) -> bool {
-        self.detector.has_fixed_timeout()
-    }
-
-    fn counts_late_replies(&self) -> bool {
-        self.detector.counts_late_replies()
-    }
-
-    fn resets_after_restart(&self) -> bool {
-        self.detector.resets_after_restart()
-    }
-
-    fn silent_since(&self, history: &D::History) -> Time {
-        self.detector.silent_since(history)
-    }
-
-    fn reply_missed(&self, history: &mut D::History, missed: MissedReply) {
-        self.detector.reply_missed(history, missed);
-    }
-
-    fn trusted_again(&self, history: &mut D::History) {
-        self.detector.trusted_again(history);
-    }
-
-    #[inline(always)]
-    fn deadline(&self, history: &D::History) -> Time {
-        let deadline = self.detector.deadline(history);
-        if self.is_plain || deadline >= Time::AFTER_ANY_RUN {
-            return deadline;
-        }
-
-        // A fast clock shortens the tolerated silence, and a slow one lengthens it.
-        let silent_since = self.detector.silent_since(history);
-        let deadline = if deadline <= silent_since {
-            deadline
-        } else {
-            silent_since.saturating_add((deadline - silent_since).at_rate(self.clock_rate))
-        };
-        self.at_deadline.deadline(deadline)
     }
 }

@@ -34,17 +34,17 @@ pub(crate) fn message_missing(
 
     let message = MissingMessage { sent, from, to };
     let log = &mut detector.observers.missing_messages;
-    if log.is_by_node() {
+    if log.are_relayed {
         return log.record_for_nodes(message, reason);
     }
 
     // The receiver may have waited for the message as a heartbeat. The sender only misses it if it
     // was a request, whose reply would have been the heartbeat.
-    let polls_subjects = log.polls_subjects();
+    let polls_subjects = log.polls_subjects;
     let mut record_for = |pair| {
         let Some(slot) = detector.slot(pair) else { return };
         let relevant_from = silent_from(detector, slot);
-        detector.observers.missing_messages.record_for_pair(message, reason, slot, relevant_from);
+        detector.observers.missing_messages.record(message, reason, slot, relevant_from);
     };
     record_for(IndexPair { observer: to, subject: from });
     if polls_subjects {
@@ -92,5 +92,5 @@ fn silent_from(detector: &FailureDetector<impl Detector>, slot: usize) -> Time {
         return channels.silent_from(slot);
     }
     let subject = &detector.subjects[slot];
-    subject.last_heard().map_or(subject.newest_sent(), Time::just_after)
+    subject.last_heard().map_or(subject.newest_sent, Time::just_after)
 }

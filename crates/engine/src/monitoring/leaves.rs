@@ -26,7 +26,11 @@ pub(crate) fn subject_left(
     if let Some(slot) = detector.slot(pair) {
         detector.subjects[slot].cancel_check();
     }
-    detector.observers.update_rate_limit(detector.resolve(pair), before, Some(Opinion::Dead));
+    detector.observers.update_rate_limit(
+        pair.ids(&detector.node_order),
+        before,
+        Some(Opinion::Dead),
+    );
     detector.declare(pair, now);
 }
 
@@ -63,7 +67,8 @@ pub(crate) fn restart_timeouts(
                 checks.push((Check::Pair(pair), time));
             }
         } else if let Some(entry) = detector.tables.entry_of(&detector.observers, pair)
-            && let Some(time) = detector.tables.restart_timeout(&detector.observers, entry, now)
+            && let Some(time) =
+                detector.tables.restart_timeout(&detector.observers, observer, entry, now)
         {
             checks.push((Check::Table(observer), time));
         }
@@ -79,5 +84,5 @@ fn opinion(detector: &FailureDetector<impl Detector>, pair: IndexPair) -> Option
         return detector.subjects[slot].opinion_if_watched();
     }
     let entry = detector.tables.entry_of(&detector.observers, pair)?;
-    Some(detector.tables.opinion(entry))
+    Some(detector.tables.opinion(pair.observer, entry))
 }

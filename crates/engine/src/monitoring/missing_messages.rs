@@ -12,6 +12,7 @@ use hbsim_base::units::Time;
 use crate::network::MissingReason;
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::outcome::run_outcome::MissingCounts;
+use crate::protocol::properties::Heartbeats;
 
 /// How many messages are remembered per reason and pair (or node), and how many delayed actions per
 /// node. The oldest are forgotten first. That limits the counts, but the cause only depends on
@@ -23,29 +24,21 @@ const MAX_REMEMBERED: usize = 32;
 /// They are stored per pair if each subject sends its heartbeats to the observer itself. If other
 /// nodes relay heartbeats, any lost message can be the cause, so they are stored per node. Nothing
 /// is stored where nothing goes missing.
+#[derive(Default)]
 pub(super) struct MissingMessageLog {
-    logs: Logs,
+    /// Whether other nodes relay heartbeats.
+    pub are_relayed: bool,
     /// Whether heartbeats are replies to the requests of observers.
-    polls_subjects: bool,
+    pub polls_subjects: bool,
+    /// For each [`MissingReason`], a log for each node or for the slot of each pair. Empty until a
+    /// message goes missing for that reason.
+    logs: [Vec<Log>; 4],
+    logs_per_reason: usize,
     nodes: usize,
     /// For each node, when it should have acted while it was paused. Empty until a node is paused.
     delayed_actions: Vec<Vec<Time>>,
     /// For each node, when requests last kept it from sending. Empty until that happens.
     last_queued_actions: Vec<Option<Time>>,
-}
-
-enum Logs {
-    /// By the slot of a pair.
-    ByPair(LogsByReason),
-    /// By [`NodeIndex`]. A message is in the logs of both of its ends.
-    ByNode(LogsByReason),
-}
-
-/// For each [`MissingReason`], one log per pair or node.
-struct LogsByReason {
-    logs_per_reason: usize,
-    /// Each is empty until the first message goes missing for that reason.
-    logs: [Vec<Log>; 4],
 }
 
 #[derive(Default)]
@@ -63,54 +56,40 @@ pub(super) struct MissingMessage {
 }
 
 impl MissingMessageLog {
-    /// `by_node` says whether other nodes relay heartbeats, `polls_subjects` whether observers send
-    /// requests.
-    pub(super) fn new(
-        by_node: bool,
-        polls_subjects: bool,
-        nodes: usize,
-        pairs: usize,
-    ) -> MissingMessageLog {
-        let empty = |logs_per_reason| LogsByReason { logs_per_reason, logs: Default::default() };
+    pub(super) fn new(heartbeats: &Heartbeats, nodes: usize, pairs: usize) -> MissingMessageLog {
         MissingMessageLog {
-            logs: if by_node { Logs::ByNode(empty(nodes)) } else { Logs::ByPair(empty(pairs)) },
-            polls_subjects,
+            are_relayed: heartbeats.are_relayed,
+            polls_subjects: heartbeats.are_replies,
+            logs_per_reason: if heartbeats.are_relayed { nodes } else { pairs },
             nodes,
-            delayed_actions: Vec::new(),
-            last_queued_actions: Vec::new(),
+            ..Default::default()
         }
     }
 
-    /// Whether other nodes relay heartbeats.
-    pub(super) fn is_by_node(&self) -> bool {
-        matches!(self.logs, Logs::ByNode(_))
-    }
-
-    /// Whether observers send requests that subjects answer.
-    pub(super) fn polls_subjects(&self) -> bool {
-        self.polls_subjects
-    }
-
-    /// Records a missing message for the pair in this slot, if logs are kept by pair. Its log may
-    /// forget messages that were sent before `relevant_from`.
-    pub(super) fn record_for_pair(
+    /// Adds a message to the log of the pair or the node with this index. That log may forget
+    /// messages that were sent before `relevant_from`.
+    #[inline]
+    pub(super) fn record(
         &mut self,
         message: MissingMessage,
         reason: MissingReason,
-        slot: usize,
+        index: usize,
         relevant_from: Time,
     ) {
-        if let Logs::ByPair(logs) = &mut self.logs {
-            logs.record(reason, slot, message, relevant_from);
+        let logs = &mut self.logs[reason as usize];
+        if logs.is_empty() {
+            logs.resize_with(self.logs_per_reason, Log::default);
         }
+
+        let log = &mut logs[index];
+        log.latest = log.latest.max(message.sent);
+        push_limited(&mut log.messages, message, |old| old.sent >= relevant_from);
     }
 
-    /// Records a missing message for its two ends, if logs are kept by node.
+    /// Adds a message to the logs of both of its ends, where heartbeats are relayed.
     pub(super) fn record_for_nodes(&mut self, message: MissingMessage, reason: MissingReason) {
-        if let Logs::ByNode(logs) = &mut self.logs {
-            for node in [message.to, message.from] {
-                logs.record(reason, node.as_usize(), message, Time::ZERO);
-            }
+        for node in [message.to, message.from] {
+            self.record(message, reason, node.as_usize(), Time::ZERO);
         }
     }
 
@@ -130,16 +109,6 @@ impl MissingMessageLog {
 
     /// Counts the missing messages that could have ended the silence, sent at `start` or later.
     /// `slot` is only needed if logs are kept by pair.
-    ///
-    /// Pauses and backlogs show in different ways, depending on who sends first:
-    ///
-    /// | node            | subject sends heartbeats | observer polls           | field           |
-    /// |-----------------|--------------------------|--------------------------|-----------------|
-    /// | paused subject  | its actions are delayed  | also, requests wait      | not_sent        |
-    /// | paused observer | heartbeats wait          | replies wait             | receiver_paused |
-    /// | paused observer | heartbeats wait          | also, it misses its poll | observer_paused |
-    /// | busy subject    | its action is queued     | the request is queued    | queued          |
-    /// | busy observer   | the heartbeat is queued  | its action, or the reply | queued          |
     pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> MissingCounts {
         let count = |reason| self.count(reason, pair, slot, start, |_| true);
         let waiting_for = |node| {
@@ -203,48 +172,18 @@ impl MissingMessageLog {
         start: Time,
         includes: impl Fn(&MissingMessage) -> bool,
     ) -> u32 {
-        match &self.logs {
-            Logs::ByPair(logs) => {
-                let Some(slot) = slot else { return 0 };
-                count_in(logs.get(reason, slot), start, includes)
-            }
-            Logs::ByNode(logs) => {
-                let log_of = |node: NodeIndex| logs.get(reason, node.as_usize());
-                let of_observer = count_in(log_of(pair.observer), start, &includes);
-                // A message between the two nodes is in the logs of both, and must only count once.
-                let of_subject = count_in(log_of(pair.subject), start, |message| {
-                    includes(message)
-                        && message.from != pair.observer
-                        && message.to != pair.observer
-                });
-                of_observer + of_subject
-            }
-        }
-    }
-}
-
-impl LogsByReason {
-    #[inline]
-    fn get(&self, reason: MissingReason, index: usize) -> Option<&Log> {
-        self.logs[reason as usize].get(index)
-    }
-
-    #[inline]
-    fn record(
-        &mut self,
-        reason: MissingReason,
-        index: usize,
-        message: MissingMessage,
-        relevant_from: Time,
-    ) {
-        let logs = &mut self.logs[reason as usize];
-        if logs.is_empty() {
-            logs.resize_with(self.logs_per_reason, Log::default);
+        let logs = &self.logs[reason as usize];
+        if !self.are_relayed {
+            let Some(slot) = slot else { return 0 };
+            return count_in(logs.get(slot), start, includes);
         }
 
-        let log = &mut logs[index];
-        log.latest = log.latest.max(message.sent);
-        push_limited(&mut log.messages, message, |old| old.sent >= relevant_from);
+        let of_observer = count_in(logs.get(pair.observer.as_usize()), start, &includes);
+        // A message between the two nodes is in the logs of both, and must only count once.
+        let of_subject = count_in(logs.get(pair.subject.as_usize()), start, |message| {
+            includes(message) && message.from != pair.observer && message.to != pair.observer
+        });
+        of_observer + of_subject
     }
 }
 
@@ -286,39 +225,38 @@ mod tests {
         Time::ZERO + Span::from_secs(second)
     }
 
+    fn heartbeats(are_relayed: bool, are_replies: bool) -> Heartbeats {
+        Heartbeats { are_relayed, are_replies, ..Heartbeats::default() }
+    }
+
     fn message(from: u32, to: u32, sent: u64) -> MissingMessage {
         MissingMessage { sent: at(sent), from: NodeIndex(from), to: NodeIndex(to) }
     }
 
-    fn lists(log: &MissingMessageLog) -> &[Vec<Log>; 4] {
-        let (Logs::ByPair(by_reason) | Logs::ByNode(by_reason)) = &log.logs;
-        &by_reason.logs
-    }
-
     #[test]
     fn an_empty_log_allocates_nothing() {
-        let log = MissingMessageLog::new(false, true, 1000, 1000);
+        let log = MissingMessageLog::new(&heartbeats(false, true), 1000, 1000);
         assert_eq!(log.since(PAIR, Some(7), Time::ZERO), MissingCounts::default());
         assert_eq!(
-            lists(&log).iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(),
+            log.logs.iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(),
             0
         );
     }
 
     #[test]
     fn irrelevant_messages_are_forgotten_before_the_log_grows() {
-        let mut log = MissingMessageLog::new(false, false, 2, 1);
+        let mut log = MissingMessageLog::new(&heartbeats(false, false), 2, 1);
         for second in 1..1000 {
             // All earlier messages are irrelevant.
-            log.record_for_pair(message(0, 1, second), MissingReason::Lost, 0, at(second));
+            log.record(message(0, 1, second), MissingReason::Lost, 0, at(second));
         }
-        assert!(lists(&log)[MissingReason::Lost as usize][0].messages.capacity() <= 4);
+        assert!(log.logs[MissingReason::Lost as usize][0].messages.capacity() <= 4);
         assert_eq!(log.since(PAIR, Some(0), at(999)).lost, 1);
     }
 
     #[test]
     fn only_the_last_messages_of_each_reason_are_remembered() {
-        let mut log = MissingMessageLog::new(true, false, 2, 0);
+        let mut log = MissingMessageLog::new(&heartbeats(true, false), 2, 0);
         log.record_for_nodes(message(0, 1, 10), MissingReason::Blocked);
         for second in 11..1000 {
             log.record_for_nodes(message(0, 1, second), MissingReason::Lost);
@@ -334,7 +272,7 @@ mod tests {
 
     #[test]
     fn relayed_messages_of_either_node_count_once() {
-        let mut log = MissingMessageLog::new(true, false, 4, 0);
+        let mut log = MissingMessageLog::new(&heartbeats(true, false), 4, 0);
         for (from, to) in [(0, 1), (1, 0), (0, 2), (3, 1), (2, 3)] {
             log.record_for_nodes(message(from, to, 5), MissingReason::Lost);
             log.record_for_nodes(message(from, to, 5), MissingReason::ReceiverPaused);

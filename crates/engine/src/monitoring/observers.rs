@@ -1,27 +1,11 @@
-//! The part of a failure detector that single pairs and tables share.
+//! The part of a failure detector that single pairs and gossip tables share.
 //!
-//! Both decide by themselves when an opinion changes, and then report that here:
+//! Both decide by themselves when an opinion changes, and then report that here. For example, when
+//! an observer declares a subject dead, `report_death` tells the scorer, the event log, and the
+//! topology if that reacts to opinions.
 //!
-//! | method             | scorer | event log | rate limit | topology, if it reacts to opinions |
-//! |--------------------|--------|-----------|------------|------------------------------------|
-//! | `report_suspicion` | yes    | yes       | yes        | no                                 |
-//! | `report_death`     | yes    | yes       | no         | yes                                |
-//! | `report_trust`     | yes    | yes       | yes        | if the subject was dead            |
-//!
-//! If only the scorer needs to know (`can_report_in_bulk`), tables bypass these methods, and pass
-//! whole sets of subjects to the scorer.
-//!
-//! # The rate limit
-//!
-//! With a rate limit, a confirmed suspicion takes these steps before `report_death`:
-//!
-//! 1. `enqueue_death` queues it, and `schedule_verdicts` pushes a [`Notification::DeclareDeaths`]
-//!    for the time at which the limit permits the next death. If that is later than now,
-//!    `enqueue_death` logs `VerdictDelayed`.
-//! 2. At that time, the event loop calls `FailureDetector::declare_deaths`, which declares each
-//!    subject that `take_permitted_death` returns.
-//! 3. `postpone_remaining_deaths` logs `VerdictDelayed` for the deaths that were queued at this
-//!    very moment and still wait, and schedules step 2 again.
+//! With a rate limit, a death goes to `enqueue_death` first. A [`Notification`] then asks the event
+//! loop to come back when the limit permits the next death.
 
 use hbsim_base::units::{Span, Time};
 
@@ -30,7 +14,7 @@ use super::clocks::Clocks;
 use super::missing_messages::MissingMessageLog;
 use super::pause_guard::PauseGuards;
 use super::policy::{HeartbeatTimestamp, MonitoringPolicy};
-use super::rate_limit::VerdictQueues;
+use super::rate_limit::VerdictQueue;
 use super::rejoins::Rejoins;
 use crate::event_log::{Event, OpinionChange, Silence};
 use crate::node_order::{IndexPair, NodeIndex};
@@ -61,18 +45,9 @@ pub(crate) struct Observers<D: Detector> {
     pub(super) clocks: Clocks,
     pub pause_guards: PauseGuards,
     pub rejoins: Rejoins,
-    /// Deaths that wait because of the rate limit, if there is one.
-    verdict_queues: Option<Box<VerdictQueues>>,
+    /// The deaths that wait for the rate limit, by observer. Empty if there is no limit.
+    pub(super) verdict_queues: Vec<VerdictQueue>,
     pub(super) missing_messages: MissingMessageLog,
-}
-
-/// An observer and a subject, in both forms.
-#[derive(Clone, Copy)]
-pub(super) struct ResolvedPair {
-    /// For the engine's own vectors.
-    pub indices: IndexPair,
-    /// For the scorer and the event log.
-    pub ids: Pair,
 }
 
 /// What the simulation must do after the detector has come to a conclusion.
@@ -81,12 +56,7 @@ pub(crate) enum Notification {
     /// Notify the observer of its new opinion.
     OpinionChanged(Pair, Opinion),
     /// Call `FailureDetector::declare_deaths` at a given time.
-    DeclareDeaths {
-        /// The observer that declares.
-        observer: NodeIndex,
-        /// When to call it.
-        time: Time,
-    },
+    DeclareDeaths { observer: NodeIndex, time: Time },
 }
 
 impl<D: Detector> Observers<D> {
@@ -100,6 +70,7 @@ impl<D: Detector> Observers<D> {
     ) -> Observers<D> {
         let cluster = facts.node_order.cluster();
         let verdict = &policy.verdict;
+        let queue_count = if verdict.limit.is_some() { cluster.nodes() } else { 0 };
         Observers {
             policy: policy.clone(),
             cluster,
@@ -112,16 +83,18 @@ impl<D: Detector> Observers<D> {
             clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::new(verdict.local_pause_guard),
             rejoins: Rejoins::new(verdict.initial_delay),
-            verdict_queues: verdict
-                .limit
-                .map(|limit| Box::new(VerdictQueues::new(limit, cluster.nodes()))),
+            verdict_queues: vec![VerdictQueue::new(0); queue_count as usize],
             missing_messages: MissingMessageLog::new(
-                properties.heartbeats.are_relayed,
-                properties.heartbeats.are_replies,
+                &properties.heartbeats,
                 cluster.nodes() as usize,
                 pair_count,
             ),
         }
+    }
+
+    /// How many members have an entry in the gossip tables.
+    pub(super) fn entries_per_table(&self) -> usize {
+        self.facts.followed.count(self.cluster.members)
     }
 
     /// The time from which the silence after a heartbeat is measured.
@@ -132,6 +105,12 @@ impl<D: Detector> Observers<D> {
             HeartbeatTimestamp::Sent => sent,
             HeartbeatTimestamp::NextScan => self.check_times.scan_at_or_after(observer, now),
         }
+    }
+
+    /// The last moment at which an observer trusts a subject with this history.
+    #[inline(always)]
+    pub(super) fn deadline(&self, observer: NodeIndex, history: &D::History) -> Time {
+        self.clocks.deadline(observer, &self.policy.detector, history)
     }
 
     /// When a suspicion that begins now is confirmed; `None` if it needs no confirmation.
@@ -177,54 +156,81 @@ impl<D: Detector> Observers<D> {
     #[inline(always)]
     pub(super) fn report_suspicion(
         &mut self,
-        pair: ResolvedPair,
+        pair: Pair,
         evidence: &SilenceEvidence,
         silence: Option<Silence>,
         now: Time,
     ) {
         self.update_rate_limit(pair, Some(Opinion::Trusted), Some(Opinion::Suspected));
-        self.scorer.suspect(pair.ids, now, evidence);
+        self.scorer.suspect(pair, now, evidence);
         if self.facts.records_events() {
-            let change = self.opinion_change(pair.ids, Opinion::Suspected);
+            let change = self.opinion_change(pair, Opinion::Suspected);
             self.facts.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
         }
     }
 
     /// An observer declares a subject dead.
     #[inline(always)]
-    pub(super) fn report_death(
+    pub(super) fn report_death(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
+        self.scorer.declare(pair, now, evidence);
+        self.log_opinion(pair, Opinion::Dead, None, now);
+        self.notify(pair, Opinion::Dead);
+    }
+
+    /// A heartbeat from a suspected or dead subject has set this deadline. Returns whether it
+    /// counts towards trusting the subject again.
+    #[inline(always)]
+    pub(super) fn accept_heartbeat(
         &mut self,
-        pair: ResolvedPair,
-        evidence: &SilenceEvidence,
+        pair: Pair,
+        opinion: Opinion,
+        sent: Time,
+        deadline: Time,
         now: Time,
-    ) {
-        self.scorer.declare(pair.ids, now, evidence);
-        self.log_opinion(pair.ids, Opinion::Dead, None, now);
-        self.notify(pair.ids, Opinion::Dead);
+    ) -> bool {
+        if opinion == Opinion::Dead {
+            self.scorer.heartbeat_from_dead(pair, sent, now);
+            if self.rejoins.is_awaited(self.facts.node_order.index_of(pair.subject), sent) {
+                return false; // The subject is away as planned, or within its initial delay.
+            }
+        }
+        if now > deadline {
+            return false; // The heartbeat is so old that its deadline has passed.
+        }
+        self.facts.log(now, Event::HeartbeatReceived { pair, sent });
+        true
     }
 
     /// An observer trusts a subject again, of which it had the opinion `before`.
     #[inline(always)]
-    pub(super) fn report_trust(&mut self, pair: ResolvedPair, before: Opinion, now: Time) {
-        self.rejoins.end_startup_timeout(pair.indices);
+    pub(super) fn report_trust(&mut self, pair: Pair, before: Opinion, now: Time) {
+        if !self.rejoins.is_empty() {
+            self.rejoins.end_startup_timeout(self.indices_of(pair));
+        }
         if self.has_rate_limit() {
             self.update_rate_limit(pair, Some(before), Some(Opinion::Trusted));
-            self.schedule_verdicts(pair.indices.observer, now);
+            self.schedule_verdicts(self.indices_of(pair).observer, now);
         }
 
-        self.scorer.trust(pair.ids, now);
-        self.log_opinion(pair.ids, Opinion::Trusted, None, now);
+        self.scorer.trust(pair, now);
+        self.log_opinion(pair, Opinion::Trusted, None, now);
         if before == Opinion::Dead {
-            self.notify(pair.ids, Opinion::Trusted);
+            self.notify(pair, Opinion::Trusted);
         }
     }
 
     /// The deadline of a dead subject has passed. That matters if the observer waited for its
     /// start.
-    pub(super) fn dead_subject_expired(&mut self, pair: ResolvedPair) {
-        if self.rejoins.end_startup_timeout(pair.indices) {
-            self.scorer.start_timed_out(pair.ids.subject);
+    pub(super) fn dead_subject_expired(&mut self, pair: Pair) {
+        if self.rejoins.end_startup_timeout(self.indices_of(pair)) {
+            self.scorer.start_timed_out(pair.subject);
         }
+    }
+
+    #[inline(always)]
+    pub(super) fn indices_of(&self, pair: Pair) -> IndexPair {
+        let order = &self.facts.node_order;
+        IndexPair { observer: order.index_of(pair.observer), subject: order.index_of(pair.subject) }
     }
 
     /// The last heartbeat, and the messages sent since `silent_from` that went missing. Messages
@@ -242,7 +248,7 @@ impl<D: Detector> Observers<D> {
 
         // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
         // from anybody. They only count if a partition has separated this pair.
-        if self.missing_messages.is_by_node()
+        if self.missing_messages.are_relayed
             && !self.facts.partitions.borrow().blocked_since(observer, subject, silent_from)
         {
             missing.blocked = 0;
@@ -280,81 +286,60 @@ impl<D: Detector> Observers<D> {
     }
 }
 
-/// The rate limit. Without one, these methods do nothing.
+/// The rate limit.
 impl<D: Detector> Observers<D> {
     #[inline(always)]
     pub(super) fn has_rate_limit(&self) -> bool {
-        self.verdict_queues.is_some()
+        !self.verdict_queues.is_empty()
     }
 
     /// An observer starts anew with this many subjects, which it all trusts.
     pub(super) fn reset_rate_limit(&mut self, observer: NodeIndex, watched: u32) {
-        if let Some(queues) = &mut self.verdict_queues {
-            queues.reset(observer, watched);
+        if self.has_rate_limit() {
+            self.verdict_queues[observer] = VerdictQueue::new(watched);
         }
     }
 
-    /// Updates the counts of watched and of untrusted subjects, on which the limit depends, and
-    /// takes the subject out of the queue. An opinion is `None` while the subject is not watched.
+    /// Tells the rate limit of a new opinion. That is `None` while the subject is not watched.
     #[inline(always)]
     pub(super) fn update_rate_limit(
         &mut self,
-        ResolvedPair { indices, ids }: ResolvedPair,
+        pair: Pair,
         before: Option<Opinion>,
         after: Option<Opinion>,
     ) {
-        let Some(queues) = &mut self.verdict_queues else { return };
-        queues.watch_changed(indices.observer, before.is_some(), after.is_some());
-        if let Some(Opinion::Suspected | Opinion::Dead) = before {
-            queues.trusted(indices.observer, ids.subject);
-        }
-        if let Some(Opinion::Suspected | Opinion::Dead) = after {
-            queues.suspected(indices.observer);
+        if self.has_rate_limit() {
+            let observer = self.indices_of(pair).observer;
+            self.verdict_queues[observer].opinion_changed(pair.subject, before, after);
         }
     }
 
-    /// A suspicion is confirmed, and the death waits for the rate limit.
-    pub(super) fn enqueue_death(&mut self, ResolvedPair { indices, ids }: ResolvedPair, now: Time) {
-        let Some(queues) = &mut self.verdict_queues else { return };
-        queues.enqueue(indices.observer, ids.subject, now);
-        self.schedule_verdicts(indices.observer, now);
+    /// A suspicion is confirmed, and the death waits for the rate limit, which must exist.
+    pub(super) fn enqueue_death(&mut self, pair: Pair, now: Time) {
+        let observer = self.indices_of(pair).observer;
+        self.verdict_queues[observer].push(pair.subject, now);
+        self.schedule_verdicts(observer, now);
 
-        if !self.are_verdicts_due(indices.observer, now) {
-            self.facts.log(now, Event::VerdictDelayed(ids));
+        if self.verdict_queues[observer].next_verdict > now {
+            self.facts.log(now, Event::VerdictDelayed(pair));
         }
     }
 
     /// Schedules the next verdict of an observer, if deaths wait for the rate limit.
     #[inline]
     pub(super) fn schedule_verdicts(&mut self, observer: NodeIndex, now: Time) {
-        let Some(queues) = &mut self.verdict_queues else { return };
+        let Some(limit) = &self.policy.verdict.limit else { return };
         let earliest = self.pause_guards.active_until(observer, now).unwrap_or(now);
-        if let Some(time) = queues.plan_verdict(observer, earliest) {
+        if let Some(time) = self.verdict_queues[observer].plan_verdict(limit, earliest) {
             self.notifications.push(Notification::DeclareDeaths { observer, time });
         }
     }
 
-    /// Whether the time that `schedule_verdicts` has planned has come.
-    pub(super) fn are_verdicts_due(&self, observer: NodeIndex, now: Time) -> bool {
-        self.verdict_queues.as_ref().is_some_and(|queues| queues.next_verdict(observer) <= now)
-    }
-
-    /// Takes the next subject out of the queue, if the limit and the pause guard permit that now.
-    pub(super) fn take_permitted_death(
-        &mut self,
-        observer: NodeIndex,
-        now: Time,
-    ) -> Option<NodeId> {
-        let is_guarded = self.pause_guards.active_until(observer, now).is_some();
-        self.verdict_queues.as_mut()?.take_next(observer, is_guarded, now)
-    }
-
-    /// An observer has declared all deaths that are permitted now.
+    /// An observer has declared all deaths that the limit permits now.
     pub(super) fn postpone_remaining_deaths(&mut self, observer: NodeIndex, now: Time) {
-        if let Some(queues) = &self.verdict_queues
-            && self.facts.records_events()
-        {
-            for subject in queues.queued_since(observer, now) {
+        // Deaths that were queued before this moment are in the log already.
+        if self.facts.records_events() {
+            for subject in self.verdict_queues[observer].queued_since(now) {
                 let pair = Pair { observer: self.facts.node_order.node_at(observer), subject };
                 self.facts.log(now, Event::VerdictDelayed(pair));
             }

@@ -101,7 +101,7 @@ impl QuietPair {
         arrived: Time,
     ) -> Option<Time> {
         let subject = &mut detector.subjects[self.slot];
-        if subject.next_check() <= arrived {
+        if subject.next_check <= arrived {
             subject.cancel_check();
         }
         detector.schedule_check(self.pair, self.slot, arrived)

@@ -15,18 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use hbsim_base::units::Time;
 
 use super::verdict_policy::VerdictLimit;
-use crate::node_order::NodeIndex;
-use crate::protocol::NodeId;
-
-/// The queues of all observers.
-pub(super) struct VerdictQueues {
-    limit: VerdictLimit,
-    by_observer: Vec<VerdictQueue>,
-}
+use crate::protocol::{NodeId, Opinion};
 
 /// The deaths that an observer has not declared yet because of the limit.
 #[derive(Clone)]
-struct VerdictQueue {
+pub(super) struct VerdictQueue {
     /// The number of subjects.
     watched: u32,
     /// How many subjects are suspected or dead.
@@ -34,8 +27,8 @@ struct VerdictQueue {
     /// When the burst is fully available again.
     bucket_full_at: Time,
     last_declared: Option<Time>,
-    /// The next scheduled call of `FailureDetector::declare_deaths`.
-    next_verdict: Time,
+    /// The next scheduled call of `FailureDetector::declare_deaths`, or [`Time::NEVER`].
+    pub next_verdict: Time,
     /// Ordered by the time of queueing, then by id.
     waiting: BTreeSet<(Time, NodeId)>,
     /// The same entries by node.
@@ -47,92 +40,9 @@ pub const BYTES_PER_VERDICT_QUEUE: usize = size_of::<VerdictQueue>();
 /// Bytes for each queued death, in trees that are two thirds full.
 pub const BYTES_PER_QUEUED_VERDICT: usize = 2 * size_of::<(Time, NodeId)>() * 3 / 2;
 
-impl VerdictQueues {
-    pub(super) fn new(limit: VerdictLimit, nodes: u32) -> VerdictQueues {
-        VerdictQueues { limit, by_observer: vec![VerdictQueue::new(0); nodes as usize] }
-    }
-
-    /// An observer has restarted and watches this many subjects.
-    pub(super) fn reset(&mut self, observer: NodeIndex, watched: u32) {
-        self.by_observer[observer] = VerdictQueue::new(watched);
-    }
-
-    /// An observer starts or stops watching a subject.
-    pub(super) fn watch_changed(
-        &mut self,
-        observer: NodeIndex,
-        was_watched: bool,
-        is_watched: bool,
-    ) {
-        let queue = &mut self.by_observer[observer];
-        queue.watched += u32::from(is_watched);
-        queue.watched -= u32::from(was_watched);
-    }
-
-    /// A suspicion is confirmed, and the death waits for the limit.
-    pub(super) fn enqueue(&mut self, observer: NodeIndex, subject: NodeId, now: Time) {
-        let queue = &mut self.by_observer[observer];
-        let since = *queue.waiting_since.entry(subject).or_insert(now);
-        queue.waiting.insert((since, subject));
-    }
-
-    /// When an observer declares deaths next.
-    pub(super) fn next_verdict(&self, observer: NodeIndex) -> Time {
-        self.by_observer[observer].next_verdict
-    }
-
-    /// Plans the next verdict of an observer, at `earliest` or later. Returns its time, unless the
-    /// queue is empty or an earlier one is planned.
-    pub(super) fn plan_verdict(&mut self, observer: NodeIndex, earliest: Time) -> Option<Time> {
-        let queue = &mut self.by_observer[observer];
-        let time = queue.permitted_from(&self.limit).max(earliest);
-        if queue.waiting.is_empty() || time >= queue.next_verdict || time >= Time::AFTER_ANY_RUN {
-            return None;
-        }
-        queue.next_verdict = time;
-        Some(time)
-    }
-
-    /// The planned time has come. Removes the next subject to declare dead, if the limit permits
-    /// that now. An observer whose pause guard is active declares none. In any case the plan is
-    /// used up, so `plan_verdict` must follow the last call.
-    pub(super) fn take_next(
-        &mut self,
-        observer: NodeIndex,
-        is_guarded: bool,
-        now: Time,
-    ) -> Option<NodeId> {
-        let queue = &mut self.by_observer[observer];
-        queue.next_verdict = Time::NEVER;
-        if is_guarded { None } else { queue.take_next(&self.limit, now) }
-    }
-
-    /// The subjects that were queued at this time or later, and still wait.
-    pub(super) fn queued_since(
-        &self,
-        observer: NodeIndex,
-        time: Time,
-    ) -> impl Iterator<Item = NodeId> {
-        self.by_observer[observer].waiting.range((time, NodeId(0))..).map(|(_, subject)| *subject)
-    }
-
-    /// An observer suspects a subject.
-    pub(super) fn suspected(&mut self, observer: NodeIndex) {
-        self.by_observer[observer].untrusted += 1;
-    }
-
-    /// An observer trusts a subject again.
-    pub(super) fn trusted(&mut self, observer: NodeIndex, subject: NodeId) {
-        let queue = &mut self.by_observer[observer];
-        queue.untrusted -= 1;
-        if let Some(since) = queue.waiting_since.remove(&subject) {
-            queue.waiting.remove(&(since, subject));
-        }
-    }
-}
-
 impl VerdictQueue {
-    fn new(watched: u32) -> VerdictQueue {
+    /// The queue of an observer that trusts all of its `watched` subjects.
+    pub(super) fn new(watched: u32) -> VerdictQueue {
         VerdictQueue {
             watched,
             untrusted: 0,
@@ -142,6 +52,50 @@ impl VerdictQueue {
             waiting: BTreeSet::new(),
             waiting_since: BTreeMap::new(),
         }
+    }
+
+    /// Updates the counts on which the alarm depends, and takes the subject out of the queue. An
+    /// opinion is `None` while the subject is not watched.
+    pub(super) fn opinion_changed(
+        &mut self,
+        subject: NodeId,
+        before: Option<Opinion>,
+        after: Option<Opinion>,
+    ) {
+        self.watched += u32::from(after.is_some());
+        self.watched -= u32::from(before.is_some());
+
+        if let Some(Opinion::Suspected | Opinion::Dead) = before {
+            self.untrusted -= 1;
+            if let Some(since) = self.waiting_since.remove(&subject) {
+                self.waiting.remove(&(since, subject));
+            }
+        }
+        if let Some(Opinion::Suspected | Opinion::Dead) = after {
+            self.untrusted += 1;
+        }
+    }
+
+    /// A suspicion is confirmed, and the death waits for the limit.
+    pub(super) fn push(&mut self, subject: NodeId, now: Time) {
+        let since = *self.waiting_since.entry(subject).or_insert(now);
+        self.waiting.insert((since, subject));
+    }
+
+    /// The subjects that were queued at this time or later, and still wait.
+    pub(super) fn queued_since(&self, time: Time) -> impl Iterator<Item = NodeId> {
+        self.waiting.range((time, NodeId(0))..).map(|(_, subject)| *subject)
+    }
+
+    /// Plans the next verdict, at `earliest` or later. Returns its time, unless the queue is empty
+    /// or an earlier verdict is planned.
+    pub(super) fn plan_verdict(&mut self, limit: &VerdictLimit, earliest: Time) -> Option<Time> {
+        let time = self.permitted_from(limit).max(earliest);
+        if self.waiting.is_empty() || time >= self.next_verdict || time >= Time::AFTER_ANY_RUN {
+            return None;
+        }
+        self.next_verdict = time;
+        Some(time)
     }
 
     /// When the limit permits the next death.
@@ -160,7 +114,7 @@ impl VerdictQueue {
     }
 
     /// Removes and returns the next subject to declare dead, if the limit permits it now.
-    fn take_next(&mut self, limit: &VerdictLimit, now: Time) -> Option<NodeId> {
+    pub(super) fn take_next(&mut self, limit: &VerdictLimit, now: Time) -> Option<NodeId> {
         if self.permitted_from(limit) > now {
             return None;
         }

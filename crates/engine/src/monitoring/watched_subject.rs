@@ -11,10 +11,10 @@ use crate::protocol::{Detector, Opinion};
 pub(super) struct WatchedSubject<H> {
     pub history: H,
     /// If `was_heard`: when the newest heartbeat or close was sent. Otherwise: when watching began.
-    newest_sent: Time,
+    pub newest_sent: Time,
     /// The pending check, or [`Time::NEVER`]. Any other scheduled check is outdated and does
     /// nothing.
-    next_check: Time,
+    pub next_check: Time,
     pub opinion: Opinion,
     was_heard: bool,
     /// A slot also exists while its observer does not watch the subject.
@@ -56,21 +56,10 @@ impl<H> WatchedSubject<H> {
         self.was_heard.then_some(self.newest_sent)
     }
 
-    /// [`Self::last_heard`], or else when watching began.
-    #[inline(always)]
-    pub(super) fn newest_sent(&self) -> Time {
-        self.newest_sent
-    }
-
     /// Whether a heartbeat that was sent at this time is no newer than what the observer has heard.
     #[inline(always)]
     pub(super) fn is_overtaken(&self, sent: Time) -> bool {
         self.was_heard && sent <= self.newest_sent
-    }
-
-    #[inline(always)]
-    pub(super) fn next_check(&self) -> Time {
-        self.next_check
     }
 
     /// Replaces the pending check. Returns the request for the event loop.

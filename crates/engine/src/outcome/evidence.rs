@@ -5,7 +5,7 @@ use hbsim_base::units::{Span, Time};
 use super::run_outcome::{Cause, MissingCounts};
 
 /// What an observer knew when it suspected a node or declared it dead.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct SilenceEvidence {
     /// When the last heartbeat that it received had been sent.
     pub last_heartbeat: Option<Time>,
@@ -19,16 +19,17 @@ pub(crate) struct SilenceEvidence {
 
 impl SilenceEvidence {
     /// The evidence of an observer that took over the opinion of another node.
-    pub(crate) const REPORTED_BY_OTHER: SilenceEvidence = SilenceEvidence {
-        last_heartbeat: None,
-        is_since_start: false,
-        missing: MissingCounts::NONE,
-        reported_by_other: true,
-    };
+    #[inline]
+    pub(crate) fn reported_by_other() -> SilenceEvidence {
+        SilenceEvidence { reported_by_other: true, ..SilenceEvidence::default() }
+    }
 }
 
 /// What is kept of a wrong opinion while it lasts, for its record.
-#[derive(Clone, Copy, Debug)]
+///
+/// The default describes an opinion that another node has reported. Most wrong opinions of SWIM
+/// are like that, so their details are not stored.
+#[derive(Default)]
 pub(super) struct Details {
     pub cause: Cause,
     pub evidence: SilenceEvidence,
@@ -36,17 +37,8 @@ pub(super) struct Details {
     pub late: Option<Span>,
 }
 
-impl Details {
-    /// Most wrong opinions of SWIM have these details, so they are not stored.
-    pub(super) const REPORTED: Details = Details {
-        cause: Cause::ReportedByOther,
-        evidence: SilenceEvidence::REPORTED_BY_OTHER,
-        late: None,
-    };
-}
-
 /// Why a living subject was found silent, or was marked down.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct Reason {
     pub cause: Cause,
     /// Whether the run had only just begun, and nothing else was wrong.

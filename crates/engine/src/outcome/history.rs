@@ -162,9 +162,12 @@ impl History {
         node: Option<NodeId>,
         now: Time,
     ) {
-        let begun =
-            PastPartition { period: now..Time::AFTER_ANY_RUN, partition: partition.clone(), node };
-        self.partitions.entry(id).and_modify(|past| past.period.end = now).or_insert(begun);
+        if let Some(past) = self.partitions.get_mut(&id) {
+            past.period.end = now;
+            return;
+        }
+        let period = now..Time::AFTER_ANY_RUN;
+        self.partitions.insert(id, PastPartition { period, partition: partition.clone(), node });
     }
 
     /// A degradation begins, or ends if it has begun before.
@@ -175,9 +178,13 @@ impl History {
         node: Option<NodeId>,
         now: Time,
     ) {
+        if let Some(past) = self.degradations.get_mut(&id) {
+            past.period.end = now;
+            return;
+        }
         let period = now..Time::AFTER_ANY_RUN;
-        let begun = PastDegradation { period, degradation: degradation.clone(), node };
-        self.degradations.entry(id).and_modify(|past| past.period.end = now).or_insert(begun);
+        self.degradations
+            .insert(id, PastDegradation { period, degradation: degradation.clone(), node });
     }
 
     /// A monitor votes to mark a subject down.

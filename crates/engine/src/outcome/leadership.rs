@@ -8,6 +8,7 @@ use super::run_outcome::Leadership;
 use crate::protocol::{ElectionRole, NodeId};
 
 /// The nodes that consider themselves the leader.
+#[derive(Default)]
 pub(crate) struct Leaders {
     count_from: Time,
     /// These nodes, and since when they lead.
@@ -24,15 +25,7 @@ pub(crate) struct Leaders {
 
 impl Leaders {
     pub(crate) fn new(count_from: Time) -> Leaders {
-        Leaders {
-            count_from,
-            leaders: BTreeMap::new(),
-            frozen: BTreeMap::new(),
-            last_leader_added: Time::ZERO,
-            had_leader: false,
-            counted_until: Time::ZERO,
-            outcome: Leadership::default(),
-        }
+        Leaders { count_from, ..Leaders::default() }
     }
 
     /// The node that became leader last.

@@ -7,12 +7,12 @@
 //! For example, a false positive kills a healthy node, which then starts so slowly that it is
 //! killed twice more. Of these three restarts, one is unnecessary and two are repeated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use hbsim_base::units::Time;
 
+use super::gauge::Gauge;
 use super::run_outcome::Restarts;
-use super::uptime::counted_span;
 use crate::protocol::NodeId;
 
 /// The verdicts and restarts of a run.
@@ -22,8 +22,10 @@ pub(crate) struct RestartLog {
     count_from: Time,
     /// The nodes that have been marked down and wait for their restart to be scheduled.
     new_verdicts: Vec<NodeId>,
-    /// The nodes that an action has killed, and since when they are down.
-    killed: BTreeMap<NodeId, Time>,
+    /// The nodes that an action has killed, while they are down.
+    killed: BTreeSet<NodeId>,
+    /// Their number, whose sum over time is the downtime.
+    downtime: Gauge,
     /// The nodes that had really failed at their last restart, not counting repeated ones.
     killed_for_failure: BTreeSet<NodeId>,
     /// The nodes for whose start an observer has waited in vain, until an action kills them.
@@ -36,7 +38,8 @@ impl RestartLog {
             counts: None,
             count_from,
             new_verdicts: Vec::new(),
-            killed: BTreeMap::new(),
+            killed: BTreeSet::new(),
+            downtime: Gauge::new(0, count_from),
             killed_for_failure: BTreeSet::new(),
             too_slow: BTreeSet::new(),
         }
@@ -69,7 +72,7 @@ impl RestartLog {
 
     /// Whether a node is down because an action has killed it.
     pub(super) fn is_killed(&self, node: NodeId) -> bool {
-        self.killed.contains_key(&node)
+        self.killed.contains(&node)
     }
 
     /// Whether a node has been marked down since the last call of [`Self::take_verdicts`].
@@ -101,13 +104,14 @@ impl RestartLog {
             }
         }
 
-        let is_unnecessary = !is_repeated && !has_failed;
-        self.killed.entry(node).or_insert(now);
+        if self.killed.insert(node) {
+            self.downtime.add(1, now);
+        }
         if let Some(restarts) = &mut self.counts
             && now >= self.count_from
         {
             restarts.count += 1;
-            restarts.unnecessary += u64::from(is_unnecessary);
+            restarts.unnecessary += u64::from(!is_repeated && !has_failed);
             restarts.repeated += u64::from(is_repeated);
         }
     }
@@ -120,19 +124,13 @@ impl RestartLog {
 
     /// A node runs again.
     pub(super) fn node_runs(&mut self, node: NodeId, now: Time) {
-        if let Some(since) = self.killed.remove(&node)
-            && let Some(counts) = &mut self.counts
-        {
-            counts.downtime_nanos += u128::from(counted_span(self.count_from, since, now).nanos());
+        if self.killed.remove(&node) {
+            self.downtime.add(-1, now);
         }
     }
 
     /// The run ends.
-    pub(super) fn finish(&mut self, end: Time) -> Option<Restarts> {
-        // `node_runs` counts the downtime, and removes the node from `killed`.
-        while let Some(&node) = self.killed.keys().next() {
-            self.node_runs(node, end);
-        }
-        self.counts
+    pub(super) fn finish(&self, end: Time) -> Option<Restarts> {
+        Some(Restarts { downtime_nanos: self.downtime.nanos_until(end), ..self.counts? })
     }
 }

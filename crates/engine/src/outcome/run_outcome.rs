@@ -10,9 +10,167 @@
 use std::collections::BTreeMap;
 
 use hbsim_base::units::{Span, Time};
+use serde::{Deserialize, Serialize};
 
 use super::digest::Digest;
 use crate::protocol::{NodeId, Pair};
+
+/// The maximum number of wrong opinions that a run records in detail. All others are only counted.
+pub const MAX_WRONG_OPINIONS: usize = 100_000;
+
+/// The results of one run. Times are in nanoseconds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Outcome {
+    /// When the run ended.
+    pub end: Time,
+    /// All crashes after the warm-up, in the order in which they happened.
+    pub crashes: Vec<CrashRecord>,
+    /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended. Empty
+    /// unless they were asked for.
+    pub wrong_opinions: Vec<WrongOpinion>,
+    /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
+    pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
+    /// The number of wrong opinions in gossip, which are too many to find their causes.
+    pub wrong_opinions_without_cause: u64,
+    /// How often the cluster marked a living node down.
+    pub false_positives: u64,
+    /// When the first of them began, and its node.
+    pub first_false_positive: Option<(Time, NodeId)>,
+    /// The false positives by cause, in the order of [`Cause::ALL`].
+    pub false_positives_by_cause: [u64; Cause::ALL.len()],
+    /// The false positives by duration and cause.
+    pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
+    /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
+    pub false_positives_at_start: u64,
+    /// How many wrong opinions happened only because the run had begun.
+    pub wrong_opinions_at_start: u64,
+    /// Living nodes that were marked down from the first half of the measured time until its end.
+    pub stuck_down: u64,
+    /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
+    pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
+    /// The number of wrong suspicions in gossip, which have no known cause.
+    pub false_suspicions_without_cause: u64,
+    /// Wrong opinions that began after the warm-up and whose duration is known.
+    pub wrong_opinions_ended: u64,
+    /// The sum of these durations.
+    pub ended_wrong_opinion_nanos: u128,
+    /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions
+    /// from the warm-up.
+    pub wrong_opinion_nanos: u128,
+    /// The same as `wrong_opinions_ended`, plus those that began in the warm-up and ended after it.
+    /// So this is the count that goes with `wrong_opinion_nanos`.
+    pub wrong_opinion_ends: u64,
+    /// The time during which both nodes of a pair were up, summed over all pairs.
+    pub pair_nanos: u128,
+    /// The time during which nodes were up, summed over all nodes whose crashes count.
+    pub node_nanos: u128,
+    /// The part of this time in which no observer watched the node.
+    pub unwatched_node_nanos: u128,
+    /// The time during which a crashed node was not marked down, summed over all crashes.
+    pub undetected_downtime_nanos: u128,
+    /// The time during which living nodes were marked down, summed over all nodes.
+    pub false_downtime_nanos: u128,
+    /// The time during which two living nodes had marked each other down; `None` if members do not
+    /// watch each other.
+    pub split_brain_nanos: Option<u128>,
+    /// How often an observer declared a node dead again soon after it had trusted it.
+    pub flaps: u64,
+    /// The time during which nodes had no observer that was up, summed over all nodes; `None` if
+    /// the topology does not use detectors.
+    pub unmonitored_nanos: Option<u128>,
+    /// Results about leaders; `None` if nodes do not elect one.
+    pub leadership: Option<Leadership>,
+    /// `None` if no action restarts nodes.
+    pub restarts: Option<Restarts>,
+    /// `None` if no node leaves or joins as planned.
+    pub leaves_and_joins: Option<LeavesAndJoins>,
+    /// How long regions had been silent when a global monitor noticed it; `None` without one.
+    pub silent_regions: Option<Durations>,
+    /// Set if the counts and times of living nodes are estimates from a sample of them.
+    pub sample: Option<SampleOfMembers>,
+    /// The first few members of that sample.
+    pub first_followed: Vec<NodeId>,
+    /// The first few nodes that a fault has hit. Of a sample, only its members are named.
+    pub first_disturbed: Vec<NodeId>,
+    /// How many partitions began after the warm-up.
+    pub partitions: u64,
+    /// A hash of the main results, including wrong opinions that are not recorded in detail. It
+    /// leaves some out, such as the causes and durations of false positives: see `finish_digest`.
+    pub digest: Digest,
+}
+
+impl Outcome {
+    /// The number of all wrong opinions.
+    pub fn wrong_opinions_total(&self) -> u64 {
+        self.wrong_opinions_by_cause.iter().sum::<u64>() + self.wrong_opinions_without_cause
+    }
+
+    /// The number of all wrong suspicions.
+    pub fn false_suspicions_total(&self) -> u64 {
+        self.false_suspicions_by_cause.iter().sum::<u64>() + self.false_suspicions_without_cause
+    }
+
+    /// Adds `count` wrong opinions that began after the warm-up. `nanos` is their total duration.
+    #[inline]
+    pub(super) fn add_wrong_opinions(&mut self, count: u64, nanos: u128, ending: WrongOpinionEnd) {
+        self.wrong_opinion_nanos += nanos;
+        if ending.is_known() {
+            self.wrong_opinion_ends += count;
+            self.wrong_opinions_ended += count;
+            self.ended_wrong_opinion_nanos += nanos;
+        }
+    }
+
+    /// Completes the digest at the end of the run.
+    pub(crate) fn finish_digest(&mut self) {
+        let mut digest = self.digest;
+        for crash in &self.crashes {
+            crash.add_to(&mut digest);
+        }
+
+        digest.add_all(&self.wrong_opinions_by_cause);
+        digest.add_all(&self.false_suspicions_by_cause);
+        for count in [self.wrong_opinions_without_cause, self.false_suspicions_without_cause] {
+            if count > 0 {
+                digest.add(count);
+            }
+        }
+        digest.add_all(&[self.false_positives, self.wrong_opinions_ended, self.flaps]);
+
+        for nanos in [
+            self.ended_wrong_opinion_nanos,
+            self.wrong_opinion_nanos,
+            self.pair_nanos,
+            self.node_nanos,
+            self.undetected_downtime_nanos,
+            self.false_downtime_nanos,
+        ] {
+            digest.add_wide(nanos);
+        }
+        for nanos in [self.unmonitored_nanos, self.split_brain_nanos].into_iter().flatten() {
+            digest.add_wide(nanos);
+        }
+
+        if let Some(leadership) = self.leadership {
+            digest.add_wide(leadership.leaderless_nanos);
+            digest.add_wide(leadership.two_leaders_nanos);
+            digest.add(leadership.elections);
+            digest.add(leadership.unnecessary_elections);
+        }
+        if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
+            digest.add_all(&[count, unnecessary, repeated]);
+            digest.add_wide(downtime_nanos);
+        }
+        if let Some(LeavesAndJoins { leaves, known, known_to_all, joins }) = self.leaves_and_joins {
+            digest.add(leaves);
+            for Durations { count, nanos } in [known, known_to_all, joins] {
+                digest.add(count);
+                digest.add_wide(nanos);
+            }
+        }
+        self.digest = digest;
+    }
+}
 
 /// Why an observer suspected a living node or considered it dead, or why the cluster marked it
 /// down.
@@ -20,11 +178,10 @@ use crate::protocol::{NodeId, Pair};
 /// If several causes apply, the first one in this list counts. A message is "missing" if it would
 /// have arrived after the last heartbeat. In gossip, only serious faults count: see
 /// `recent_faults`.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
-)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Cause {
     /// Another node reported it.
+    #[default]
     ReportedByOther,
     /// A partition blocked a missing message.
     Partition,
@@ -74,7 +231,7 @@ impl Cause {
 
 /// What happened to the messages that could have shown that a node is alive, since the last
 /// heartbeat.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MissingCounts {
     /// Messages that the network lost.
     pub lost: u32,
@@ -91,16 +248,6 @@ pub struct MissingCounts {
 }
 
 impl MissingCounts {
-    /// No message is missing.
-    pub(crate) const NONE: MissingCounts = MissingCounts {
-        lost: 0,
-        blocked: 0,
-        queued: 0,
-        receiver_paused: 0,
-        not_sent: 0,
-        observer_paused: false,
-    };
-
     /// Messages that reached the observer but were not read.
     pub fn waiting(&self) -> u32 {
         self.queued + self.receiver_paused
@@ -125,7 +272,7 @@ impl MissingCounts {
 }
 
 /// How a wrong opinion ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WrongOpinionEnd {
     /// The observer trusted the node again.
     Corrected,
@@ -155,7 +302,7 @@ impl WrongOpinionEnd {
 }
 
 /// An observer considered a living node dead.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrongOpinion {
     /// The observer and the subject.
     pub pair: Pair,
@@ -194,7 +341,7 @@ impl WrongOpinion {
 }
 
 /// A crash and its detection. Opinions that a late heartbeat withdrew do not count.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrashRecord {
     /// The node that crashed.
     pub node: NodeId,
@@ -288,9 +435,7 @@ impl CrashRecord {
 }
 
 /// Roughly how long a false positive lasted. A run can have millions, so only classes are counted.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum DurationClass {
     /// The node was marked up again within this time: the shortest of [`Self::LIMITS`] that fits.
     UpTo(Span),
@@ -319,92 +464,8 @@ impl DurationClass {
     }
 }
 
-/// The maximum number of wrong opinions that a run records in detail. All others are only counted.
-pub const MAX_WRONG_OPINIONS: usize = 100_000;
-
-/// The results of one run. Times are in nanoseconds.
-#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
-pub struct Outcome {
-    /// When the run ended.
-    pub end: Time,
-    /// All crashes after the warm-up, in the order in which they happened.
-    pub crashes: Vec<CrashRecord>,
-    /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended. Empty
-    /// unless they were asked for.
-    pub wrong_opinions: Vec<WrongOpinion>,
-    /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
-    pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
-    /// The number of wrong opinions in gossip, which are too many to find their causes.
-    pub wrong_opinions_without_cause: u64,
-    /// How often the cluster marked a living node down.
-    pub false_positives: u64,
-    /// When the first of them began, and its node.
-    pub first_false_positive: Option<(Time, NodeId)>,
-    /// The false positives by cause, in the order of [`Cause::ALL`].
-    pub false_positives_by_cause: [u64; Cause::ALL.len()],
-    /// The false positives by duration and cause.
-    pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
-    /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
-    pub false_positives_at_start: u64,
-    /// How many wrong opinions happened only because the run had begun.
-    pub wrong_opinions_at_start: u64,
-    /// Living nodes that were marked down from the first half of the measured time until its end.
-    pub stuck_down: u64,
-    /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
-    pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
-    /// The number of wrong suspicions in gossip, which have no known cause.
-    pub false_suspicions_without_cause: u64,
-    /// Wrong opinions that began after the warm-up and whose duration is known.
-    pub wrong_opinions_ended: u64,
-    /// The sum of these durations.
-    pub ended_wrong_opinion_nanos: u128,
-    /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions
-    /// from the warm-up.
-    pub wrong_opinion_nanos: u128,
-    /// The same as `wrong_opinions_ended`, plus those that began in the warm-up and ended after it.
-    /// So this is the count that goes with `wrong_opinion_nanos`.
-    pub wrong_opinion_ends: u64,
-    /// The time during which both nodes of a pair were up, summed over all pairs.
-    pub pair_nanos: u128,
-    /// The time during which nodes were up, summed over all nodes whose crashes count.
-    pub node_nanos: u128,
-    /// The part of this time in which no observer watched the node.
-    pub unwatched_node_nanos: u128,
-    /// The time during which a crashed node was not marked down, summed over all crashes.
-    pub undetected_downtime_nanos: u128,
-    /// The time during which living nodes were marked down, summed over all nodes.
-    pub false_downtime_nanos: u128,
-    /// The time during which two living nodes had marked each other down; `None` if members do not
-    /// watch each other.
-    pub split_brain_nanos: Option<u128>,
-    /// How often an observer declared a node dead again soon after it had trusted it.
-    pub flaps: u64,
-    /// The time during which nodes had no observer that was up, summed over all nodes; `None` if
-    /// the topology does not use detectors.
-    pub unmonitored_nanos: Option<u128>,
-    /// Results about leaders; `None` if nodes do not elect one.
-    pub leadership: Option<Leadership>,
-    /// `None` if no action restarts nodes.
-    pub restarts: Option<Restarts>,
-    /// `None` if no node leaves or joins as planned.
-    pub leaves_and_joins: Option<LeavesAndJoins>,
-    /// How long regions had been silent when a global monitor noticed it; `None` without one.
-    pub silent_regions: Option<Durations>,
-    /// Set if the counts and times of living nodes are estimates from a sample of them.
-    pub sample: Option<SampleOfMembers>,
-    /// The first few members of that sample.
-    pub first_followed: Vec<NodeId>,
-    /// The first few nodes that a fault has hit. Of a sample, only its members are named.
-    pub first_disturbed: Vec<NodeId>,
-    /// How many partitions began after the warm-up.
-    pub partitions: u64,
-    /// A hash of the main results, including wrong opinions that are not recorded in detail. It
-    /// leaves some out, such as the causes and durations of false positives: see `finish_digest`.
-    pub digest: Digest,
-}
-
 /// The sample of members from which the results of all members were estimated in one run.
-#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SampleOfMembers {
     /// Their number, including all that crashed.
     pub followed: u32,
@@ -417,7 +478,7 @@ pub struct SampleOfMembers {
 }
 
 /// Results about the leaders in one run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Leadership {
     /// The time without a leader, in nanoseconds.
     pub leaderless_nanos: u128,
@@ -434,7 +495,7 @@ pub struct Leadership {
 }
 
 /// The restarts that verdicts have caused in one run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restarts {
     /// Their number.
     pub count: u64,
@@ -447,7 +508,7 @@ pub struct Restarts {
 }
 
 /// The planned leaves and joins in one run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeavesAndJoins {
     /// The number of leaves.
     pub leaves: u64,
@@ -459,8 +520,21 @@ pub struct LeavesAndJoins {
     pub joins: Durations,
 }
 
+impl LeavesAndJoins {
+    /// Adds a leave, whose detection was recorded like that of a crash.
+    pub(super) fn add_leave(&mut self, leave: &CrashRecord) {
+        self.leaves += 1;
+        if let Some(time) = leave.declared {
+            self.known.add(time - leave.at);
+        }
+        if let Some(time) = leave.all_detected {
+            self.known_to_all.add(time - leave.at);
+        }
+    }
+}
+
 /// The number and the sum of some durations, from which their mean follows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Durations {
     /// Their number.
     pub count: u64,
@@ -477,78 +551,5 @@ impl Durations {
     /// Their sum in seconds, and their number.
     pub fn seconds_and_count(self) -> (f64, f64) {
         (self.nanos as f64 / 1e9, self.count as f64)
-    }
-}
-
-impl Outcome {
-    /// The number of all wrong opinions.
-    pub fn wrong_opinions_total(&self) -> u64 {
-        self.wrong_opinions_by_cause.iter().sum::<u64>() + self.wrong_opinions_without_cause
-    }
-
-    /// The number of all wrong suspicions.
-    pub fn false_suspicions_total(&self) -> u64 {
-        self.false_suspicions_by_cause.iter().sum::<u64>() + self.false_suspicions_without_cause
-    }
-
-    /// Adds `count` wrong opinions that began after the warm-up. `nanos` is their total duration.
-    #[inline]
-    pub(super) fn add_wrong_opinions(&mut self, count: u64, nanos: u128, ending: WrongOpinionEnd) {
-        self.wrong_opinion_nanos += nanos;
-        if ending.is_known() {
-            self.wrong_opinion_ends += count;
-            self.wrong_opinions_ended += count;
-            self.ended_wrong_opinion_nanos += nanos;
-        }
-    }
-
-    /// Completes the digest at the end of the run.
-    pub(crate) fn finish_digest(&mut self) {
-        let mut digest = self.digest;
-        for crash in &self.crashes {
-            crash.add_to(&mut digest);
-        }
-
-        digest.add_all(&self.wrong_opinions_by_cause);
-        digest.add_all(&self.false_suspicions_by_cause);
-        for count in [self.wrong_opinions_without_cause, self.false_suspicions_without_cause] {
-            if count > 0 {
-                digest.add(count);
-            }
-        }
-        digest.add_all(&[self.false_positives, self.wrong_opinions_ended, self.flaps]);
-
-        for nanos in [
-            self.ended_wrong_opinion_nanos,
-            self.wrong_opinion_nanos,
-            self.pair_nanos,
-            self.node_nanos,
-            self.undetected_downtime_nanos,
-            self.false_downtime_nanos,
-        ] {
-            digest.add_wide(nanos);
-        }
-        for nanos in [self.unmonitored_nanos, self.split_brain_nanos].into_iter().flatten() {
-            digest.add_wide(nanos);
-        }
-
-        if let Some(leadership) = self.leadership {
-            digest.add_wide(leadership.leaderless_nanos);
-            digest.add_wide(leadership.two_leaders_nanos);
-            digest.add(leadership.elections);
-            digest.add(leadership.unnecessary_elections);
-        }
-        if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
-            digest.add_all(&[count, unnecessary, repeated]);
-            digest.add_wide(downtime_nanos);
-        }
-        if let Some(LeavesAndJoins { leaves, known, known_to_all, joins }) = self.leaves_and_joins {
-            digest.add(leaves);
-            for Durations { count, nanos } in [known, known_to_all, joins] {
-                digest.add(count);
-                digest.add_wide(nanos);
-            }
-        }
-        self.digest = digest;
     }
 }

@@ -1,54 +1,36 @@
 //! Which nodes are up and watched, and for how long. Rates are counts divided by these times.
 //!
 //! A *subject* is a node that is meant to be watched, and a *pair* is an observer with one of its
-//! subjects. Before any number changes, the time since the last change is added to the sums. For
-//! example, if one of 10 subjects crashes after 60 s of a run of 100 s, they were up for 10 × 60 +
-//! 9 × 40 = 960 node-seconds.
+//! subjects. Each number of subjects or pairs is a [`Gauge`], which also sums it over time.
 
 use hbsim_base::units::{Span, Time};
 
+use super::gauge::Gauge;
 use super::run_outcome::Outcome;
 use crate::protocol::{Cluster, NodeId, NodeRole, Properties, Watches};
-
-/// The part of the time from `start` to `end` that is after the warm-up.
-#[inline]
-pub(super) fn counted_span(count_from: Time, start: Time, end: Time) -> Span {
-    let start = start.max(count_from);
-    if end > start { end - start } else { Span::ZERO }
-}
 
 /// The present numbers of nodes and pairs, and their sums over time.
 pub(crate) struct Uptime {
     cluster: Cluster,
     /// Only nodes below this number are subjects.
     subjects: u32,
-    down: Vec<bool>,
-    pub(super) subjects_up: u32,
-    /// The number of pairs of an observer and a subject that are both up.
-    pairs_up: u64,
+    elects_leader: bool,
     /// Whether a pair only counts while its observer watches its subject.
     /// Otherwise, the topology gives the number of pairs in advance.
     pairs_are_watched: bool,
+
+    down: Vec<bool>,
     /// How many observers that are up watch each subject; empty if the topology does not use
     /// detectors.
     observer_counts: Vec<u32>,
-    /// The number of subjects without an observer.
-    unwatched_subjects: u64,
-    /// How many of them are up.
-    unwatched_up: u32,
-    elects_leader: bool,
-    /// The end of the warm-up.
-    count_from: Time,
-    /// Until when the following times have been added up.
-    counted_until: Time,
-    /// The sum of `subjects_up` over time.
-    node_nanos: u128,
-    /// The sum of `unwatched_up` over time.
-    unwatched_node_nanos: u128,
-    /// The sum of `pairs_up` over time.
-    pair_nanos: u128,
-    /// The sum of `unwatched_subjects` over time.
-    unmonitored_nanos: u128,
+
+    subjects_up: Gauge,
+    /// The pairs whose observer and subject are both up.
+    pairs_up: Gauge,
+    /// The subjects without an observer.
+    unwatched: Gauge,
+    /// Those of them that are up.
+    unwatched_up: Gauge,
 }
 
 impl Uptime {
@@ -64,20 +46,14 @@ impl Uptime {
         Uptime {
             cluster,
             subjects,
-            down: vec![false; cluster.nodes() as usize],
-            subjects_up: subjects,
-            pairs_up: pairs.unwrap_or(0),
-            pairs_are_watched: pairs.is_none(),
-            observer_counts: vec![0; unwatched as usize],
-            unwatched_subjects: unwatched.into(),
-            unwatched_up: unwatched,
             elects_leader: properties.elects_leader,
-            count_from,
-            counted_until: Time::ZERO,
-            node_nanos: 0,
-            unwatched_node_nanos: 0,
-            pair_nanos: 0,
-            unmonitored_nanos: 0,
+            pairs_are_watched: pairs.is_none(),
+            down: vec![false; cluster.nodes() as usize],
+            observer_counts: vec![0; unwatched as usize],
+            subjects_up: Gauge::new(subjects.into(), count_from),
+            pairs_up: Gauge::new(pairs.unwrap_or(0), count_from),
+            unwatched: Gauge::new(unwatched.into(), count_from),
+            unwatched_up: Gauge::new(unwatched.into(), count_from),
         }
     }
 
@@ -87,59 +63,67 @@ impl Uptime {
         self.down[node.index()]
     }
 
-    /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer
-    /// watches the node.
-    pub(super) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
-        self.add_time_until(now);
-        self.down[node.index()] = true;
-        self.subjects_up -= u32::from(node.0 < self.subjects);
-        self.unwatched_up -= u32::from(self.is_unwatched(node));
-        self.pairs_up -= pairs + self.watched_pairs_of(node);
+    #[inline]
+    pub(super) fn subjects_up(&self) -> u32 {
+        self.subjects_up.value() as u32
     }
 
-    /// A node restarts, which undoes [`Self::node_crashed`].
-    pub(super) fn node_restarted(&mut self, node: NodeId, pairs: u64, now: Time) {
-        self.add_time_until(now);
-        self.down[node.index()] = false;
-        self.subjects_up += u32::from(node.0 < self.subjects);
-        self.unwatched_up += u32::from(self.is_unwatched(node));
-        self.pairs_up += pairs + self.watched_pairs_of(node);
+    /// A node crashes or restarts. `pairs` pairs go down or up with it, in addition to those in
+    /// which an observer watches the node.
+    pub(super) fn set_down(&mut self, node: NodeId, is_down: bool, mut pairs: u64, now: Time) {
+        self.down[node.index()] = is_down;
+
+        let change = if is_down { -1 } else { 1 };
+        if node.0 < self.subjects {
+            self.subjects_up.add(change, now);
+        }
+        if self.is_unwatched(node) {
+            self.unwatched_up.add(change, now);
+        }
+        if self.pairs_are_watched
+            && let Some(&observers) = self.observer_counts.get(node.index())
+        {
+            pairs += u64::from(observers);
+        }
+        self.pairs_up.add(change * pairs as i64, now);
+    }
+
+    /// One observer starts or stops watching a subject.
+    pub(super) fn set_watching(&mut self, subject: NodeId, is_watching: bool, now: Time) {
+        let Some(observers) = self.observer_counts.get_mut(subject.index()) else { return };
+        let other_observers = if is_watching { *observers } else { *observers - 1 };
+        *observers = other_observers + u32::from(is_watching);
+
+        let change = if is_watching { 1 } else { -1 };
+        let is_up = !self.is_down(subject);
+        if is_up && self.pairs_are_watched {
+            self.pairs_up.add(change, now);
+        }
+        if other_observers == 0 {
+            self.unwatched.add(-change, now);
+            if is_up {
+                self.unwatched_up.add(-change, now);
+            }
+        }
+    }
+
+    /// The run ends.
+    pub(super) fn finish(&self, end: Time, outcome: &mut Outcome) {
+        outcome.node_nanos = self.subjects_up.nanos_until(end);
+        outcome.pair_nanos = self.pairs_up.nanos_until(end);
+        // Followers watch their leader without a detector, so it only seems unwatched.
+        if !self.elects_leader {
+            outcome.unwatched_node_nanos = self.unwatched_up.nanos_until(end);
+        }
+        if !self.observer_counts.is_empty() {
+            outcome.unmonitored_nanos = Some(self.unwatched.nanos_until(end));
+        }
     }
 
     /// Whether the crash of an observer would leave a subject without any. False where observers
     /// are not counted.
     pub(super) fn has_at_most_one_observer(&self, subject: NodeId) -> bool {
         self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1)
-    }
-
-    /// The run ends.
-    pub(super) fn finish(&mut self, end: Time, outcome: &mut Outcome) {
-        self.add_time_until(end);
-        outcome.node_nanos = self.node_nanos;
-        outcome.unwatched_node_nanos = self.unwatched_node_nanos;
-        outcome.pair_nanos = self.pair_nanos;
-        outcome.unmonitored_nanos =
-            (!self.observer_counts.is_empty()).then_some(self.unmonitored_nanos);
-    }
-
-    /// An observer starts to watch a subject.
-    pub(super) fn add_observer(&mut self, subject: NodeId, now: Time) {
-        let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
-        self.add_time_until(now);
-        self.observer_counts[subject.index()] = observers + 1;
-        self.unwatched_subjects -= u64::from(observers == 0);
-        self.unwatched_up -= u32::from(observers == 0 && !self.down[subject.index()]);
-        self.pairs_up += u64::from(self.pairs_are_watched && !self.down[subject.index()]);
-    }
-
-    /// An observer stops watching a subject.
-    pub(super) fn remove_observer(&mut self, subject: NodeId, now: Time) {
-        let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
-        self.add_time_until(now);
-        self.observer_counts[subject.index()] = observers - 1;
-        self.unwatched_subjects += u64::from(observers == 1);
-        self.unwatched_up += u32::from(observers == 1 && !self.down[subject.index()]);
-        self.pairs_up -= u64::from(self.pairs_are_watched && !self.down[subject.index()]);
     }
 
     /// Whether `node` should have an observer, but has none.
@@ -162,7 +146,7 @@ impl Uptime {
         // Followers watch their leader without a detector, and some protocols need none at all.
         if self.elects_leader || self.observer_counts.is_empty() {
             // Any subject that is up will do, except for the node itself.
-            return self.subjects_up > u32::from(!self.is_down(node));
+            return self.subjects_up() > u32::from(!self.is_down(node));
         }
         !self.is_unwatched(node)
     }
@@ -172,27 +156,13 @@ impl Uptime {
     pub(super) fn may_be_last_observer(&self, node: NodeId) -> bool {
         // Where any other member can observe, a crashed node needs one member that is up. A hung
         // node is up itself, so it needs two. With more than two, nothing has changed for either.
-        !self.cluster.is_member(node) || self.subjects_up <= 2
+        !self.cluster.is_member(node) || self.subjects_up() <= 2
     }
+}
 
-    /// How many observers watch `node`, if these pairs count.
-    fn watched_pairs_of(&self, node: NodeId) -> u64 {
-        match self.observer_counts.get(node.index()) {
-            Some(&observers) if self.pairs_are_watched => u64::from(observers),
-            _ => 0,
-        }
-    }
-
-    /// Adds up the time until `now` during which nodes and pairs were up.
-    fn add_time_until(&mut self, now: Time) {
-        let nanos = u128::from(counted_span(self.count_from, self.counted_until, now).nanos());
-        self.counted_until = now;
-        self.node_nanos += nanos * u128::from(self.subjects_up);
-        // Followers watch their leader without a detector.
-        if !self.elects_leader {
-            self.unwatched_node_nanos += nanos * u128::from(self.unwatched_up);
-        }
-        self.pair_nanos += nanos * u128::from(self.pairs_up);
-        self.unmonitored_nanos += nanos * u128::from(self.unwatched_subjects);
-    }
+/// The part of the time from `start` to `end` that is after the warm-up.
+#[inline]
+pub(super) fn counted_span(count_from: Time, start: Time, end: Time) -> Span {
+    let start = start.max(count_from);
+    if end > start { end - start } else { Span::ZERO }
 }

@@ -22,7 +22,7 @@ use super::evidence::Reason;
 use super::run_outcome::{Cause, DurationClass};
 
 /// The verdict on one subject.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub(super) struct Verdict {
     state: VerdictState,
     /// When the subject was last marked down or up.
@@ -35,7 +35,7 @@ pub(super) struct Verdict {
     pub open_false_positive: Option<Cause>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq)]
 enum VerdictState {
     #[default]
     Up,

@@ -48,9 +48,9 @@ impl Votes {
             Votes::Sparse(voters) => {
                 voters.get(pair.subject).is_some_and(|voters| voters.contains(pair.observer))
             }
-            Votes::Dense(matrix) => matrix
-                .place_of(pair)
-                .is_some_and(|(_, word)| matrix.words[word] & bit_of(pair.observer.index()) != 0),
+            Votes::Dense(matrix) => {
+                matrix.place_of(pair).is_some_and(|(_, word, bit)| matrix.words[word] & bit != 0)
+            }
         }
     }
 
@@ -62,9 +62,9 @@ impl Votes {
                 voters.get_or_default(pair.subject).insert(pair.observer, ()).is_none()
             }
             Votes::Dense(matrix) => {
-                let Some((row, word)) = matrix.place_of(pair) else { return false };
-                let is_new = matrix.words[word] & bit_of(pair.observer.index()) == 0;
-                matrix.words[word] |= bit_of(pair.observer.index());
+                let Some((row, word, bit)) = matrix.place_of(pair) else { return false };
+                let is_new = matrix.words[word] & bit == 0;
+                matrix.words[word] |= bit;
                 matrix.counts[row] += u32::from(is_new);
                 is_new
             }
@@ -79,9 +79,9 @@ impl Votes {
                 .get_mut(pair.subject)
                 .is_some_and(|voters| voters.remove(pair.observer).is_some()),
             Votes::Dense(matrix) => {
-                let Some((row, word)) = matrix.place_of(pair) else { return false };
-                let had_voted = matrix.words[word] & bit_of(pair.observer.index()) != 0;
-                matrix.words[word] &= !bit_of(pair.observer.index());
+                let Some((row, word, bit)) = matrix.place_of(pair) else { return false };
+                let had_voted = matrix.words[word] & bit != 0;
+                matrix.words[word] &= !bit;
                 matrix.counts[row] -= u32::from(had_voted);
                 had_voted
             }
@@ -133,10 +133,11 @@ impl VoteMatrix {
         }
     }
 
-    /// The row and the word with the bit of a pair, if its subject is followed.
+    /// The row, the word and the bit of a pair, if its subject is followed.
     #[inline(always)]
-    fn place_of(&self, Pair { observer, subject }: Pair) -> Option<(usize, usize)> {
+    fn place_of(&self, Pair { observer, subject }: Pair) -> Option<(usize, usize, u64)> {
         let row = self.followed.entry_of(subject)?;
-        Some((row, row * self.words_per_row + observer.index() / ENTRIES_PER_WORD))
+        let word = row * self.words_per_row + observer.index() / ENTRIES_PER_WORD;
+        Some((row, word, bit_of(observer.index())))
     }
 }

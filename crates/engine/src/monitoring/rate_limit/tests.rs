@@ -9,7 +9,7 @@ use crate::monitoring::{
     AtDeadline, CheckSchedule, FailureDetector, HeartbeatTimestamp, MonitoringPolicy, Notification,
     PauseGuard, VerdictPolicy,
 };
-use crate::node_order::{IndexPair, NodeOrder};
+use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::Scorer;
 use crate::protocol::{Cluster, Opinion, Properties, RandomStreams, Watches};
 use crate::run_facts::RunFacts;

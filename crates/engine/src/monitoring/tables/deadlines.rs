@@ -2,73 +2,60 @@
 //!
 //! With a fixed timeout of 3 s, all subjects in a message that arrives at 1 s are trusted until
 //! 4 s, so it is enough to remember the message. A detector that learns, such as phi, needs a
-//! *history* of the heartbeats of each subject (the type `H`), and gives each its own deadline.
+//! *history* of the heartbeats of each subject, and gives each its own deadline.
 //!
 //! An *entry* is the position of a subject in the table. A deadline is *pending* until a check
 //! finds it overdue and clears it.
-//!
-//! The detectors of a sweep can share the messages that they remember. Each then has a *view* of
-//! them, a [`LastMessages`], but only the first view, the *writer*, stores a message. For the other
-//! views, the methods that end in `_if_writer` do nothing.
 
 use hbsim_base::units::Time;
 
 use super::Overdue;
-use super::last_messages::{BYTES_PER_ENTRY, LastMessages};
+use super::last_messages::LastMessages;
 use crate::event_log::Silence;
-use crate::monitoring::MonitoringPolicy;
+use crate::monitoring::{MonitoringPolicy, Observers};
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, EntrySet, HeartbeatArrival};
 
 /// The deadlines of one detector, for the tables of all observers.
-///
-/// The methods take the `detector` as an argument, because it differs between observers: the caller
-/// has adjusted it to the clock of `observer`, which may drift.
-pub(super) enum Deadlines<H> {
+pub(super) enum Deadlines<D: Detector> {
     /// For a fixed timeout that counts from the arrival.
     ByMessage(LastMessages),
     /// For all others, such as a detector that learns: a row for each observer.
-    BySubject(Vec<Row<H>>),
+    BySubject(Vec<Row<D>>),
 }
 
 /// One observer's history of each subject, by entry. The deadlines are stored, too, because they
 /// can take long to calculate. A cleared deadline is [`Time::NEVER`].
-pub(super) struct Row<H> {
-    histories: Vec<H>,
+pub(super) struct Row<D: Detector> {
+    histories: Vec<D::History>,
     deadlines: Vec<Time>,
 }
 
-impl<H> Deadlines<H> {
-    /// Bytes for each entry of a table.
-    pub(super) fn bytes_per_entry(is_by_message: bool) -> usize {
-        if is_by_message { BYTES_PER_ENTRY } else { size_of::<(H, Time)>() }
-    }
-
-    pub(super) fn new<D: Detector>(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
+impl<D: Detector> Deadlines<D> {
+    pub(super) fn new(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
         if policy.has_fixed_timeout_from_arrival() {
-            // `Tables::share_messages` may replace this view by a shared one.
-            let only_view = LastMessages::shared_by(1, observers).remove(0);
-            return Deadlines::ByMessage(only_view);
+            return Deadlines::ByMessage(LastMessages::shared_by(1, observers).remove(0));
         }
         let empty_row = |_| Row { histories: Vec::new(), deadlines: Vec::new() };
         Deadlines::BySubject((0..observers).map(empty_row).collect())
     }
 
-    /// An observer starts to watch these subjects, in a table with this many entries. No subject
-    /// will have more than `max_heartbeats`. Returns their deadline.
-    pub(super) fn start<D: Detector<History = H>>(
+    /// An observer starts to watch these subjects, none of which will have more than
+    /// `max_heartbeats`. Returns their deadline.
+    pub(super) fn start(
         &mut self,
+        observers: &Observers<D>,
         observer: NodeIndex,
-        detector: &D,
         subjects: &EntrySet,
-        entries: usize,
         max_heartbeats: Option<u64>,
         now: Time,
     ) -> Time {
-        let deadline = deadline_after(detector, now);
+        let deadline = deadline_after(observers, observer, now);
         match self {
-            Deadlines::ByMessage(messages) => messages.start_if_writer(observer, subjects, now),
+            Deadlines::ByMessage(messages) => messages.start(observer, subjects, now),
             Deadlines::BySubject(rows) => {
+                let detector = &observers.policy.detector;
+                let entries = observers.entries_per_table();
                 let mut histories = Vec::from_iter((0..entries).map(|_| detector.start(now)));
                 if let Some(count) = max_heartbeats {
                     for history in &mut histories {
@@ -88,109 +75,160 @@ impl<H> Deadlines<H> {
 
     /// Records the heartbeats of one message. Returns the earliest of their deadlines.
     #[inline(always)]
-    pub(super) fn heartbeats_received<D: Detector<History = H>>(
+    pub(super) fn heartbeats_received(
         &mut self,
+        observers: &Observers<D>,
         observer: NodeIndex,
-        detector: &D,
         subjects: &EntrySet,
         arrival: HeartbeatArrival,
     ) -> Time {
-        match self {
+        let row = match self {
             Deadlines::ByMessage(messages) => {
-                messages.add_if_writer(observer, subjects, arrival.arrived);
-                deadline_after(detector, arrival.arrived)
+                messages.add(observer, subjects, arrival.arrived);
+                return deadline_after(observers, observer, arrival.arrived);
+            }
+            Deadlines::BySubject(rows) => &mut rows[observer],
+        };
+
+        // The first heartbeat of a subject's new process begins a new history. Otherwise, a
+        // detector that learns would take the downtime for an interval between heartbeats.
+        let detector = &observers.policy.detector;
+        if detector.resets_after_restart() {
+            for (&node, &restarted) in &observers.scorer.restarted {
+                if let Some(entry) = observers.facts.followed.entry_of(node)
+                    && subjects.contains(entry)
+                    && detector.silent_since(&row.histories[entry]) < restarted
+                {
+                    row.histories[entry] = detector.start(arrival.counts_from);
+                }
+            }
+        }
+
+        row.update(observers, observer, subjects.iter(), |history| {
+            detector.heartbeat_received(history, arrival)
+        })
+    }
+
+    /// Calls `found` for each group of overdue subjects with the same silence, which it gets as the
+    /// words of an [`EntrySet`]. Returns the earliest deadline that has not passed.
+    #[inline]
+    pub(super) fn find_overdue(
+        &mut self,
+        observers: &Observers<D>,
+        observer: NodeIndex,
+        now: Time,
+        afterwards: Overdue,
+        mut found: impl FnMut(&[u64], Silence),
+    ) -> Time {
+        let Row { histories, deadlines } = match self {
+            Deadlines::ByMessage(messages) => {
+                let deadline_of = |arrived| deadline_after(observers, observer, arrived);
+                return messages.find_overdue(observer, now, afterwards, deadline_of, found);
+            }
+            Deadlines::BySubject(rows) => &mut rows[observer],
+        };
+
+        let mut earliest = Time::NEVER;
+        for entry in 0..deadlines.len() {
+            let deadline = deadlines[entry];
+            if deadline >= now {
+                earliest = earliest.min(deadline);
+                continue;
+            }
+
+            let since = observers.policy.detector.silent_since(&histories[entry]);
+            let group_of_one = EntrySet::of(histories.len(), [entry]);
+            found(group_of_one.words(), Silence { since, deadline });
+            if let Overdue::Clear = afterwards {
+                deadlines[entry] = Time::NEVER;
+            }
+        }
+        earliest
+    }
+
+    /// The deadline of one subject, unless it shares that of its last message.
+    #[inline]
+    pub(super) fn of_subject(&self, observer: NodeIndex, entry: usize) -> Option<Time> {
+        let Deadlines::BySubject(rows) = self else { return None };
+        Some(rows[observer].deadlines[entry])
+    }
+
+    /// An observer trusts these subjects again, for which a detector may shorten their deadlines.
+    /// Returns the earliest deadline that may have changed.
+    #[inline]
+    pub(super) fn trusted_again(
+        &mut self,
+        observers: &Observers<D>,
+        observer: NodeIndex,
+        subjects: &EntrySet,
+    ) -> Time {
+        let Deadlines::BySubject(rows) = self else { return Time::NEVER };
+        rows[observer].update(observers, observer, subjects.iter(), |history| {
+            observers.policy.detector.trusted_again(history)
+        })
+    }
+
+    /// Gives a subject one timeout from now on. Returns its deadline.
+    pub(super) fn restart(
+        &mut self,
+        observers: &Observers<D>,
+        observer: NodeIndex,
+        entry: usize,
+        now: Time,
+    ) -> Time {
+        match self {
+            // For a fixed timeout, a new start is the same as a heartbeat. No other detector shares
+            // this message, because a run in which actions restart nodes has only one detector.
+            Deadlines::ByMessage(messages) => {
+                messages.add(observer, &EntrySet::of(observers.entries_per_table(), [entry]), now);
+                deadline_after(observers, observer, now)
             }
             Deadlines::BySubject(rows) => {
-                rows[observer].update(detector, subjects.iter(), |history| {
-                    detector.heartbeat_received(history, arrival)
+                rows[observer].update(observers, observer, [entry], |history| {
+                    *history = observers.policy.detector.start(now)
                 })
             }
         }
     }
 
-    /// The histories of an observer; `None` if deadlines are stored by message.
-    #[inline]
-    pub(super) fn row(&mut self, observer: NodeIndex) -> Option<&mut Row<H>> {
-        match self {
-            Deadlines::ByMessage(_) => None,
-            Deadlines::BySubject(rows) => Some(&mut rows[observer]),
-        }
-    }
-
-    /// Finds the subjects whose deadline has passed, and returns the earliest deadline that has
-    /// not.
-    ///
-    /// `found` is called for each group of subjects with the same silence. It gets the group as the
-    /// words of an [`EntrySet`], in which bit `n % 64` of word `n / 64` stands for entry `n`.
-    /// `afterwards` says whether the overdue deadlines are cleared, or stay pending.
-    #[inline]
-    pub(super) fn find_overdue<D: Detector<History = H>>(
-        &mut self,
-        observer: NodeIndex,
-        detector: &D,
-        now: Time,
-        afterwards: Overdue,
-        mut found: impl FnMut(&[u64], Silence),
-    ) -> Time {
-        match self {
-            Deadlines::ByMessage(messages) => {
-                let deadline_after = |arrived| deadline_after(detector, arrived);
-                messages.find_overdue(observer, now, afterwards, deadline_after, found)
-            }
-            Deadlines::BySubject(rows) => {
-                let Row { histories, deadlines } = &mut rows[observer];
-                let mut earliest = Time::NEVER;
-                for entry in 0..deadlines.len() {
-                    let deadline = deadlines[entry];
-                    if deadline >= now {
-                        earliest = earliest.min(deadline);
-                        continue;
-                    }
-
-                    let since = detector.silent_since(&histories[entry]);
-                    let group_of_one = EntrySet::of(histories.len(), [entry]);
-                    found(group_of_one.words(), Silence { since, deadline });
-                    if let Overdue::Clear = afterwards {
-                        deadlines[entry] = Time::NEVER;
-                    }
+    /// The speed of an observer's clock has changed. Returns its earliest deadline.
+    pub(super) fn recalculate(&mut self, observers: &Observers<D>, observer: NodeIndex) -> Time {
+        if let Deadlines::BySubject(rows) = self {
+            let Row { histories, deadlines } = &mut rows[observer];
+            for (history, deadline) in histories.iter().zip(deadlines) {
+                if *deadline != Time::NEVER {
+                    *deadline = observers.deadline(observer, history);
                 }
-                earliest
             }
         }
+        // Nothing is overdue at the start of the run, so this only finds the earliest deadline.
+        self.find_overdue(observers, observer, Time::ZERO, Overdue::Keep, |_, _| ())
     }
 }
 
-impl<H> Row<H> {
+impl<D: Detector> Row<D> {
     /// Changes the histories of some subjects. Returns the earliest of their new deadlines.
     #[inline]
-    pub(super) fn update<D: Detector<History = H>>(
+    fn update(
         &mut self,
-        detector: &D,
+        observers: &Observers<D>,
+        observer: NodeIndex,
         entries: impl IntoIterator<Item = usize>,
-        change: impl Fn(&mut H),
+        change: impl Fn(&mut D::History),
     ) -> Time {
         let mut earliest = Time::NEVER;
         for entry in entries {
             change(&mut self.histories[entry]);
-            self.deadlines[entry] = detector.deadline(&self.histories[entry]);
+            self.deadlines[entry] = observers.deadline(observer, &self.histories[entry]);
             earliest = earliest.min(self.deadlines[entry]);
         }
         earliest
-    }
-
-    pub(super) fn deadline(&self, entry: usize) -> Time {
-        self.deadlines[entry]
-    }
-
-    /// The entries whose deadline has not been cleared.
-    pub(super) fn pending(&self) -> Vec<usize> {
-        (0..self.deadlines.len()).filter(|entry| self.deadlines[*entry] != Time::NEVER).collect()
     }
 }
 
 /// The deadline of a subject that is watched from this time on. With a fixed timeout, that is also
 /// the deadline after a heartbeat.
 #[inline(always)]
-fn deadline_after<D: Detector>(detector: &D, time: Time) -> Time {
-    detector.deadline(&detector.start(time))
+fn deadline_after(observers: &Observers<impl Detector>, observer: NodeIndex, time: Time) -> Time {
+    observers.deadline(observer, &observers.policy.detector.start(time))
 }

@@ -8,22 +8,12 @@
 //! timeout of 3 s, the first message expires at 4 s. Only n0 is overdue then, because n1 belongs to
 //! the newer message.
 //!
-//! A message is *pending* for a detector until that detector has found it overdue and cleared it. A
-//! second detector with a timeout of 5 s would keep the first message pending until 6 s. A message
-//! is *outdated*, and can be removed, if it is pending for no detector, or if newer messages have
-//! all of its subjects. At 5.5 s, the two detectors could share these messages:
+//! A message is *pending* for a detector until that detector has found it overdue. A second
+//! detector with a timeout of 5 s would keep the first message pending until 6 s. A message can be
+//! removed once it is pending for no detector, or newer messages have all of its subjects.
 //!
-//! ```text
-//! arrived               1 s    2 s    4 s    5 s
-//! subjects              n0     n1     n2     n3
-//! pending, timeout 3 s                yes    yes
-//! pending, timeout 5 s  yes    yes    yes    yes
-//! ```
-//!
-//! Each detector has a view of the shared messages, a [`LastMessages`]. The event loop tells all
-//! detectors of a message, one after the other, but the message must be stored only once. So the
-//! first view is the *writer*, and the others rely on it to have stored the message before their
-//! turn comes.
+//! The event loop tells all detectors of a message, one after the other, but the message must be
+//! stored only once. So only the first detector, the *writer*, stores it.
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -103,42 +93,20 @@ impl LastMessages {
         self.own_bit == WRITER
     }
 
-    /// Loads the [`Messages`] of an observer into the processor's cache, without their contents.
-    #[inline(always)]
-    pub(super) fn prefetch(&self, observer: NodeIndex) {
-        if self.is_writer() {
-            prefetch(&self.by_observer.borrow()[observer]);
-        }
-    }
-
-    /// Loads the memory into which the next message of an observer will go.
-    #[inline(always)]
-    pub(super) fn prefetch_next(&self, observer: NodeIndex) {
-        if self.is_writer() {
-            let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
-            if let Some(header) = headers.last()
-                && let Some(word) = words.last()
-            {
-                prefetch(header);
-                prefetch(word);
-            }
-        }
-    }
-
     /// An observer starts to watch these subjects, and forgets all earlier messages. The start
     /// counts as a message with news of all of them.
-    pub(super) fn start_if_writer(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
+    pub(super) fn start(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
         if self.is_writer() {
             self.by_observer.borrow_mut()[observer] =
                 Messages { words_per_message: subjects.words().len(), ..Messages::default() };
-            self.add_if_writer(observer, subjects, now);
+            self.add(observer, subjects, now);
         }
     }
 
     /// Stores a message with heartbeats of these subjects, as pending for all detectors. For any
     /// other view than the writer, the message is there already.
     #[inline]
-    pub(super) fn add_if_writer(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
+    pub(super) fn add(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
         if !self.is_writer() {
             // A cleanup may have removed a message without subjects at once.
             debug_assert!(
@@ -208,6 +176,28 @@ impl LastMessages {
             }
         }
         Time::NEVER
+    }
+
+    /// Loads the [`Messages`] of an observer into the processor's cache, without their contents.
+    #[inline(always)]
+    pub(super) fn prefetch(&self, observer: NodeIndex) {
+        if self.is_writer() {
+            prefetch(&self.by_observer.borrow()[observer]);
+        }
+    }
+
+    /// Loads the memory into which the next message of an observer will go.
+    #[inline(always)]
+    pub(super) fn prefetch_next(&self, observer: NodeIndex) {
+        if self.is_writer() {
+            let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
+            if let Some(header) = headers.last()
+                && let Some(word) = words.last()
+            {
+                prefetch(header);
+                prefetch(word);
+            }
+        }
     }
 }
 
