@@ -43,18 +43,15 @@ pub struct FaultContext {
 impl FaultContext {
     /// The id of the random streams that this fault uses for a target.
     pub(crate) fn entity(&self, target: FaultTarget) -> u64 {
-        match target {
-            // A global monitor gets the faults that a monitor has in another topology.
-            FaultTarget::Node(node) if self.cluster.role(node) == NodeRole::Global => {
-                let other = Cluster::monitored(self.cluster.members, self.cluster.globals);
-                let monitor = other.monitor(self.cluster.number(node));
-                self.fault_index << 32 | other.random_stream_id(monitor)
-            }
-            FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
-            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => {
-                self.shared_entity()
-            }
+        let FaultTarget::Node(mut node) = target else { return self.shared_entity() };
+
+        // A global monitor gets the faults that a monitor has in another topology.
+        let mut cluster = self.cluster;
+        if cluster.role(node) == NodeRole::Global {
+            node = cluster.monitor(cluster.number(node));
+            cluster = Cluster::monitored(cluster.members, cluster.globals);
         }
+        self.fault_index << 32 | cluster.random_stream_id(node)
     }
 
     /// The id of an occurrence of this fault. Occurrences are numbered from 0, across all targets.

@@ -134,14 +134,20 @@ pub enum FaultEffect {
 impl FaultEffect {
     /// The nodes on the first side of a partition, or those whose links are degraded.
     pub(crate) fn named_nodes(&self) -> impl Iterator<Item = NodeId> {
-        let ranges: &[Range<u32>] = match self {
-            FaultEffect::Partition(partition) => partition.sides.first().map_or(&[], Vec::as_slice),
+        nodes_in(self.named_sides().first().map_or(&[], Vec::as_slice))
+    }
+
+    /// The sides of a partition. The nodes whose links are degraded count as a single side.
+    pub(super) fn named_sides(&self) -> &[NodeRanges] {
+        match self {
+            FaultEffect::Partition(partition) => &partition.sides,
             FaultEffect::Degradation(degradation) => match &degradation.links {
-                DegradedLinks::ToAndFrom(ranges) | DegradedLinks::Between(ranges, _) => ranges,
+                DegradedLinks::ToAndFrom(nodes) | DegradedLinks::Between(nodes, _) => {
+                    std::slice::from_ref(nodes)
+                }
             },
             _ => &[],
-        };
-        nodes_in(ranges)
+        }
     }
 
     /// An ordinary pause.
@@ -244,7 +250,7 @@ pub(crate) enum ResumeOrder {
 /// Which nodes cannot reach each other.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NetworkPartition {
-    /// The nodes on each side. The number of sides gives the partition its `Shape`:
+    /// The nodes on each side. What they mean depends on the number of sides:
     ///
     /// | sides   | meaning                                  |
     /// |---------|------------------------------------------|
@@ -262,22 +268,7 @@ pub struct NetworkPartition {
     pub channel: Option<u8>,
 }
 
-/// What the sides of a partition mean.
-enum Shape<'a> {
-    IsolatesTarget,
-    OneAgainstRest(&'a NodeRanges),
-    SeveralSides,
-}
-
 impl NetworkPartition {
-    fn shape(&self) -> Shape<'_> {
-        match &self.sides[..] {
-            [] => Shape::IsolatesTarget,
-            [side] => Shape::OneAgainstRest(side),
-            _ => Shape::SeveralSides,
-        }
-    }
-
     /// Puts the leader on the empty side, which the plan has reserved for it.
     ///
     /// If another side names the same node, the first member that is on no side replaces it there.
@@ -310,10 +301,10 @@ impl NetworkPartition {
     /// Whether it blocks the messages between two nodes in at least one direction. `affected` is
     /// the target of the fault.
     pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
-        match self.shape() {
-            Shape::IsolatesTarget => (Some(one) == affected) != (Some(other) == affected),
-            Shape::OneAgainstRest(side) => contains_node(side, one) != contains_node(side, other),
-            Shape::SeveralSides => {
+        match self.sides.as_slice() {
+            [] => (Some(one) == affected) != (Some(other) == affected),
+            [side] => contains_node(side, one) != contains_node(side, other),
+            _ => {
                 let sides = [one, other].map(|node| self.side_of(node));
                 sides[0] != sides[1] && !sides.contains(&None)
             }
@@ -323,16 +314,16 @@ impl NetworkPartition {
     /// Whether some nodes are on no side, and so reach all others. Then only some links are broken.
     pub(crate) fn is_partial(&self, nodes: u32) -> bool {
         let on_sides: usize = self.sides.iter().map(|side| count_nodes(side)).sum();
-        matches!(self.shape(), Shape::SeveralSides) && on_sides < nodes as usize
+        self.sides.len() > 1 && on_sides < nodes as usize
     }
 
     /// The nodes that it separates from the rest: the isolated target, the only side however large
     /// that is, or all sides but the largest.
     pub fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
-        match self.shape() {
-            Shape::IsolatesTarget => Vec::from_iter(affected),
-            Shape::OneAgainstRest(side) => nodes_in(side).collect(),
-            Shape::SeveralSides => {
+        match self.sides.as_slice() {
+            [] => Vec::from_iter(affected),
+            [side] => nodes_in(side).collect(),
+            _ => {
                 // Among sides of equal size, the one with the highest node number counts as the
                 // largest. Monitors are numbered after the members, so this prefers their side.
                 let largest = (0..self.sides.len()).max_by_key(|&number| {

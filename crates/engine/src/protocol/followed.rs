@@ -23,7 +23,7 @@ use smallvec::SmallVec;
 use super::cluster::NodeId;
 use super::fault_effect::nodes_in;
 use super::rng::{RandomPurpose, RandomStreams};
-use super::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
+use super::{FaultEffect, FaultEvent, FaultTarget};
 
 /// Groups are small enough that all members together form about this many, or more.
 const GROUPS_OF_ALL: usize = 32;
@@ -52,7 +52,7 @@ pub struct FollowedMembers {
 }
 
 /// What the faults of a run do to a member.
-#[derive(Clone, Copy, Default, PartialEq)]
+#[derive(Clone, Default)]
 struct Exposure {
     /// Whether it crashes, hangs or is absent. Such a member is always followed.
     fails: bool,
@@ -140,7 +140,13 @@ impl FollowedMembers {
             let mut start = 0;
             while start < stratum.len() {
                 let candidates = &stratum[start..stratum.len().min(start + largest)];
-                let size = group_size(candidates, start, &exposures);
+                // Where faults differ, groups begin with one member, and grow slowly.
+                let are_alike = candidates.first().map(severity) == candidates.last().map(severity);
+                let size = if are_alike {
+                    candidates.len()
+                } else {
+                    (start / GROWTH).clamp(1, candidates.len())
+                };
 
                 // The followed member comes first in its group.
                 let mut group = candidates[..size].to_vec();
@@ -207,14 +213,6 @@ impl FollowedMembers {
     }
 }
 
-/// How many of the `candidates` form the next group. They are sorted by severity, and are as many
-/// as a group may have. `grouped` members of their stratum are in earlier groups.
-fn group_size(candidates: &[NodeId], grouped: usize, exposures: &[Exposure]) -> usize {
-    let severity_at = |position: usize| exposures[candidates[position].index()].severity();
-    let are_alike = severity_at(0) == severity_at(candidates.len() - 1);
-    if are_alike { candidates.len() } else { (grouped / GROWTH).clamp(1, candidates.len()) }
-}
-
 /// What the faults of a run do to each member.
 fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Exposure> {
     let ends = FaultEvent::end_times(faults);
@@ -226,8 +224,10 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
         for (side, member) in sides_and_nodes(*target, effect) {
             let Some(exposure) = exposures.get_mut(member.index()) else { continue };
             match effect {
-                FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.fails = true,
-                FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.fails = true,
+                FaultEffect::Crash { .. }
+                | FaultEffect::Hang
+                | FaultEffect::Leave { .. }
+                | FaultEffect::NotJoined => exposure.fails = true,
                 FaultEffect::Partition(_) => {
                     if (length, side) > (exposure.longest_partition, exposure.side) {
                         exposure.longest_partition = length;
@@ -246,17 +246,12 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
 
 /// The nodes that a fault names, each with its side.
 fn sides_and_nodes(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, NodeId)> {
-    let sides = match (target, effect) {
-        (FaultTarget::Node(node), _) => return vec![(0, node)],
-        (_, FaultEffect::Partition(partition)) => partition.sides.iter().collect(),
-        (_, FaultEffect::Degradation(degradation)) => match &degradation.links {
-            DegradedLinks::ToAndFrom(nodes) | DegradedLinks::Between(nodes, _) => vec![nodes],
-        },
-        _ => Vec::new(),
-    };
+    if let FaultTarget::Node(node) = target {
+        return vec![(0, node)];
+    }
 
     let mut nodes = Vec::new();
-    for (side, ranges) in sides.into_iter().enumerate() {
+    for (side, ranges) in effect.named_sides().iter().enumerate() {
         for node in nodes_in(ranges) {
             nodes.push((side, node));
         }

@@ -13,8 +13,8 @@ pub(crate) struct Payloads<I> {
     /// How many messages in flight carry each payload.
     reference_counts: Vec<u32>,
     free: Vec<u32>,
-    /// The payload that was stored last. It is kept until the next one, because a node may still
-    /// send it.
+    /// The payload that was stored last. It has one extra reference until the next one is stored,
+    /// because a node may still send it.
     last_stored: Option<PayloadId>,
 }
 
@@ -31,8 +31,8 @@ impl<I: Copy> Payloads<I> {
     /// Stores a payload. It is dropped if no message carries it when the next one is stored.
     #[inline]
     pub(crate) fn store(&mut self, items: &[I]) -> PayloadId {
-        if let Some(last) = self.last_stored.take() {
-            self.free_if_unused(last);
+        if let Some(last) = self.last_stored {
+            self.release(last);
         }
         let number = self.free.pop().unwrap_or_else(|| {
             self.buffers.push(Vec::new());
@@ -42,6 +42,7 @@ impl<I: Copy> Payloads<I> {
         let buffer = &mut self.buffers[number as usize];
         buffer.clear();
         buffer.extend_from_slice(items);
+        self.reference_counts[number as usize] = 1;
         self.last_stored = Some(PayloadId(number));
         PayloadId(number)
     }
@@ -57,17 +58,12 @@ impl<I: Copy> Payloads<I> {
     }
 
     /// A message that carried the payload has been handled or lost.
-    pub(crate) fn release(&mut self, payload_id: PayloadId) {
-        self.reference_counts[payload_id.0 as usize] -= 1;
-        if self.last_stored != Some(payload_id) {
-            self.free_if_unused(payload_id);
-        }
-    }
-
     #[inline]
-    fn free_if_unused(&mut self, payload_id: PayloadId) {
-        if self.reference_counts[payload_id.0 as usize] == 0 {
-            self.free.push(payload_id.0);
+    pub(crate) fn release(&mut self, PayloadId(number): PayloadId) {
+        let count = &mut self.reference_counts[number as usize];
+        *count -= 1;
+        if *count == 0 {
+            self.free.push(number);
         }
     }
 }
