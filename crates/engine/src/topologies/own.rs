@@ -108,27 +108,21 @@ impl Own {
         // The key `verdict_by` does not exist if leaders or monitors decide. Its default is the
         // majority only if each member has an opinion of all others.
         let elects_leader = protocol.elects_leader();
-        let default_verdict_by = match detection {
-            _ if elects_leader => None,
-            Detection::ByMonitors(_) => None,
-            Detection::ByPeers(max_subjects) if max_subjects < members - 1 => {
-                Some(VerdictBy::First)
-            }
-            _ => Some(VerdictBy::Majority),
-        };
-        let verdict_by = match default_verdict_by {
-            Some(value) => Some(default(value).read(table, "verdict_by", "", &())?),
-            None => None,
-        };
+        let mut verdict_by = None;
+        if !elects_leader && !matches!(detection, Detection::ByMonitors(_)) {
+            let usual = match detection {
+                Detection::ByPeers(max_subjects) if max_subjects < members - 1 => VerdictBy::First,
+                _ => VerdictBy::Majority,
+            };
+            verdict_by = Some(default(usual).read(table, "verdict_by", "", &())?);
+        }
 
-        let on_resume = on_resume?;
-        let added_kind = added_kind.clone();
         Some(Own {
             kind,
             settings,
-            on_resume,
+            on_resume: on_resume?,
             verdict_by,
-            added_kind,
+            added_kind: added_kind.clone(),
             protocol,
             detection,
             interval,

@@ -75,124 +75,6 @@ pub struct Host<'a, N: Node> {
     pub(super) packet_sent: Option<Time>,
 }
 
-/// What the host remembers for one process.
-pub(super) struct HostState<T> {
-    random: Random,
-    /// The pending timers. The engine only takes timers that it can copy, so it gets their
-    /// positions in this list.
-    timers: Vec<Option<T>>,
-    /// The positions in `timers` that are `None`, and can be used again.
-    free_timers: Vec<u32>,
-    watched: BTreeSet<u32>,
-    pub(super) leadership: Leadership,
-    /// The true time of the last event.
-    last_event: Time,
-    /// What the clock of the node showed then. It can drift.
-    clock: Time,
-    /// How many packets the process has sent at the time `last_event`. Each packet gets this count
-    /// as its position, so that packets sent at the same time are lost and delayed independently.
-    packets_this_instant: u32,
-    /// How many packets it has sent since it started. This count gives each packet its number.
-    sent_packets: u32,
-    storm_count: StormCount,
-}
-
-/// The packets that a node has sent lately, and the timers that it has set. Far too many are a
-/// *storm*: a bug in the protocol, which would fill the memory or keep the run from ending.
-#[derive(Default)]
-struct StormCount {
-    /// The count begins anew at this time.
-    until: Time,
-    /// The age of the oldest packet that it has answered.
-    oldest_packet_age: Span,
-    packets: u64,
-    timers: u64,
-}
-
-impl StormCount {
-    /// Ends the run if the node has sent too many packets, or set too many timers, in one period.
-    /// `packet_sent` is the time of the packet that it is answering, if any.
-    ///
-    /// This is not a method of the generic [`Host`], which is compiled in the user's crate, perhaps
-    /// without optimisation.
-    fn check(&mut self, own: &Own, context: &dyn Context<Own>, packet_sent: Option<Time>) {
-        /// A storm is counted over this time, or over one interval if that is shorter.
-        const STORM_PERIOD: Span = Span::from_secs(1);
-        /// So many packets and timers of one node are a storm. Even a protocol in Python reaches
-        /// that number within seconds.
-        const STORM_SIZE: u64 = 20_000;
-        /// In a large cluster, a node may also send this many packets to each other node.
-        const STORM_SIZE_PER_NODE: u64 = 100;
-
-        let now = context.now();
-        let period = own.interval.min(STORM_PERIOD);
-        if now >= self.until {
-            *self = StormCount { until: now + period, ..StormCount::default() };
-        }
-        if let Some(sent) = packet_sent {
-            self.oldest_packet_age = self.oldest_packet_age.max(now - sent);
-        }
-
-        let StormCount { oldest_packet_age, packets, timers, .. } = *self;
-        if packets + timers < STORM_SIZE {
-            return;
-        }
-
-        // After a pause, a node answers the packets of many periods at once.
-        let periods = 1 + oldest_packet_age.nanos() / period.nanos();
-        let nodes = u64::from(context.cluster().members);
-        let limit_per_period = STORM_SIZE + STORM_SIZE_PER_NODE * nodes;
-        if packets + timers >= limit_per_period.saturating_mul(periods) {
-            fail(format!(
-                "it causes a storm of {packets} packets and {timers} timers within {period}; look \
-                 for a tiny delay, a timer that sets several timers, or packets that multiply"
-            ));
-        }
-    }
-}
-
-/// Ends the run because the protocol has made a mistake. Its caller adds the node and the time.
-pub fn fail(reason: String) -> ! {
-    resume_unwind(Box::new(reason))
-}
-
-/// The reason for an opinion that the protocol reports. Only the protocol knows the real one, so
-/// this is a silence that begins now, for which no earlier message can be blamed.
-pub(super) fn unknown_reason(now: Time) -> SuspicionReason {
-    SuspicionReason::Silence(now)
-}
-
-impl<T> HostState<T> {
-    pub(super) fn new(context: &dyn Context<Own>) -> HostState<T> {
-        HostState {
-            random: context.random(RandomPurpose::PeerChoice, context.me()),
-            timers: Vec::new(),
-            free_timers: Vec::new(),
-            watched: BTreeSet::new(),
-            leadership: Leadership::new(),
-            last_event: context.now(),
-            clock: context.now(),
-            packets_this_instant: 0,
-            sent_packets: 0,
-            storm_count: StormCount::default(),
-        }
-    }
-
-    /// Moves the clock of the node forward to the current event.
-    pub(super) fn advance_clock(&mut self, context: &dyn Context<Own>) {
-        if context.now() > self.last_event {
-            self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
-            self.last_event = context.now();
-            self.packets_this_instant = 0;
-        }
-    }
-
-    pub(super) fn take_timer(&mut self, position: u32) -> T {
-        self.free_timers.push(position);
-        self.timers[position as usize].take().expect("a timer expires once")
-    }
-}
-
 impl<N: Node> Host<'_, N> {
     /// The number of this node.
     pub fn me(&self) -> u32 {
@@ -350,4 +232,122 @@ impl<N: Node> Host<'_, N> {
         }
         NodeId(node)
     }
+}
+
+/// What the host remembers for one process.
+pub(super) struct HostState<T> {
+    random: Random,
+    /// The pending timers. The engine only takes timers that it can copy, so it gets their
+    /// positions in this list.
+    timers: Vec<Option<T>>,
+    /// The positions in `timers` that are `None`, and can be used again.
+    free_timers: Vec<u32>,
+    watched: BTreeSet<u32>,
+    pub(super) leadership: Leadership,
+    /// The true time of the last event.
+    last_event: Time,
+    /// What the clock of the node showed then. It can drift.
+    clock: Time,
+    /// How many packets the process has sent at the time `last_event`. Each packet gets this count
+    /// as its position, so that packets sent at the same time are lost and delayed independently.
+    packets_this_instant: u32,
+    /// How many packets it has sent since it started. This count gives each packet its number.
+    sent_packets: u32,
+    storm_count: StormCount,
+}
+
+impl<T> HostState<T> {
+    pub(super) fn new(context: &dyn Context<Own>) -> HostState<T> {
+        HostState {
+            random: context.random(RandomPurpose::PeerChoice, context.me()),
+            timers: Vec::new(),
+            free_timers: Vec::new(),
+            watched: BTreeSet::new(),
+            leadership: Leadership::new(),
+            last_event: context.now(),
+            clock: context.now(),
+            packets_this_instant: 0,
+            sent_packets: 0,
+            storm_count: StormCount::default(),
+        }
+    }
+
+    /// Moves the clock of the node forward to the current event.
+    pub(super) fn advance_clock(&mut self, context: &dyn Context<Own>) {
+        if context.now() > self.last_event {
+            self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
+            self.last_event = context.now();
+            self.packets_this_instant = 0;
+        }
+    }
+
+    pub(super) fn take_timer(&mut self, position: u32) -> T {
+        self.free_timers.push(position);
+        self.timers[position as usize].take().expect("a timer expires once")
+    }
+}
+
+/// The packets that a node has sent lately, and the timers that it has set. Far too many are a
+/// *storm*: a bug in the protocol, which would fill the memory or keep the run from ending.
+#[derive(Default)]
+struct StormCount {
+    /// The count begins anew at this time.
+    until: Time,
+    /// The age of the oldest packet that it has answered.
+    oldest_packet_age: Span,
+    packets: u64,
+    timers: u64,
+}
+
+impl StormCount {
+    /// Ends the run if the node has sent too many packets, or set too many timers, in one period.
+    /// `packet_sent` is the time of the packet that it is answering, if any.
+    ///
+    /// This is not a method of the generic [`Host`], which is compiled in the user's crate, perhaps
+    /// without optimisation.
+    fn check(&mut self, own: &Own, context: &dyn Context<Own>, packet_sent: Option<Time>) {
+        /// A storm is counted over this time, or over one interval if that is shorter.
+        const STORM_PERIOD: Span = Span::from_secs(1);
+        /// So many packets and timers of one node are a storm. Even a protocol in Python reaches
+        /// that number within seconds.
+        const STORM_SIZE: u64 = 20_000;
+        /// In a large cluster, a node may also send this many packets to each other node.
+        const STORM_SIZE_PER_NODE: u64 = 100;
+
+        let now = context.now();
+        let period = own.interval.min(STORM_PERIOD);
+        if now >= self.until {
+            *self = StormCount { until: now + period, ..StormCount::default() };
+        }
+        if let Some(sent) = packet_sent {
+            self.oldest_packet_age = self.oldest_packet_age.max(now - sent);
+        }
+
+        let StormCount { oldest_packet_age, packets, timers, .. } = *self;
+        if packets + timers < STORM_SIZE {
+            return;
+        }
+
+        // After a pause, a node answers the packets of many periods at once.
+        let periods = 1 + oldest_packet_age.nanos() / period.nanos();
+        let nodes = u64::from(context.cluster().members);
+        let limit_per_period = STORM_SIZE + STORM_SIZE_PER_NODE * nodes;
+        if packets + timers >= limit_per_period.saturating_mul(periods) {
+            fail(format!(
+                "it causes a storm of {packets} packets and {timers} timers within {period}; look \
+                 for a tiny delay, a timer that sets several timers, or packets that multiply"
+            ));
+        }
+    }
+}
+
+/// Ends the run because the protocol has made a mistake. Its caller adds the node and the time.
+pub fn fail(reason: String) -> ! {
+    resume_unwind(Box::new(reason))
+}
+
+/// The reason for an opinion that the protocol reports. Only the protocol knows the real one, so
+/// this is a silence that begins now, for which no earlier message can be blamed.
+pub(super) fn unknown_reason(now: Time) -> SuspicionReason {
+    SuspicionReason::Silence(now)
 }
