@@ -32,9 +32,9 @@ use crate::protocol::{
     Cluster, ClusterView, ConnectionEvent, Context, Exchange, NodeId, Opinion, Properties,
     ResumeOrder, RoundTimes, Shortcuts, Topology, Traffic,
 };
-use member::Member;
+use member::{Member, has_closed_connection};
 use monitor::Monitor;
-use packing::{MESSAGE_KINDS, PackedMessage, PackedTimer};
+use packing::{MESSAGE_KINDS, PackedMessage, PackedTimer, number_after};
 
 /// Messages and timers wait in the event queue by the million. So `packing` stores a message in
 /// four bytes and a timer in eight, and each new variant needs its bits there.
@@ -64,7 +64,6 @@ enum Timer {
 /// variant for each of the three cases would take 16 bytes for each node instead of 8.
 pub(crate) type State = Option<Box<Role>>;
 
-#[derive(Debug)]
 pub(crate) enum Role {
     Member(Member),
     Monitor(Monitor),
@@ -83,12 +82,12 @@ impl Topology for Centralized {
         }
 
         // With `watch_monitors`, heartbeats go both ways.
-        if self.monitors.are_watched() {
+        if self.monitors.watch_monitors {
             for monitor in context.cluster().all_monitors() {
                 context.watch(monitor);
             }
         }
-        let first_due = self.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
+        let first_due = self.heartbeat_schedule.start(context, heartbeat_timer);
         if self.is_plain() {
             return None;
         }
@@ -141,8 +140,7 @@ impl Topology for Centralized {
 
         // This is a member that watches the monitors. Members do not vote among themselves, so its
         // opinion of a monitor becomes the verdict at once.
-        let group_of_monitors = None;
-        self.monitors.on_opinion(group_of_monitors, context, subject, opinion);
+        self.monitors.on_opinion(None, context, subject, opinion);
     }
 
     // The rest is about TCP, leaves and pauses, and what the engine must know before the run.
@@ -155,6 +153,7 @@ impl Topology for Centralized {
         event: ConnectionEvent<PackedMessage>,
     ) {
         if let ConnectionEvent::Reopened = event
+            && self.acknowledge
             && let Some(Role::Member(member)) = state.as_deref()
         {
             member.repeat_heartbeat(context, monitor);
@@ -162,9 +161,7 @@ impl Topology for Centralized {
     }
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
-        for monitor in context.cluster().all_monitors() {
-            send(context, monitor, Message::Leave);
-        }
+        send_to_monitors(context, Message::Leave);
     }
 
     fn on_planned_absence(
@@ -189,10 +186,10 @@ impl Topology for Centralized {
     ) {
         // A member that has read no reply for too long gives up. If its timers come first, it
         // notices that before it reads the replies that have arrived during its pause.
-        if let Some(Role::Member(Member { acknowledgements: Some(acknowledgements), .. })) =
-            state.as_deref()
+        // Its last reply is taken to have come when it sent its last heartbeat.
+        if let Some(Role::Member(member)) = state.as_deref()
             && order == ResumeOrder::TimersFirst
-            && acknowledgements.member_finds_connection_closed(self, context)
+            && has_closed_connection(self, context, context.me(), member.last_sent)
         {
             self.leave(state, context);
         }
@@ -207,11 +204,11 @@ impl Topology for Centralized {
         // With `connection_check`, a late heartbeat can make a member close its connection. The
         // fast path does not simulate that.
         properties.speed.has_exchanges &= self.connection_check.is_none();
-        properties.reacts_to_opinions = self.monitors.need_votes() || self.monitors.have_standbys();
+        properties.reacts_to_opinions |= self.monitors.have_standbys();
 
         properties.heartbeats.expiry_is_final = self.expiry_is_final;
         // With `watch_monitors`, monitors send heartbeats, too, and members do not reply to those.
-        properties.heartbeats.are_acknowledged = self.acknowledge && !self.monitors.are_watched();
+        properties.heartbeats.are_acknowledged = self.acknowledge && !self.monitors.watch_monitors;
         // Replies and news of the active monitor go from an observer to its subject. The
         // heartbeats of `watch_monitors` do not, because there the monitor is the subject.
         properties.heartbeats.are_one_way = self.is_plain();
@@ -232,12 +229,11 @@ impl Centralized {
         due_time: DueTime,
         receivers: impl Iterator<Item = NodeId>,
     ) {
-        let me = context.me();
-        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, heartbeat_timer);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, heartbeat_timer);
         for receiver in receivers {
             context.send(receiver, Message::Heartbeat(0).packed());
         }
-        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, heartbeat_timer);
     }
 
     /// Handles every message but a plain heartbeat. It is not inlined, because nearly all messages
@@ -273,6 +269,13 @@ fn heartbeat_timer(due_time: DueTime) -> PackedTimer {
 #[inline(never)]
 fn send(context: &mut impl Context<Centralized>, to: NodeId, message: Message) {
     context.send(to, message.packed());
+}
+
+#[inline]
+fn send_to_monitors(context: &mut impl Context<Centralized>, message: Message) {
+    for monitor in context.cluster().all_monitors() {
+        send(context, monitor, message);
+    }
 }
 
 // The protocol ends here. What follows are its keys, its description for traffic counts and the
@@ -352,7 +355,7 @@ impl Centralized {
             table.report("connection_check", reason, help);
         }
 
-        if self.announce && (!waits_for_reply || self.heartbeat_schedule.has_no_jitter()) {
+        if self.announce && (!waits_for_reply || self.heartbeat_schedule.jitter.is_none()) {
             let reason = "`announce` needs jitter, and heartbeats that wait for a reply";
             let help = "write acknowledge = true, schedule = \"fixed-delay\" and jitter = [-0.1, \
                 0.1], or remove announce";
@@ -418,13 +421,11 @@ impl Shortcuts for Centralized {
     }
 
     fn postpone(&self, state: &mut State, _: PackedTimer, due: Time) -> PackedTimer {
-        let timer = Timer::Heartbeat(DueTime(due));
-        if let Some(Role::Member(member)) = state.as_deref_mut()
-            && let Some(acknowledgements) = &mut member.acknowledgements
-        {
-            acknowledgements.replace_next_timer(timer);
+        let timer = heartbeat_timer(DueTime(due));
+        if let Some(Role::Member(member)) = state.as_deref_mut() {
+            member.next_timer = timer;
         }
-        timer.packed()
+        timer
     }
 
     fn on_rounds_counted(
@@ -435,10 +436,8 @@ impl Shortcuts for Centralized {
     ) {
         // Skips the numbers of the heartbeats that the fast path has sent. The numbers matter after
         // a restart, when a late reply to the earlier process can arrive.
-        if let Some(Role::Member(member)) = state.as_deref_mut()
-            && let Some(acknowledgements) = &mut member.acknowledgements
-        {
-            acknowledgements.skip_rounds(rounds.sent.len() as u32);
+        if let Some(Role::Member(member)) = state.as_deref_mut() {
+            member.last_number = number_after(member.last_number, rounds.sent.len() as u32);
         }
     }
 
@@ -447,41 +446,8 @@ impl Shortcuts for Centralized {
     }
 }
 
-/// The messages per member and interval, with `active` active monitors:
-///
-/// | option           | messages             | sent by                             |
-/// |------------------|----------------------|-------------------------------------|
-/// | always           | `active`             | the member                          |
-/// | `acknowledge`    | `active`             | monitors, as replies                |
-/// | `watch_monitors` | `active`             | monitors, on their own              |
-/// | standbys         | `standbys / members` | the active monitor, to its standbys |
 impl Predictable for Centralized {
     fn model(&self, cluster: Cluster) -> TopologyModel {
-        let traffic = self.monitors.traffic_pattern(cluster, Initiator::Subject);
-        let active = f64::from(self.monitors.active_count());
-        TopologyModel {
-            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
-            longest_delay: self
-                .connection_check
-                .map(|check| check - self.heartbeat_schedule.interval),
-            announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
-            next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
-            traffic: Some(TrafficPattern {
-                replies: if self.acknowledge { active } else { 0.0 },
-                // `traffic` has the messages to standbys. `watches_per_member` counts heartbeats in
-                // both directions, so the `active` ones that the member sends are subtracted.
-                observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member()
-                    - active,
-                ..traffic
-            }),
-            detection: self.monitors.detection_model(Initiator::Subject),
-            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
-        }
-    }
-}
-
-impl Centralized {
-    fn cost(&self, cluster: Cluster) -> Cost {
         let members = f64::from(cluster.members);
         let active = f64::from(self.monitors.active_count());
         let standbys = f64::from(self.monitors.standby_count());
@@ -490,8 +456,8 @@ impl Centralized {
         let replies = if self.acknowledge { active * handled_share.unwrap_or(1.0) } else { 0.0 };
         let to_standbys = standbys / members;
         let watches = self.monitors.watches_per_member();
-
-        Cost {
+        let cost = Cost {
+            // Each watch means one heartbeat per interval.
             messages: watches + replies + to_standbys,
             // The timer of the next heartbeat, and the `AckTimeout` that it has replaced. Without
             // `ack_timeout`, the estimate leaves out the one timer of a member.
@@ -501,6 +467,23 @@ impl Centralized {
             // Each standby watches all members if it takes over.
             reserved_watches: standbys,
             ..Cost::default()
+        };
+
+        TopologyModel {
+            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.watch_monitors,
+            longest_delay: self
+                .connection_check
+                .map(|check| check - self.heartbeat_schedule.interval),
+            announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
+            next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
+            traffic: Some(TrafficPattern {
+                replies: if self.acknowledge { active } else { 0.0 },
+                // The member sends `active` of the heartbeats, and monitors send the rest.
+                observer_initiated: to_standbys + watches - active,
+                ..self.monitors.traffic_pattern(cluster, Initiator::Subject)
+            }),
+            detection: self.monitors.detection_model(Initiator::Subject),
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
         }
     }
 }

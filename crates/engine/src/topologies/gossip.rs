@@ -66,7 +66,6 @@ pub(crate) enum Message {
 pub(crate) struct RoundTimer(DueTime);
 
 /// What a member remembers.
-#[derive(Debug)]
 pub(crate) struct Member {
     /// The highest known counter of each followed member.
     counters: Counters,
@@ -85,7 +84,7 @@ impl Topology for Gossip {
         let me = context.me();
         let members = context.cluster().members;
         context.watch_all();
-        self.heartbeat_schedule.start(context, me, RoundTimer);
+        self.heartbeat_schedule.start(context, RoundTimer);
 
         let mut counters = Counters::new(context.followed().count(members), self.has_leaves);
         // After a restart, the counter must be higher than before, or the others would ignore it.
@@ -102,7 +101,7 @@ impl Topology for Gossip {
     fn on_timer(&self, state: &mut Member, context: &mut impl Context<Self>, timer: RoundTimer) {
         let me = context.me();
         let Member { counters, partners } = state;
-        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, timer.0, RoundTimer);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, timer.0, RoundTimer);
 
         if let Some(entry) = my_entry(context) {
             if self.has_leaves && context.is_leaving() {
@@ -113,8 +112,15 @@ impl Topology for Gossip {
             }
         }
 
-        // In plain gossip, this message is the table.
-        let message = self.first_message(context, counters.words());
+        let table = counters.words();
+        let message = match self.exchange {
+            ExchangeMode::Push => Message::Table(context.store_payload(table)),
+            ExchangeMode::PushPull | ExchangeMode::PushPullAck => {
+                Message::TableExchange(context.store_payload(table))
+            }
+            ExchangeMode::Pull => Message::TableRequest,
+            ExchangeMode::Digests => Message::Digest(context.store_payload(table)),
+        };
         self.send_to_partners(partners, context, message);
 
         // Seeds are a few members that all others contact now and then. They and the dead members
@@ -127,7 +133,7 @@ impl Topology for Gossip {
             }
         }
 
-        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, RoundTimer);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, RoundTimer);
     }
 
     #[inline]
@@ -154,7 +160,25 @@ impl Topology for Gossip {
                     context.send(from, Message::Ack);
                 }
             }
-            _ => self.continue_exchange(state, context, from, sent, message),
+            Message::TableExchange(table) | Message::Delta(_, table) => {
+                self.merge_table(state, context, table, 0, sent)
+            }
+            Message::Digest(theirs) => {
+                digests::reply_to_digest(&mut state.counters, context, from, theirs)
+            }
+            Message::DigestReply(_, reply) => {
+                // The table follows the marks that say which entries are wanted.
+                let offset = state.counters.len();
+                self.merge_table(state, context, reply, offset, sent);
+                digests::send_wanted_entries(&state.counters, context, from, reply);
+            }
+            Message::TableRequest | Message::Ack => (),
+        }
+
+        // Both of these ask for the table of this member.
+        if let Message::TableExchange(_) | Message::TableRequest = message {
+            let table = Message::Table(context.store_payload(state.counters.words()));
+            context.send(from, table);
         }
     }
 
@@ -241,52 +265,6 @@ impl Gossip {
         }
 
         context.heartbeats_received(&risen, sent);
-    }
-
-    /// The message that a member sends to the partners of a round.
-    #[inline]
-    fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
-        match self.exchange {
-            ExchangeMode::Push => Message::Table(context.store_payload(counters)),
-            ExchangeMode::PushPull | ExchangeMode::PushPullAck => {
-                Message::TableExchange(context.store_payload(counters))
-            }
-            ExchangeMode::Pull => Message::TableRequest,
-            ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
-        }
-    }
-
-    /// Handles the messages of the variants in which a member also asks for the table of its
-    /// partner, or compares digests first.
-    #[inline]
-    fn continue_exchange(
-        &self,
-        state: &mut Member,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-        message: Message,
-    ) {
-        match message {
-            Message::TableExchange(table) | Message::Delta(_, table) => {
-                self.merge_table(state, context, table, 0, sent)
-            }
-            Message::Digest(theirs) => {
-                digests::reply_to_digest(&mut state.counters, context, from, theirs)
-            }
-            Message::DigestReply(_, payload_id) => {
-                // The table follows the marks that say which entries are wanted.
-                let offset = state.counters.len();
-                self.merge_table(state, context, payload_id, offset, sent);
-                digests::send_wanted_entries(&state.counters, context, from, payload_id);
-            }
-            Message::Table(_) | Message::TableRequest | Message::Ack => (),
-        }
-
-        if let Message::TableExchange(_) | Message::TableRequest = message {
-            let table = Message::Table(context.store_payload(state.counters.words()));
-            context.send(from, table);
-        }
     }
 
     /// Reports the members whose counter has risen to say that they have left. Returns the others.
@@ -503,8 +481,9 @@ impl Traffic for Gossip {
             Message::TableRequest | Message::Ack => None,
             Message::Table(payload_id)
             | Message::TableExchange(payload_id)
-            | Message::Digest(payload_id) => Some(payload_id),
-            Message::DigestReply(_, payload_id) | Message::Delta(_, payload_id) => Some(payload_id),
+            | Message::Digest(payload_id)
+            | Message::DigestReply(_, payload_id)
+            | Message::Delta(_, payload_id) => Some(payload_id),
         }
     }
 }
@@ -518,6 +497,27 @@ impl Shortcuts for Gossip {
 
 impl Predictable for Gossip {
     fn model(&self, cluster: Cluster) -> TopologyModel {
+        // What an exchange with one partner takes, if nothing is lost and both sides have news.
+        let (replies, tables) = match self.exchange {
+            ExchangeMode::Push => (0.0, 1.0),
+            ExchangeMode::Pull => (1.0, 1.0),
+            ExchangeMode::PushPull => (1.0, 2.0),
+            ExchangeMode::PushPullAck | ExchangeMode::Digests => (2.0, 2.0),
+        };
+        let partners = f64::from(self.fanout) + self.seeds().extra_seeds_per_round(self.fanout);
+        let table_entries = f64::from(cluster.members);
+        let bytes = table_entries * size_of::<u16>() as f64;
+        let cost = Cost {
+            messages: partners * (1.0 + replies),
+            timers: 1.0,
+            tables: partners * tables,
+            table_entries,
+            bytes,
+            // The reply to a digest also says which entries are wanted.
+            payload_bytes: if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes },
+            ..Cost::default()
+        };
+
         let on_events = match (self.avoid, self.exchange) {
             (ExcludedPartners::Dead, _) => {
                 EventTraffic::Other("opinions change how many partners a member contacts")
@@ -533,54 +533,13 @@ impl Predictable for Gossip {
             table_bytes: u64::from(cluster.members) * u64::from(self.entry_bytes),
             next_heartbeat_waits_for: WaitsFor::Nothing,
             traffic: Some(TrafficPattern {
-                replies: self.partners_per_round() * self.replies_per_message(),
+                replies: partners * replies,
                 on_events,
                 ..TrafficPattern::HEARTBEATS_ONLY
             }),
             detection: DetectionModel::Unknown("the time that gossip needs to spread is random"),
             no_false_positive_formula: "other members pass heartbeats on",
-            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
-        }
-    }
-}
-
-impl Gossip {
-    /// How many members a member contacts in each round, on average.
-    fn partners_per_round(&self) -> f64 {
-        f64::from(self.fanout) + self.seeds().extra_seeds_per_round(self.fanout)
-    }
-
-    /// How many replies follow a first message, without packet loss and if both sides have newer
-    /// entries.
-    fn replies_per_message(&self) -> f64 {
-        match self.exchange {
-            ExchangeMode::Push => 0.0,
-            ExchangeMode::Pull | ExchangeMode::PushPull => 1.0,
-            ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
-        }
-    }
-
-    fn cost(&self, cluster: Cluster) -> Cost {
-        let partners = self.partners_per_round();
-        let messages = partners * (1.0 + self.replies_per_message());
-        let entries = f64::from(cluster.members);
-        let bytes = entries * size_of::<u16>() as f64;
-        // Replies also say which entries are wanted.
-        let payload_bytes =
-            if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
-        let directions = match self.exchange {
-            ExchangeMode::Push | ExchangeMode::Pull => 1.0,
-            ExchangeMode::PushPull | ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
-        };
-
-        Cost {
-            messages,
-            timers: 1.0,
-            tables: partners * directions,
-            table_entries: entries,
-            bytes,
-            payload_bytes,
-            ..Cost::default()
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
         }
     }
 }

@@ -43,8 +43,8 @@ use crate::protocol::{
     Authority, Capacity, Cluster, ClusterView, Context, Exchange, NodeId, NodeRole, ObserverGroup,
     Opinion, PayloadId, Properties, Shortcuts, Topology, Traffic, Watches,
 };
-pub(crate) use coordinator::Coordinator;
-pub(crate) use global::Global;
+use coordinator::Coordinator;
+use global::Global;
 pub use global::SilentRegion;
 use member::Member;
 use uplink::{Reporting, Uplink};
@@ -95,7 +95,6 @@ pub(crate) enum Timer {
 }
 
 /// What a node remembers.
-#[derive(Clone, Debug)]
 pub(crate) enum Node {
     Member(Member),
     Coordinator(Box<Coordinator>),
@@ -109,23 +108,21 @@ impl Topology for Hierarchical {
     type PayloadItem = NodeId;
 
     fn start(&self, context: &mut impl Context<Self>) -> Node {
-        let me = context.me();
-        let cluster = context.cluster();
-        match cluster.role(me) {
+        match context.cluster().role(context.me()) {
             NodeRole::Monitor => unreachable!("a hierarchy has no plain monitors"),
             NodeRole::Member => {
-                self.heartbeat_schedule.start(context, me, Timer::Periodic);
+                self.heartbeat_schedule.start(context, Timer::Periodic);
                 Node::Member(Member::start(self, context))
             }
             NodeRole::Coordinator => {
                 let coordinator = Coordinator::start(self, context);
-                self.report_schedule.start(context, me, Timer::Periodic);
+                self.report_schedule.start(context, Timer::Periodic);
                 Node::Coordinator(Box::new(coordinator))
             }
             NodeRole::Global => {
                 // Votes can be lost, so they are repeated as often as reports.
                 if self.quorum.needs_votes() {
-                    self.report_schedule.start(context, me, Timer::Periodic);
+                    self.report_schedule.start(context, Timer::Periodic);
                 }
                 Node::Global(Box::new(Global::start(self, context)))
             }
@@ -133,27 +130,21 @@ impl Topology for Hierarchical {
     }
 
     fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
-        let me = context.me();
         match (timer, node) {
             (Timer::Periodic(due_time), Node::Member(member)) => {
-                self.heartbeat_schedule.repeat_at_fixed_rate(
-                    context,
-                    me,
-                    due_time,
-                    Timer::Periodic,
-                );
+                self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, Timer::Periodic);
                 member.send_heartbeat(self, context);
-                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Periodic);
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Periodic);
             }
             (Timer::Periodic(due_time), Node::Coordinator(coordinator)) => {
-                self.report_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Periodic);
+                self.report_schedule.repeat_at_fixed_rate(context, due_time, Timer::Periodic);
                 coordinator.send_report(context);
-                self.report_schedule.repeat_after_fixed_delay(context, me, Timer::Periodic);
+                self.report_schedule.repeat_after_fixed_delay(context, Timer::Periodic);
             }
             (Timer::Periodic(due_time), Node::Global(global)) => {
-                self.report_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Periodic);
+                self.report_schedule.repeat_at_fixed_rate(context, due_time, Timer::Periodic);
                 global.send_votes(self, context);
-                self.report_schedule.repeat_after_fixed_delay(context, me, Timer::Periodic);
+                self.report_schedule.repeat_after_fixed_delay(context, Timer::Periodic);
             }
             (Timer::Failover, Node::Coordinator(coordinator)) => {
                 coordinator.on_failover_timer(self, context)
@@ -161,7 +152,7 @@ impl Topology for Hierarchical {
             (Timer::ReportTimeout(region), Node::Global(global)) => {
                 global.on_report_timeout(self, context, region)
             }
-            (Timer::Failover | Timer::ReportTimeout(_), _) => (),
+            _ => (),
         }
     }
 
@@ -186,29 +177,18 @@ impl Topology for Hierarchical {
             (Node::Coordinator(coordinator), Message::ActiveCoordinator(active)) => {
                 coordinator.on_active_coordinator(self, context, active);
             }
-            (Node::Coordinator(coordinator), Message::Report(list)) => {
-                coordinator.on_report(context, sent, list);
-            }
-            (Node::Coordinator(coordinator), Message::Change(vote)) => {
-                coordinator.on_reported_change(context, sent, vote);
+            (Node::Coordinator(coordinator), Message::Report(_) | Message::Change(_)) => {
+                coordinator.on_report(context, sent, message)
             }
 
-            (Node::Global(global), Message::Report(list)) => {
-                global.on_coordinator_alive(self, context, from);
-                global.on_report(self, context, from, sent, list);
+            (Node::Global(global), Message::Report(_) | Message::Change(_)) => {
+                global.on_report(self, context, from, sent, message)
             }
-            (Node::Global(global), Message::Change(vote)) => {
-                global.on_coordinator_alive(self, context, from);
-                global.on_reported_change(self, context, from, sent, vote);
-            }
-            (Node::Global(global), Message::Vote(vote)) => {
-                global.on_vote(self, context, from, sent, vote)
-            }
-            (Node::Global(global), Message::VoteList(list)) => {
-                global.on_vote_list(self, context, from, sent, list)
+            (Node::Global(global), Message::Vote(_) | Message::VoteList(_)) => {
+                global.on_votes(self, context, from, sent, message)
             }
 
-            (Node::Member(_) | Node::Coordinator(_) | Node::Global(_), _) => (),
+            _ => (),
         }
     }
 
@@ -434,7 +414,7 @@ impl Shortcuts for Hierarchical {
     ) -> Option<Exchange> {
         let Timer::Periodic(due_time) = timer else { return None };
         let Node::Member(member) = view.state else { return None };
-        receivers.push(member.active_coordinator()?);
+        receivers.push(member.active?);
         Some(self.heartbeat_schedule.exchange(view.me, due_time))
     }
 

@@ -39,7 +39,7 @@
 //! n0 ◀──VoteRequest───── n1    n1 is the highest that it has counted, and n0 is not
 //! ```
 //!
-//! `impl Topology` shows which method handles each timer and message. Elections and heartbeats
+//! `impl Topology` shows what each timer and message does. The steps of elections and heartbeats
 //! follow, and then the keys and the model for predictions.
 
 mod deaths;
@@ -120,23 +120,26 @@ impl Topology for Leader {
         resign(context);
         let mut state = MemberState::from_disk(context.disk());
         self.reset_election_timer(&mut state, context);
-        if self.heartbeats == HeartbeatSenders::All {
-            self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
+        if self.all_send() {
+            self.heartbeat_schedule.start(context, Timer::Heartbeat);
         }
         state
     }
 
     fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
         match timer {
-            Timer::Heartbeat(due_time) if self.heartbeats == HeartbeatSenders::All => {
-                self.send_member_heartbeat(state, context, due_time)
+            Timer::Heartbeat(due_time) if self.all_send() => {
+                self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, Timer::Heartbeat);
+                send_heartbeats(state, context);
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Heartbeat);
             }
-            Timer::Heartbeat(due_time)
-                if state.role == ElectionRole::Leader && state.next_heartbeat == Some(due_time) =>
-            {
-                self.send_leader_heartbeat(state, context, due_time);
+            Timer::Heartbeat(due_time) => {
+                // The timer can be left over from an earlier term as leader.
+                if state.is_leader() && state.next_heartbeat == Some(due_time) {
+                    send_heartbeats(state, context);
+                    self.schedule_next_heartbeat(state, context, due_time);
+                }
             }
-            Timer::Heartbeat(_) => (), // From an earlier term as leader.
             Timer::ElectionTimeout => self.on_election_timeout(state, context),
             Timer::CheckQuorum => self.on_quorum_check(state, context),
             Timer::VoteStored(term) => {
@@ -145,7 +148,11 @@ impl Topology for Leader {
                 }
             }
             Timer::HighestMayStand(term) => {
-                if term == state.term && state.in_pre_vote && is_highest_of_majority(state, context)
+                let is_highest = state.votes_received.as_slice().last() == Some(&context.me());
+                if term == state.term
+                    && state.in_pre_vote
+                    && is_highest
+                    && has_majority(state, context)
                 {
                     self.start_election(state, context);
                 }
@@ -165,17 +172,45 @@ impl Topology for Leader {
         context.succession().packet_arrived(from, me, sent);
 
         if self.is_sign_of_life(state, message) {
-            self.on_sign_of_life(state, context, from, sent);
+            if state.is_leader() {
+                state.deaths.on_heard_as_leader(context, from);
+                context.heartbeat_received(from, sent);
+            } else {
+                state.deaths.on_heard_as_follower(context, from);
+            }
         }
+
         match message {
             Message::Heartbeat(term, dead_nodes) => {
                 self.on_heartbeat(state, context, from, sent, term, dead_nodes)
             }
-            Message::HeartbeatReply(term) => self.on_heartbeat_reply(state, context, from, term),
-            Message::MemberHeartbeat(term) => self.on_member_heartbeat(state, context, from, term),
-            Message::LeaderReply(term) => self.on_leader_reply(state, context, from, sent, term),
+            Message::HeartbeatReply(term) => self.record_reply(state, context, from, term),
+            Message::MemberHeartbeat(term) => {
+                self.record_reply(state, context, from, term);
+                let reply = if state.is_leader() {
+                    Message::LeaderReply(state.term)
+                } else {
+                    Message::HeartbeatReply(state.term)
+                };
+                context.send(from, reply);
+            }
+            Message::LeaderReply(term) => {
+                self.observe_term(state, context, term);
+                // Unlike a heartbeat, a reply cannot establish a new leader.
+                if term == state.term && state.leader == Some(from) {
+                    self.on_leader_heard(state, context, sent);
+                }
+            }
             Message::VoteRequest(term) => self.on_vote_request(state, context, from, term),
-            Message::Vote(term, granted) => self.on_vote(state, context, from, term, granted),
+            Message::Vote(term, granted) => {
+                self.observe_term(state, context, term);
+                if granted && term == state.term && state.role == ElectionRole::Candidate {
+                    state.votes_received.add(from);
+                    if has_majority(state, context) {
+                        self.become_leader(state, context);
+                    }
+                }
+            }
             Message::PreVoteRequest(term) => self.on_pre_vote_request(state, context, from, term),
             Message::PreVote(term, granted) => {
                 self.on_pre_vote(state, context, from, term, granted)
@@ -211,7 +246,7 @@ impl Topology for Leader {
             return;
         }
         state.postpone_timeouts(pause - tick);
-        if self.check_quorum && state.role == ElectionRole::Leader {
+        if self.check_quorum && state.is_leader() {
             state.next_quorum_check = context.wake_at(state.next_quorum_check, Timer::CheckQuorum);
         }
     }
@@ -223,7 +258,7 @@ impl Topology for Leader {
         subject: NodeId,
         opinion: Opinion,
     ) {
-        if state.role == ElectionRole::Leader && self.evict_followers {
+        if state.is_leader() && self.evict_followers {
             state.deaths.on_opinion(context, subject, opinion);
         }
     }
@@ -231,7 +266,7 @@ impl Topology for Leader {
     fn properties(&self, cluster: Cluster) -> Properties {
         let members = cluster.range(NodeRole::Member);
         let mut properties = self.heartbeat_schedule.properties();
-        let all_send = self.heartbeats == HeartbeatSenders::All;
+        let all_send = self.all_send();
         // Only the leader watches, but every member can become leader.
         properties.watches = Watches::group(members.clone(), members);
         properties.authority = Authority::Protocol;
@@ -279,7 +314,7 @@ impl Leader {
             return; // This timer is outdated.
         }
         state.next_election_check = Time::NEVER;
-        if state.role == ElectionRole::Leader {
+        if state.is_leader() {
             return;
         }
 
@@ -376,23 +411,6 @@ impl Leader {
         context.send(from, Message::Vote(state.term, granted));
     }
 
-    fn on_vote(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        term: Term,
-        granted: bool,
-    ) {
-        self.observe_term(state, context, term);
-        if granted && term == state.term && state.role == ElectionRole::Candidate {
-            state.votes_received.add(from);
-            if has_majority(state, context) {
-                self.become_leader(state, context);
-            }
-        }
-    }
-
     fn on_pre_vote_request(
         &self,
         state: &mut MemberState,
@@ -444,7 +462,7 @@ impl Leader {
 
     /// Whether this member is the leader, or has recently received a message of its leader.
     fn has_live_leader(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
-        state.role == ElectionRole::Leader
+        state.is_leader()
             || (state.leader.is_some() && context.now() <= self.leader_lease_end(state))
     }
 
@@ -453,7 +471,7 @@ impl Leader {
     fn leader_lease_end(&self, state: &MemberState) -> Time {
         let received = state.leader_received_at;
         let min = self.election_timeout.min;
-        if self.heartbeats == HeartbeatSenders::All {
+        if self.all_send() {
             // A candidate may have had its last reply an interval earlier, without having missed
             // anything.
             return received + (min - self.heartbeat_schedule.interval);
@@ -487,11 +505,6 @@ fn has_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
     state.votes_received.as_slice().len() >= majority(context.cluster())
 }
 
-/// Whether this member has the pre-votes of a majority, and the highest id in that majority.
-fn is_highest_of_majority(state: &MemberState, context: &impl Context<Leader>) -> bool {
-    has_majority(state, context) && state.votes_received.as_slice().last() == Some(&context.me())
-}
-
 #[inline]
 fn send_to_others(context: &mut impl Context<Leader>, message: Message) {
     for other in others(context.cluster(), context.me()) {
@@ -501,34 +514,24 @@ fn send_to_others(context: &mut impl Context<Leader>, message: Message) {
 
 /// Heartbeats of the leader, replies of the followers, and quorum checks.
 impl Leader {
+    /// Whether all members send heartbeats, and not only the leader.
+    #[inline]
+    fn all_send(&self) -> bool {
+        self.heartbeats == HeartbeatSenders::All
+    }
+
     /// Whether a message is a reason to trust its sender. Usually every message is. But if all
     /// members send heartbeats, a follower may hear from a node that its leader considers dead, and
     /// then the opinion of the leader counts.
     fn is_sign_of_life(&self, state: &MemberState, message: Message) -> bool {
         // This runs for every message, so the cheapest test comes first.
-        if self.heartbeats == HeartbeatSenders::Leader || state.follows_nobody() {
+        if !self.all_send() || state.leader.is_none() {
             return true;
         }
         !matches!(
             message,
             Message::MemberHeartbeat(_) | Message::HeartbeatReply(_) | Message::LeaderReply(_)
         )
-    }
-
-    /// Trusts the sender of a message. A leader also tells its detector.
-    fn on_sign_of_life(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-    ) {
-        if state.role == ElectionRole::Leader {
-            state.deaths.on_heard_as_leader(context, from);
-            context.heartbeat_received(from, sent);
-        } else {
-            state.deaths.on_heard_as_follower(context, from);
-        }
     }
 
     /// Takes over as leader, and sends the first heartbeat.
@@ -548,21 +551,10 @@ impl Leader {
             self.schedule_quorum_check(state, context, context.now());
         }
 
-        self.broadcast_leadership(state, context);
-        if self.heartbeats == HeartbeatSenders::Leader {
+        send_heartbeats(state, context);
+        if !self.all_send() {
             self.schedule_next_heartbeat(state, context, DueTime(context.now()));
         }
-    }
-
-    /// Sends a heartbeat to all followers, and schedules the next one.
-    fn send_leader_heartbeat(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        due_time: DueTime,
-    ) {
-        self.broadcast_leadership(state, context);
-        self.schedule_next_heartbeat(state, context, due_time);
     }
 
     fn schedule_next_heartbeat(
@@ -574,65 +566,6 @@ impl Leader {
         let me = context.me();
         state.next_heartbeat =
             Some(self.heartbeat_schedule.schedule_next(context, me, due_time, Timer::Heartbeat));
-    }
-
-    /// Sends a heartbeat with the list of dead nodes to all followers.
-    fn broadcast_leadership(&self, state: &MemberState, context: &mut impl Context<Self>) {
-        let dead = state.deaths.nodes();
-        let count = dead.len() as u32;
-        let dead_nodes =
-            if count == 0 { None } else { Some(DeadNodes(context.store_payload(dead), count)) };
-        send_to_others(context, Message::Heartbeat(state.term, dead_nodes));
-    }
-
-    /// Sends a heartbeat to all others, if all members do that.
-    fn send_member_heartbeat(
-        &self,
-        state: &MemberState,
-        context: &mut impl Context<Self>,
-        due_time: DueTime,
-    ) {
-        let me = context.me();
-        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Heartbeat);
-        if state.role == ElectionRole::Leader {
-            self.broadcast_leadership(state, context);
-        } else {
-            send_to_others(context, Message::MemberHeartbeat(state.term));
-        }
-        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
-    }
-
-    /// Replies to the heartbeat of a member that is not the leader.
-    fn on_member_heartbeat(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        term: Term,
-    ) {
-        self.observe_term(state, context, term);
-        self.record_reply(state, context, from, term);
-        let reply = match state.role {
-            ElectionRole::Leader => Message::LeaderReply(state.term),
-            ElectionRole::Follower | ElectionRole::Candidate => Message::HeartbeatReply(state.term),
-        };
-        context.send(from, reply);
-    }
-
-    /// A reply of the leader restarts the election timeout. Only a heartbeat can establish a new
-    /// leader.
-    fn on_leader_reply(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-        term: Term,
-    ) {
-        self.observe_term(state, context, term);
-        if term == state.term && state.leader == Some(from) {
-            self.on_leader_heard(state, context, sent);
-        }
     }
 
     /// Restarts the election timeout, because of a message that the leader has sent at `sent`.
@@ -660,7 +593,7 @@ impl Leader {
         dead_nodes: Option<DeadNodes>,
     ) {
         self.observe_term(state, context, term);
-        if term == state.term && state.role != ElectionRole::Leader {
+        if term == state.term && !state.is_leader() {
             self.become_follower(state, context);
             // It follows this leader now, so it does not vote in this term any more.
             if !state.has_voted {
@@ -674,7 +607,7 @@ impl Leader {
             }
             // If all members send heartbeats, only the replies of a known leader restart the
             // election timeout, and not its heartbeats, as in MongoDB.
-            if is_new_leader || self.heartbeats == HeartbeatSenders::Leader {
+            if is_new_leader || !self.all_send() {
                 self.on_leader_heard(state, context, sent);
             }
 
@@ -689,7 +622,9 @@ impl Leader {
         context.send(from, Message::HeartbeatReply(state.term));
     }
 
-    fn on_heartbeat_reply(
+    /// Learns the term of another member. A leader also notes the time, for its quorum check.
+    #[inline]
+    fn record_reply(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
@@ -697,18 +632,7 @@ impl Leader {
         term: Term,
     ) {
         self.observe_term(state, context, term);
-        self.record_reply(state, context, from, term);
-    }
-
-    /// As leader: remembers that a member has replied in this term.
-    fn record_reply(
-        &self,
-        state: &mut MemberState,
-        context: &impl Context<Self>,
-        from: NodeId,
-        term: Term,
-    ) {
-        if self.check_quorum && state.role == ElectionRole::Leader && term == state.term {
+        if self.check_quorum && state.is_leader() && term == state.term {
             state.last_replies[from.index()] = context.now();
         }
     }
@@ -741,7 +665,7 @@ impl Leader {
     /// Steps down if no majority has replied within the last `quorum_period`. For checks that the
     /// fast path skips, see `fast_path::replay_at_leader`.
     fn on_quorum_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        if state.role != ElectionRole::Leader || context.now() < state.next_quorum_check {
+        if !state.is_leader() || context.now() < state.next_quorum_check {
             return; // This timer is outdated.
         }
 
@@ -755,6 +679,20 @@ impl Leader {
             self.schedule_quorum_check(state, context, replied_at);
         }
     }
+}
+
+/// Sends a heartbeat to all others. That of a leader lists the nodes that it considers dead.
+fn send_heartbeats(state: &MemberState, context: &mut impl Context<Leader>) {
+    let dead = state.deaths.nodes();
+    let heartbeat = if !state.is_leader() {
+        Message::MemberHeartbeat(state.term)
+    } else if dead.is_empty() {
+        Message::Heartbeat(state.term, None)
+    } else {
+        let list = DeadNodes(context.store_payload(dead), dead.len() as u32);
+        Message::Heartbeat(state.term, Some(list))
+    };
+    send_to_others(context, heartbeat);
 }
 
 /// Tells the succession, which decides when a leader counts as dead, that this member does not
@@ -900,15 +838,11 @@ impl Leader {
             table.report("candidate", reason, "write pre_vote = true, or remove candidate");
         }
 
-        if self.heartbeat_schedule.phase == Phase::Aligned
-            && self.heartbeats == HeartbeatSenders::Leader
-        {
+        if self.heartbeat_schedule.phase == Phase::Aligned && !self.all_send() {
             let reason = "heartbeats start when a leader is elected, so they cannot be aligned";
             table.report("phase", reason, "remove phase, or write heartbeats = \"all\"");
         }
-        if self.heartbeat_schedule.catch_up != MissedTimers::One
-            && self.heartbeats == HeartbeatSenders::Leader
-        {
+        if self.heartbeat_schedule.catch_up != MissedTimers::One && !self.all_send() {
             let reason =
                 "`catch_up` has no effect, because a leader sends one heartbeat after a pause";
             table.report_unused(
@@ -937,11 +871,12 @@ impl Traffic for Leader {
     }
 
     fn extra_bytes(&self, message: &Message) -> u64 {
-        let dead_nodes = match message {
-            Message::Heartbeat(_, Some(DeadNodes(_, count))) => u64::from(*count),
+        match message {
+            Message::Heartbeat(_, Some(DeadNodes(_, count))) => {
+                u64::from(self.entry_bytes) * u64::from(*count)
+            }
             _ => 0,
-        };
-        u64::from(self.entry_bytes) * dead_nodes
+        }
     }
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
@@ -958,7 +893,24 @@ impl Traffic for Leader {
 
 impl Predictable for Leader {
     fn model(&self, cluster: Cluster) -> TopologyModel {
-        let cost = self.cost(cluster);
+        let members = f64::from(cluster.members);
+        let follower_share = (members - 1.0) / members;
+        // Heartbeats per member and interval.
+        let heartbeats = match self.heartbeats {
+            HeartbeatSenders::Leader => follower_share,
+            HeartbeatSenders::All => members - 1.0,
+        };
+        let cost = Cost {
+            // Each heartbeat gets a reply.
+            messages: 2.0 * heartbeats,
+            timers: 2.0,
+            watches: follower_share,
+            reserved_watches: members - follower_share,
+            bytes: 64.0,
+            payload_bytes: (2 * size_of::<NodeId>()) as f64,
+            ..Cost::default()
+        };
+
         let MinMax { min, max } = self.election_timeout;
         let on_events = match self.heartbeats {
             HeartbeatSenders::Leader => EventTraffic::Other(
@@ -977,7 +929,7 @@ impl Predictable for Leader {
                 min,
                 max,
                 followers: cluster.members - 1,
-                also_probe: self.heartbeats == HeartbeatSenders::All,
+                also_probe: self.all_send(),
                 quorum: if self.pre_vote && !self.evict_followers {
                     majority(cluster) as u32
                 } else {
@@ -986,28 +938,6 @@ impl Predictable for Leader {
             },
             no_false_positive_formula: "the election timeout is random",
             ..TopologyModel::new(self.heartbeat_schedule, cost)
-        }
-    }
-}
-
-impl Leader {
-    fn cost(&self, cluster: Cluster) -> Cost {
-        let members = f64::from(cluster.members);
-        let follower_share = (members - 1.0) / members;
-        // Heartbeats per member and interval.
-        let heartbeats = match self.heartbeats {
-            HeartbeatSenders::Leader => follower_share,
-            HeartbeatSenders::All => members - 1.0,
-        };
-        Cost {
-            // Each heartbeat gets a reply.
-            messages: 2.0 * heartbeats,
-            timers: 2.0,
-            watches: follower_share,
-            reserved_watches: members - follower_share,
-            bytes: 64.0,
-            payload_bytes: (2 * size_of::<NodeId>()) as f64,
-            ..Cost::default()
         }
     }
 }

@@ -99,11 +99,8 @@ pub(crate) enum Timer {
 }
 
 /// The state of a node.
-#[derive(Debug)]
 pub(crate) enum Node {
-    /// A member.
     Member(Member),
-    /// The store.
     Store(Store),
 }
 
@@ -119,18 +116,6 @@ enum Role {
     Demoting,
 }
 
-impl Role {
-    /// Whether the member waits for a reply, and this record can be that reply. Only a record that
-    /// was written after the request can.
-    fn is_answered_by(self, record: Record) -> bool {
-        match self {
-            Role::Candidate { asked_at: Some(since) }
-            | Role::Leader { unconfirmed_since: Some(since) } => since <= record.written,
-            _ => false,
-        }
-    }
-}
-
 impl Default for Role {
     fn default() -> Role {
         Role::Candidate { asked_at: None }
@@ -138,7 +123,7 @@ impl Default for Role {
 }
 
 /// The state of a member.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Member {
     role: Role,
     /// The newest record that it has seen.
@@ -161,7 +146,7 @@ impl Topology for Lease {
         if !context.cluster().is_member(context.me()) {
             return Node::Store(Store::start(self, context.now()));
         }
-        self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
+        self.heartbeat_schedule.start(context, Timer::Heartbeat);
         self.schedule_poll(context);
         send_to_store(context, Message::Read);
         Node::Member(Member::default())
@@ -170,21 +155,21 @@ impl Topology for Lease {
     #[inline]
     fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
         let Node::Member(member) = node else { return };
-        let me = context.me();
         match timer {
             Timer::Heartbeat(due_time) => {
-                self.heartbeat_schedule.repeat_at_fixed_rate(
-                    context,
-                    me,
-                    due_time,
-                    Timer::Heartbeat,
-                );
+                self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, Timer::Heartbeat);
                 if let Role::Leader { unconfirmed_since } = &mut member.role {
-                    self.renew(context, unconfirmed_since);
+                    // The deadline counts from the first renewal that is still unconfirmed.
+                    if unconfirmed_since.is_none() {
+                        let now = context.now();
+                        *unconfirmed_since = Some(now);
+                        context.wake_at(now + self.renew_deadline, Timer::RenewDeadline(now));
+                    }
+                    send_to_store(context, Message::Renew);
                 } else if self.store_watches() {
                     send_to_store(context, Message::Read);
                 }
-                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Heartbeat);
             }
             Timer::Poll => {
                 self.schedule_poll(context);
@@ -268,9 +253,13 @@ impl Lease {
 
     /// A candidate asks for the lease if that has expired, and otherwise reads it again.
     fn poll(&self, member: &mut Member, context: &mut impl Context<Self>) {
-        if let Some(record) = member.record
-            && self.may_take(member, context, record)
-        {
+        let Some(record) = member.record else { return send_to_store(context, Message::Read) };
+
+        // Usually the detector decides. But a node does not watch itself, so if the lease is in its
+        // own name, it waits for as long as a holder needs to stop leading.
+        let is_own_expired = record.holder == Some(context.me())
+            && context.now() - member.seen_at > self.time_to_stop();
+        if member.is_lease_expired || is_own_expired {
             self.acquire(member, context, record);
         } else {
             send_to_store(context, Message::Read);
@@ -292,16 +281,6 @@ impl Lease {
         }
     }
 
-    /// Sends a renewal. The deadline counts from the first renewal that is still unconfirmed.
-    fn renew(&self, context: &mut impl Context<Self>, unconfirmed_since: &mut Option<Time>) {
-        let now = context.now();
-        if unconfirmed_since.is_none() {
-            *unconfirmed_since = Some(now);
-            context.wake_at(now + self.renew_deadline, Timer::RenewDeadline(now));
-        }
-        send_to_store(context, Message::Renew);
-    }
-
     /// When a candidate sent its unanswered `Acquire`. `None` if there is none, or if a reply would
     /// now be too late.
     fn pending_since(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
@@ -317,28 +296,8 @@ impl Lease {
         send_to_store(context, Message::Acquire(record));
     }
 
-    /// Whether a polling candidate may take the lease. Usually its detector decides. But a node
-    /// does not watch itself, so if the lease is in its own name, it waits for as long as a holder
-    /// needs to stop leading.
-    fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
-        let is_mine = record.holder == Some(context.me());
-        member.is_lease_expired || (is_mine && context.now() - member.seen_at > self.time_to_stop())
-    }
-
     /// A member receives the record of the store, as a reply or because the holder has changed. It
     /// remembers the record, adjusts its role, informs its detector, and may ask for the lease.
-    ///
-    /// ```text
-    /// role        holder in the record   the store watches   the candidates poll
-    /// Candidate   itself, as it asked    leads, if in time   leads, if in time
-    ///             itself, from earlier   asks once           waits, see `may_take`
-    ///             another                waits               waits
-    ///             nobody                 asks                asks
-    /// Leader      itself                 goes on             goes on
-    ///             another                stops               goes on until `renew_deadline`
-    ///             nobody                 stops, and asks     goes on until `renew_deadline`
-    /// Demoting    any                    goes on             goes on
-    /// ```
     fn on_record(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
         let previous = member.record;
         if previous.is_some_and(|previous| previous.written > record.written) {
@@ -352,11 +311,31 @@ impl Lease {
         }
 
         let is_mine = record.holder == Some(context.me());
-        let is_granted = is_mine && member.role.is_answered_by(record);
-        if is_granted {
-            self.on_lease_granted(member, context);
-        } else if !is_mine {
-            self.on_lease_not_mine(member, context, is_new);
+        let is_waiting = self.pending_since(member, context).is_some();
+        // Only a record that was written after a request can be the reply to it.
+        let is_granted = match member.role {
+            Role::Candidate { asked_at: Some(since) }
+            | Role::Leader { unconfirmed_since: Some(since) } => is_mine && since <= record.written,
+            _ => false,
+        };
+
+        match &mut member.role {
+            Role::Candidate { .. } if is_granted && is_waiting => {
+                member.role = Role::Leader { unconfirmed_since: None };
+                // A candidacy is what counts as an election in the results.
+                context.set_election_role(ElectionRole::Candidate);
+                context.set_election_role(ElectionRole::Leader);
+            }
+            // The reply is too late. The candidate asks again after a later record or poll.
+            Role::Candidate { asked_at } if is_granted => *asked_at = None,
+            // A pending `Acquire` names the old record, so the store will refuse it.
+            Role::Candidate { asked_at } if !is_mine && is_new => *asked_at = None,
+            Role::Leader { unconfirmed_since } if is_granted => *unconfirmed_since = None,
+            // With `poll_every`, a leader goes on instead, until it misses its `renew_deadline`.
+            Role::Leader { .. } if !is_mine && self.store_watches() => {
+                stop_leading(member, context)
+            }
+            _ => (),
         }
 
         // A holder that gave up has declared itself dead. That ends when it leads again, or when
@@ -372,57 +351,13 @@ impl Lease {
             report_change_to_detector(member, context, previous_holder, record);
         }
 
+        // A candidate asks for a free lease at once. The lease can also still be in its own name,
+        // because it has restarted or given up. A store that runs the detector gives that back.
+        let asks_back = is_mine && self.store_watches() && !is_waiting && !is_granted;
         if let Role::Candidate { .. } = member.role
-            && !is_granted
-            && self.asks_at_once(member, context, record)
+            && (record.holder.is_none() || asks_back)
         {
             self.acquire(member, context, record);
-        }
-    }
-
-    /// Whether a candidate that receives this record asks for the lease without waiting for it to
-    /// expire.
-    fn asks_at_once(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
-        let Some(holder) = record.holder else {
-            return true; // The lease is free.
-        };
-        // The lease can still be in the name of a candidate that has restarted or given up. A store
-        // that runs the detector gives it back, and one request for that is enough.
-        holder == context.me()
-            && self.store_watches()
-            && self.pending_since(member, context).is_none()
-    }
-
-    /// The store has renewed the lease, or given it to this member.
-    fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
-        if let Role::Leader { unconfirmed_since } = &mut member.role {
-            *unconfirmed_since = None;
-        } else if self.pending_since(member, context).is_some() {
-            member.role = Role::Leader { unconfirmed_since: None };
-            // A candidacy is what counts as an election in the results.
-            context.set_election_role(ElectionRole::Candidate);
-            context.set_election_role(ElectionRole::Leader);
-        } else {
-            // The reply is too late, so the lease is in the name of a candidate. It asks again with
-            // the next record if the store watches, and otherwise when `may_take` allows it.
-            member.role = Role::Candidate { asked_at: None };
-        }
-    }
-
-    /// The record names another holder, or none. `is_new` is false if the member has seen this
-    /// record before.
-    fn on_lease_not_mine(
-        &self,
-        member: &mut Member,
-        context: &mut impl Context<Self>,
-        is_new: bool,
-    ) {
-        match &mut member.role {
-            Role::Leader { .. } if self.store_watches() => stop_leading(member, context),
-            // A pending `Acquire` names the old record, so the store will refuse it.
-            Role::Candidate { asked_at } if is_new => *asked_at = None,
-            // With `poll_every`, a leader continues until it misses its `renew_deadline`.
-            _ => (),
         }
     }
 }

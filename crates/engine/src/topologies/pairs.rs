@@ -22,19 +22,18 @@ impl Topology for Pairs {
     type PayloadItem = ();
 
     fn start(&self, context: &mut impl Context<Self>) {
-        self.heartbeat_schedule.start(context, context.me(), |due_time| due_time);
+        self.heartbeat_schedule.start(context, |due_time| due_time);
         if let Some(partner) = partner(context.me(), context.cluster()) {
             context.watch(partner);
         }
     }
 
     fn on_timer(&self, (): &mut (), context: &mut impl Context<Self>, due_time: DueTime) {
-        let me = context.me();
-        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, |due_time| due_time);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, |due_time| due_time);
         if let Some(partner) = partner(context.me(), context.cluster()) {
             context.send(partner, ());
         }
-        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, |due_time| due_time);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, |due_time| due_time);
     }
 
     fn on_message(

@@ -34,7 +34,6 @@ use crate::protocol::{
 };
 
 /// The state of a member.
-#[derive(Debug)]
 pub(crate) struct MemberState {
     /// How far the observers of each member are from it on the ring; empty if they are the next
     /// ones.
@@ -93,7 +92,7 @@ impl Topology for Peers {
         for number in 0..self.observers_per_member() {
             context.watch(self.subject(&state, me, number));
         }
-        self.heartbeat_schedule.start(context, me, Timer::Heartbeat);
+        self.heartbeat_schedule.start(context, Timer::Heartbeat);
         state
     }
 
@@ -101,26 +100,32 @@ impl Topology for Peers {
         let me = context.me();
         match timer {
             Timer::Heartbeat(due_time) => {
-                self.heartbeat_schedule.repeat_at_fixed_rate(
-                    context,
-                    me,
-                    due_time,
-                    Timer::Heartbeat,
-                );
-                match self.probe_timeout {
-                    Some(timeout) => self.send_probes(state, context, timeout),
-                    None => self.send_heartbeats(state, context),
+                self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, Timer::Heartbeat);
+                if let Some(timeout) = self.probe_timeout {
+                    let now = context.now();
+                    for number in 0..self.observers_per_member() {
+                        context.send(self.subject(state, me, number), Message::Request);
+                        state.probes[number as usize].open(now);
+                    }
+                    // All probes share one timer. A reply exactly at the timeout is still in time.
+                    context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
+                } else {
+                    for number in 0..self.observers_per_member() {
+                        context.send(self.observer(state, me, number), Message::Heartbeat);
+                    }
+                    self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Heartbeat);
                 }
             }
             Timer::ProbeTimeout(requested_at) => {
                 let since = context.now();
                 for number in 0..self.observers_per_member() {
-                    let subject = self.subject(state, me, number);
-                    if self.close_probe(state, me, subject, requested_at) {
+                    if state.probes[number as usize].close(requested_at) {
+                        let subject = self.subject(state, me, number);
                         context.reply_missed(subject, MissedReply { requested_at, since });
                     }
                 }
-                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
+                // A fixed delay begins now, even if all replies have come earlier.
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Heartbeat);
             }
             Timer::RefreshVotes => {
                 let own_votes = self.quorum.refresh_votes(
@@ -168,9 +173,9 @@ impl Topology for Peers {
         subject: NodeId,
         opinion: Opinion,
     ) {
-        if let Some(vote) =
-            self.quorum.own_opinion_changed(&mut state.quorum_state, context, subject, opinion)
-        {
+        if self.quorum.needs_votes() {
+            let vote = Vote { subject, dead: opinion == Opinion::Dead };
+            self.quorum.count_vote(&mut state.quorum_state, context, context.me(), vote);
             self.send_vote(state, context, vote);
             self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
         }
@@ -248,34 +253,6 @@ impl Peers {
 
     fn member_at_distance(&self, node: NodeId, distance: u32) -> NodeId {
         NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
-    }
-
-    /// Sends a heartbeat to each observer. With a fixed delay, the next interval begins at once.
-    #[inline]
-    fn send_heartbeats(&self, state: &MemberState, context: &mut impl Context<Self>) {
-        let me = context.me();
-        for number in 0..self.observers_per_member() {
-            context.send(self.observer(state, me, number), Message::Heartbeat);
-        }
-        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
-    }
-
-    /// Probes each subject. All these probes share one timeout. With a fixed delay, the next
-    /// interval begins when that timeout expires, even if all replies have come earlier.
-    fn send_probes(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        timeout: Span,
-    ) {
-        let me = context.me();
-        let now = context.now();
-        for number in 0..self.observers_per_member() {
-            context.send(self.subject(state, me, number), Message::Request);
-            state.probes[number as usize].open(now);
-        }
-        // A reply exactly at the timeout is still in time.
-        context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
     }
 
     /// Sends a vote to the other observers of the same member.
@@ -511,15 +488,30 @@ impl Shortcuts for Peers {
 impl Predictable for Peers {
     fn model(&self, _: Cluster) -> TopologyModel {
         let observers = self.observers_per_member();
+        let watches = f64::from(observers);
+        let is_pull = self.direction == HeartbeatDirection::Pull;
+        let replies = if is_pull { watches } else { 0.0 };
+        // The probes of a subject, and its distance on the ring.
+        let bytes_per_watch = size_of::<Probes>() + size_of::<u32>();
+        let cost = Cost {
+            messages: watches + replies,
+            timers: if is_pull { 1.0 } else { 0.0 },
+            // With observers = "all", the engine also reserves a watch of each member on itself.
+            watches: if self.observers == ObserversPerMember::All {
+                watches + 1.0
+            } else {
+                watches
+            },
+            bytes: bytes_per_watch as f64 * watches,
+            ..Cost::default()
+        };
+
         let on_events = if self.quorum.needs_votes() {
             EventTraffic::More("observers exchange votes")
         } else {
             EventTraffic::Nothing
         };
-        let replies = match self.direction {
-            HeartbeatDirection::Push => 0.0,
-            HeartbeatDirection::Pull => f64::from(observers),
-        };
+
         TopologyModel {
             has_single_observer: observers == 1,
             probe_timeout: self.probe_timeout,
@@ -530,32 +522,9 @@ impl Predictable for Peers {
             detection: DetectionModel::Observers {
                 observers,
                 quorum: self.quorum.size,
-                independent_phases: self.direction == HeartbeatDirection::Pull,
+                independent_phases: is_pull,
             },
-            ..TopologyModel::new(self.heartbeat_schedule, self.cost())
-        }
-    }
-}
-
-impl Peers {
-    fn cost(&self) -> Cost {
-        let watches = f64::from(self.observers_per_member());
-        let (messages, timers) = match self.direction {
-            HeartbeatDirection::Push => (watches, 0.0),
-            // A request and a reply for each subject, and one timeout for all of them.
-            HeartbeatDirection::Pull => (2.0 * watches, 1.0),
-        };
-        // With observers = "all", the engine also reserves a watch of each member on itself.
-        let reserved =
-            if self.observers == ObserversPerMember::All { watches + 1.0 } else { watches };
-        // The probes of a subject, and its distance on the ring.
-        let bytes_per_watch = size_of::<Probes>() + size_of::<u32>();
-        Cost {
-            messages,
-            timers,
-            watches: reserved,
-            bytes: bytes_per_watch as f64 * watches,
-            ..Cost::default()
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
         }
     }
 }

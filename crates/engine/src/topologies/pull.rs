@@ -48,7 +48,7 @@ use super::shared::monitors::{MonitorMessage, Monitors};
 use super::shared::probes::Probes;
 use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, IntervalMode, NodePart, Predictable,
-    TopologyModel, TopologyReadContext, TrafficPattern, WaitsFor,
+    TopologyModel, TopologyReadContext, WaitsFor,
 };
 use crate::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::protocol::{
@@ -97,13 +97,9 @@ impl Topology for Pull {
     type PayloadItem = ();
 
     fn start(&self, context: &mut impl Context<Self>) -> State {
-        if !context.cluster().is_member(context.me()) {
-            Some(Box::new(Prober::start_monitor(self, context)))
-        } else if self.monitors.are_watched() {
-            Some(Box::new(Prober::start_member(self, context)))
-        } else {
-            None
-        }
+        let only_replies =
+            context.cluster().is_member(context.me()) && !self.monitors.watch_monitors;
+        if only_replies { None } else { Some(Box::new(Prober::start(self, context))) }
     }
 
     fn on_timer(&self, state: &mut State, context: &mut impl Context<Self>, timer: Timer) {
@@ -112,26 +108,36 @@ impl Topology for Pull {
             Timer::Probe(subject, due_time) => {
                 // The phase and the jitter are those of the member, whether it probes or is probed.
                 let owner = schedule_owner(context.me(), subject);
+                let schedule = &self.heartbeat_schedule;
                 let next = |due_time| Timer::Probe(subject, due_time);
-                self.heartbeat_schedule.repeat_at_fixed_rate(context, owner, due_time, next);
+                if schedule.is_fixed_rate_with_jitter() {
+                    schedule.schedule_next(context, owner, due_time, next);
+                }
                 if prober.is_active() {
                     // With a fixed delay, the next timer is set when this probe has ended.
                     prober.send_probe(self, context, subject);
                 } else {
                     // A standby keeps its timers running, because it may become active again.
-                    self.heartbeat_schedule.repeat_after_fixed_delay(context, owner, next);
+                    schedule.repeat_after_delay_from(context, owner, context.now(), next);
                 }
             }
             Timer::ProbeTimeout(subject, requested_at) => {
-                prober.on_probe_timeout(self, context, subject, requested_at)
+                // Once the connection is open, `ReplyTimeout` decides instead.
+                if !prober.connected_at.contains_key(&subject) {
+                    let end = requested_at + self.first_timeout();
+                    prober.fail_probe(self, context, subject, requested_at, end);
+                }
             }
             Timer::ReplyTimeout(subject, requested_at) => {
-                prober.on_reply_timeout(self, context, subject, requested_at)
+                if let Some(&connected_at) = prober.connected_at.get(&subject) {
+                    let end = connected_at + self.probe_timeout;
+                    prober.fail_probe(self, context, subject, requested_at, end);
+                }
             }
             Timer::Monitor => {
                 let Some(group) = &mut prober.group else { return };
-                let change = self.monitors.on_timer(group, context);
-                prober.follow_role(self, context, change);
+                let action = self.monitors.on_timer(group, context);
+                prober.follow_role(self, context, action);
             }
         }
     }
@@ -171,8 +177,8 @@ impl Topology for Pull {
             (Message::Leave, _) => context.subject_left(from, sent),
             (Message::Monitor(message), Some(prober)) => {
                 let Some(group) = &mut prober.group else { return };
-                let change = self.monitors.on_monitor_message(group, context, from, sent, message);
-                prober.follow_role(self, context, change);
+                let action = self.monitors.on_monitor_message(group, context, from, sent, message);
+                prober.follow_role(self, context, action);
             }
             (_, None) => (),
         }
@@ -423,56 +429,41 @@ impl Shortcuts for Pull {
 
 impl Predictable for Pull {
     fn model(&self, cluster: Cluster) -> TopologyModel {
-        // The model has one timeout for a failed probe. With `connect_within`, either of the two
-        // can expire, and the model assumes the longer one.
-        let longer_timeout = self.probe_timeout.max(self.first_timeout());
-        TopologyModel {
-            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
-            probe_timeout: Some(longer_timeout),
-            has_irregular_probes: self.has_irregular_probes(),
-            only_pings: self.answered_by == NodePart::Machine,
-            retry_interval: self.retry_interval,
-            next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
-            traffic: Some(self.traffic_pattern(cluster)),
-            detection: self.monitors.detection_model(Initiator::Observer),
-            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
-        }
-    }
-}
-
-impl Pull {
-    fn cost(&self, cluster: Cluster) -> Cost {
-        let members = f64::from(cluster.members);
         let watches = self.monitors.watches_per_member();
         let standbys = f64::from(self.monitors.standby_count());
-        // From the active monitor to the standbys.
-        let announcements = standbys / members;
-
-        Cost {
+        let to_standbys = standbys / f64::from(cluster.members);
+        let cost = Cost {
             // Each observer sends a request to each of its subjects, and gets a reply.
-            messages: 2.0 * watches + announcements,
+            messages: 2.0 * watches + to_standbys,
             timers: watches,
             bytes: size_of::<Probes>() as f64 * (watches + standbys),
             watches,
             reserved_watches: standbys,
             ..Cost::default()
-        }
-    }
+        };
 
-    fn traffic_pattern(&self, cluster: Cluster) -> TrafficPattern {
-        let replies = self.monitors.watches_per_member();
-        let traffic = self.monitors.traffic_pattern(cluster, Initiator::Observer);
-        if !self.monitors.are_watched() {
-            return TrafficPattern { replies, ..traffic };
-        }
-        TrafficPattern {
-            replies,
+        let mut traffic = self.monitors.traffic_pattern(cluster, Initiator::Observer);
+        traffic.replies = watches;
+        if self.monitors.watch_monitors {
             // A monitor receives a request from each member, besides the reply.
-            received_per_observer: traffic.received_per_observer.map(|messages| 2.0 * messages),
-            on_events: EventTraffic::Other(
-                "members also probe the monitors, but only while they are up",
-            ),
-            ..traffic
+            traffic.received_per_observer = Some(2.0 * f64::from(cluster.members));
+            traffic.on_events =
+                EventTraffic::Other("members also probe the monitors, but only while they are up");
+        }
+
+        // The model has one timeout for a failed probe. With `connect_within`, either of the two
+        // can expire, and the model assumes the longer one.
+        let longer_timeout = self.probe_timeout.max(self.first_timeout());
+        TopologyModel {
+            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.watch_monitors,
+            probe_timeout: Some(longer_timeout),
+            has_irregular_probes: self.has_irregular_probes(),
+            only_pings: self.answered_by == NodePart::Machine,
+            retry_interval: self.retry_interval,
+            next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
+            traffic: Some(traffic),
+            detection: self.monitors.detection_model(Initiator::Observer),
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
         }
     }
 }

@@ -60,8 +60,7 @@ use crate::protocol::{
     SuspicionReason, Topology, Traffic, Watches,
 };
 use broadcasts::{BroadcastQueue, Updates};
-use messages::{MemberStatus, MessageKind};
-pub(crate) use messages::{Message, Timer, Update};
+use messages::{MemberStatus, Message, MessageKind, Timer, Update};
 use records::Records;
 use shuffle::Shuffle;
 use state::{Belief, MemberRecord, MemberState, Probe, ProbeCursor, RelayedProbe, Suspicion};
@@ -80,9 +79,14 @@ impl Topology for Swim {
         let me = context.me();
         let now = context.now();
         let members = context.cluster().members;
+        let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, me);
         let mut state = MemberState {
             probe: Probe::idle(now),
-            cursor: self.random_cursor(context),
+            // If all members began at the start of their lists, all would finish them together.
+            cursor: ProbeCursor {
+                order_key: random.bits(),
+                position: random.below((members - 1).max(1)),
+            },
             // The time in nanoseconds is higher than any incarnation from before a restart.
             incarnation: now.nanos(),
             health_score: 0,
@@ -95,7 +99,7 @@ impl Topology for Swim {
             records: Records::new(members),
             relayed_probes: Vec::new(),
         };
-        self.heartbeat_schedule.start(context, me, Timer::Probe);
+        self.heartbeat_schedule.start(context, Timer::Probe);
         self.start_gossip_timers(&mut state, context);
 
         // After a restart, the member announces itself and fetches the state of the cluster.
@@ -115,7 +119,7 @@ impl Topology for Swim {
 
     fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
         match timer {
-            Timer::Probe(due_time) => self.on_probe_timer(state, context, due_time),
+            Timer::Probe(due_time) => self.start_probe(state, context, due_time),
             Timer::IndirectProbe(probe_number) => {
                 self.send_indirect_probes(state, context, probe_number)
             }
@@ -128,7 +132,11 @@ impl Topology for Swim {
                 self.ping_over_tcp(state, context, probe_number, next_wait)
             }
             Timer::HelperTimeout { origin, probe_number } => {
-                self.on_helper_timeout(state, context, origin, probe_number)
+                // The nack shows the origin that its own network works.
+                if state.end_relayed_probe(RelayedProbe { origin, probe_number }) {
+                    let nack = Message::new(MessageKind::Nack, probe_number);
+                    self.send(state, context, origin, nack);
+                }
             }
             Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
             Timer::Reconnect => reconnect::start(self, state, context),
@@ -161,7 +169,7 @@ impl Topology for Swim {
 
         match kind {
             MessageKind::Ping => {
-                self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
+                self.send(state, context, from, Message::new(MessageKind::Ack, probe_number))
             }
             // An indirect probe goes from its origin through a helper to the target, and back.
             MessageKind::PingReq => {
@@ -170,23 +178,25 @@ impl Topology for Swim {
             }
             MessageKind::IndirectPing => {
                 let origin = message.subject;
-                let ack = Message::new(MessageKind::IndirectAck, origin, probe_number);
+                let ack = Message::indirect(MessageKind::IndirectAck, origin, probe_number);
                 self.send(state, context, from, ack)
             }
             MessageKind::IndirectAck => {
                 let origin = message.subject;
-                self.relay_ack(state, context, origin, probe_number)
+                // Without Lifeguard there are no nacks, so a helper does not track its pings.
+                if !self.lifeguard || state.end_relayed_probe(RelayedProbe { origin, probe_number })
+                {
+                    self.send(state, context, origin, Message::new(MessageKind::Ack, probe_number));
+                }
             }
             // Messages over TCP carry no updates.
             MessageKind::TcpPing => {
-                context.send(from, Message::new(MessageKind::TcpAck, from, probe_number))
+                context.send(from, Message::new(MessageKind::TcpAck, probe_number))
             }
             MessageKind::Ack | MessageKind::TcpAck => {
                 self.probe_succeeded(state, context, probe_number)
             }
-            MessageKind::Connect => {
-                context.send(from, Message::new(MessageKind::Accept, from, NO_PROBE))
-            }
+            MessageKind::Connect => context.send(from, Message::new(MessageKind::Accept, NO_PROBE)),
             MessageKind::Accept => reconnect::on_accepted(state, context, from),
             MessageKind::Nack => state.probe.count_nack(probe_number),
             MessageKind::PushPullRequest => {
@@ -210,7 +220,7 @@ impl Topology for Swim {
         member: NodeId,
     ) {
         state.remembered_members -= 1;
-        state.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
+        state.records.insert(member, 0, Belief::Forgotten);
         context.consider_dead(member, SuspicionReason::ReportedByOther);
     }
 
@@ -234,72 +244,52 @@ type PickedMembers = SmallVec<[NodeId; 4]>;
 
 /// Probes: ping, indirect probes through helpers, acks and nacks.
 impl Swim {
-    /// The next probe is due. It is skipped while one is running that takes longer than an
-    /// interval.
-    fn on_probe_timer(
+    /// Pings the next member, unless a probe is still running that takes longer than an interval.
+    fn start_probe(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
         due_time: DueTime,
     ) {
-        let me = context.me();
-        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Probe);
+        let now = context.now();
+        let schedule = &self.heartbeat_schedule;
+        schedule.repeat_at_fixed_rate(context, due_time, Timer::Probe);
         if state.probe.in_progress {
-            if context.now() < state.probe.deadline {
+            if now < state.probe.deadline {
                 return;
             }
             self.probe_failed(state, context);
         }
 
-        match self.next_target(state, context) {
-            Some(target) => self.start_probe(state, context, target),
-            None => self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Probe),
-        }
-    }
-
-    fn start_probe(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        target: NodeId,
-    ) {
-        let me = context.me();
-        let now = context.now();
+        let Some(target) = self.next_target(state, context) else {
+            return schedule.repeat_after_fixed_delay(context, Timer::Probe);
+        };
         let probe_number = state.probe.probe_number.wrapping_add(1);
-        // Bad health extends the whole probe, but not the timeout of the direct ping.
-        let deadline =
-            now + self.heartbeat_schedule.interval.times(u64::from(state.health_score) + 1);
         let status = state.status(target);
-        let incarnation = state.incarnation_of(target);
         state.probe = Probe {
             target,
             probe_number,
             started: now,
-            deadline,
-            incarnation,
+            // Bad health extends the whole probe, but not the timeout of the direct ping.
+            deadline: now + schedule.interval.times(u64::from(state.health_score) + 1),
+            incarnation: state.incarnation_of(target),
             in_progress: true,
             helpers: 0,
             nacks: 0,
         };
 
-        let ping = Message::new(MessageKind::Ping, target, probe_number);
+        let ping = Message::new(MessageKind::Ping, probe_number);
         if self.lifeguard && status != MemberStatus::Alive {
             // Tells the suspect that it is suspected, so that it can refute that in its ack.
-            let suspicion = Update {
-                member: target,
-                reported_by: me,
-                status: MemberStatus::Suspect,
-                incarnation,
-            };
-            let payload_id = context.store_payload(&[suspicion]);
+            let payload_id = context.store_payload(&[state.probe.suspicion(context.me())]);
             context.send(target, ping.with_updates(payload_id, 1));
         } else {
             self.send(state, context, target, ping);
         }
 
         // An ack exactly at the timeout is still in time.
-        context
-            .wake_at((now + self.probe_timeout).just_after(), Timer::IndirectProbe(probe_number));
+        let timeout = (now + self.probe_timeout).just_after();
+        context.wake_at(timeout, Timer::IndirectProbe(probe_number));
     }
 
     /// The direct ping was not answered in time: asks helpers to ping the target.
@@ -313,13 +303,12 @@ impl Swim {
             return;
         }
 
-        let target = state.probe.target;
-        let deadline = state.probe.deadline;
+        let Probe { target, deadline, .. } = state.probe;
         let can_help = |member| member != target && state.status(member) == MemberStatus::Alive;
-        let stream = context.random_at_this_time(RandomPurpose::IndirectProbe, context.me());
-        let helpers = pick_members(context, stream, self.indirect_probes, can_help);
+        let helpers =
+            pick_members(context, RandomPurpose::IndirectProbe, self.indirect_probes, can_help);
         for helper in &helpers {
-            let request = Message::new(MessageKind::PingReq, target, probe_number);
+            let request = Message::indirect(MessageKind::PingReq, target, probe_number);
             self.send(state, context, *helper, request);
         }
         state.probe.helpers = helpers.len() as u16;
@@ -350,7 +339,7 @@ impl Swim {
         }
         let target = state.probe.target;
         let retry_at = context.now().saturating_add(wait);
-        context.send(target, Message::new(MessageKind::TcpPing, target, probe_number));
+        context.send(target, Message::new(MessageKind::TcpPing, probe_number));
         if retry_at < state.probe.deadline {
             context.wake_at(retry_at, Timer::RetryTcp { probe_number, next_wait: wait.times(2) });
         }
@@ -365,41 +354,12 @@ impl Swim {
         target: NodeId,
         probe_number: u32,
     ) {
-        let ping = Message::new(MessageKind::IndirectPing, origin, probe_number);
+        let ping = Message::indirect(MessageKind::IndirectPing, origin, probe_number);
         self.send(state, context, target, ping);
         if self.lifeguard {
             state.relayed_probes.push(RelayedProbe { origin, probe_number });
             let timeout = (context.now() + self.probe_timeout).just_after();
             context.wake_at(timeout, Timer::HelperTimeout { origin, probe_number });
-        }
-    }
-
-    /// As a helper: the target has answered.
-    fn relay_ack(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        origin: NodeId,
-        probe_number: u32,
-    ) {
-        // Without Lifeguard there are no nacks, so a helper does not track its pings.
-        if !self.lifeguard || state.end_relayed_probe(RelayedProbe { origin, probe_number }) {
-            self.send(state, context, origin, Message::new(MessageKind::Ack, origin, probe_number));
-        }
-    }
-
-    /// As a helper: the target has not answered in time. The nack shows `origin` that its own
-    /// network works.
-    fn on_helper_timeout(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        origin: NodeId,
-        probe_number: u32,
-    ) {
-        if state.end_relayed_probe(RelayedProbe { origin, probe_number }) {
-            let nack = Message::new(MessageKind::Nack, origin, probe_number);
-            self.send(state, context, origin, nack);
         }
     }
 
@@ -413,36 +373,23 @@ impl Swim {
         if state.probe.is_running(probe_number) {
             state.probe.in_progress = false;
             state.health_score = state.health_score.saturating_sub(1);
-            self.heartbeat_schedule.repeat_after_fixed_delay(context, context.me(), Timer::Probe);
+            self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Probe);
         }
     }
 
     /// The probe has ended without an answer: the target is suspected.
     fn probe_failed(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         state.probe.in_progress = false;
-        let Probe { target, started, incarnation, helpers, nacks, .. } = state.probe;
-        let suspicion = Update {
-            member: target,
-            reported_by: context.me(),
-            status: MemberStatus::Suspect,
-            incarnation,
-        };
-        self.on_suspect(state, context, suspicion, Some(started));
+        let Probe { started, helpers, nacks, .. } = state.probe;
+        let suspicion = state.probe.suspicion(context.me());
+        self.on_suspect(state, context, suspicion, SuspicionReason::Silence(started));
         if self.lifeguard {
             // Each missing nack makes it more likely that the problem is on this side. Without
             // helpers, the failed probe itself counts as one point.
             let points = if helpers > 0 { helpers - nacks } else { 1 };
-            state.health_score = state.worse_health_score(points);
+            state.worsen_health(points);
         }
-        self.heartbeat_schedule.repeat_after_fixed_delay(context, context.me(), Timer::Probe);
-    }
-
-    /// A random position in a shuffled list of the other members. If all members started at the
-    /// beginning of their lists, all would finish them at the same time.
-    fn random_cursor(&self, context: &impl Context<Self>) -> ProbeCursor {
-        let mut stream = context.random_at_this_time(RandomPurpose::PeerChoice, context.me());
-        let others = context.cluster().members - 1;
-        ProbeCursor { order_key: stream.bits(), position: stream.below(others.max(1)) }
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, Timer::Probe);
     }
 
     /// The next member to probe. Dead members are skipped.
@@ -493,13 +440,15 @@ impl Swim {
 /// Picks up to `count` other members that fulfil `accepts`. Finds fewer if hardly any does.
 fn pick_members(
     context: &impl Context<Swim>,
-    stream: Random,
+    purpose: RandomPurpose,
     count: u32,
     accepts: impl Fn(NodeId) -> bool,
 ) -> PickedMembers {
     let members = context.cluster().members;
     let count = count.min(members - 1) as usize;
-    let mut candidates = candidates(context.me(), members, stream);
+    let me = context.me();
+    let stream = context.random_at_this_time(purpose, me);
+    let mut candidates = candidates(me, members, stream);
 
     let mut picked = PickedMembers::new();
     while picked.len() < count
@@ -551,13 +500,12 @@ impl Swim {
             }
         }
 
+        let reason = SuspicionReason::ReportedByOther;
         for &update in &news {
             match update.status {
                 MemberStatus::Alive => self.on_alive(state, context, update),
-                MemberStatus::Suspect => self.on_suspect(state, context, update, None),
-                MemberStatus::Dead => {
-                    self.on_dead(state, context, update, SuspicionReason::ReportedByOther)
-                }
+                MemberStatus::Suspect => self.on_suspect(state, context, update, reason),
+                MemberStatus::Dead => self.on_dead(state, context, update, reason),
                 MemberStatus::Forgotten => unreachable!("only a full state has forgotten members"),
             }
         }
@@ -576,20 +524,20 @@ impl Swim {
         if is_forgotten {
             state.remembered_members += 1;
         }
-        state.records.insert(member, MemberRecord { incarnation, belief: Belief::Alive });
+        state.records.insert(member, incarnation, Belief::Alive);
         self.broadcast(state, context, update);
         if before != MemberStatus::Alive {
             context.trust(member);
         }
     }
 
-    /// A member is suspected. `silent_since` is set if it did not answer my own probe.
+    /// A member is suspected, because my own probe has failed or because another member says so.
     fn on_suspect(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
         update: Update,
-        silent_since: Option<Time>,
+        reason: SuspicionReason,
     ) {
         let Update { member, incarnation, .. } = update;
         if member == context.me() {
@@ -601,13 +549,31 @@ impl Swim {
 
         match state.status(member) {
             MemberStatus::Dead | MemberStatus::Forgotten => (),
-            MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
+            MemberStatus::Suspect => {
+                // A confirmation by a further member shortens the timeout, and is spread, too.
+                let Some(deadline) = state.records.confirm(update, reason) else { return };
+                self.broadcast(state, context, update);
+                if deadline <= context.now() {
+                    self.on_suspicion_timeout(state, context, member);
+                } else {
+                    schedule_suspicion_timeout(state, context, member, deadline);
+                }
+            }
             MemberStatus::Alive if self.suspicion_mult == 0 && self.detector_timeout.is_none() => {
                 // Suspicion is turned off, so the member is dead at once.
                 let dead = Update { status: MemberStatus::Dead, ..update };
-                self.on_dead(state, context, dead, suspicion_reason(silent_since));
+                self.on_dead(state, context, dead, reason);
             }
-            MemberStatus::Alive => self.start_suspicion(state, context, update, silent_since),
+            MemberStatus::Alive => {
+                let timeout = self.suspicion_timeout(state.remembered_members);
+                let suspicion =
+                    Suspicion::start(timeout, update.reported_by, reason, context.now());
+                let deadline = suspicion.deadline;
+                state.records.insert(member, incarnation, Belief::Suspect(Box::new(suspicion)));
+                self.broadcast(state, context, update);
+                context.suspect(member, reason);
+                schedule_suspicion_timeout(state, context, member, deadline);
+            }
         }
     }
 
@@ -623,67 +589,6 @@ impl Swim {
         if self.lifeguard { fixed.shrinking(mult, self.suspicion_max_mult, members) } else { fixed }
     }
 
-    fn start_suspicion(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        update: Update,
-        silent_since: Option<Time>,
-    ) {
-        let timeout = self.suspicion_timeout(state.remembered_members);
-        let suspicion = Suspicion::start(timeout, update.reported_by, silent_since, context.now());
-        let deadline = suspicion.deadline;
-        let belief = Belief::Suspect(Box::new(suspicion));
-        state
-            .records
-            .insert(update.member, MemberRecord { incarnation: update.incarnation, belief });
-        self.broadcast(state, context, update);
-        context.suspect(update.member, suspicion_reason(silent_since));
-        self.schedule_suspicion_timeout(state, context, update.member, deadline);
-    }
-
-    /// Sets the timer for the end of a suspicion. With a fast clock, the timer expires before
-    /// `deadline`. The suspicion then gets that earlier deadline, because `on_suspicion_timeout`
-    /// would otherwise ignore the timer.
-    fn schedule_suspicion_timeout(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        member: NodeId,
-        deadline: Time,
-    ) {
-        let wakes_at = context.wake_at(deadline, Timer::SuspicionTimeout(member));
-        state.records.with_suspicion(member, |suspicion| {
-            suspicion.deadline = suspicion.deadline.min(wakes_at)
-        });
-    }
-
-    /// Another member suspects a member that is already suspected here. This can shorten the
-    /// timeout.
-    fn confirm_suspicion(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        update: Update,
-        silent_since: Option<Time>,
-    ) {
-        let confirm = |suspicion: &mut Suspicion| {
-            suspicion.silent_since = suspicion.silent_since.or(silent_since);
-            suspicion.confirm(update.reported_by).then_some(suspicion.deadline)
-        };
-        let Some(deadline) = state.records.with_suspicion(update.member, confirm).flatten() else {
-            return; // The update is no new confirmation.
-        };
-
-        // Confirmations spread, too.
-        self.broadcast(state, context, update);
-        if deadline <= context.now() {
-            self.on_suspicion_timeout(state, context, update.member);
-        } else {
-            self.schedule_suspicion_timeout(state, context, update.member, deadline);
-        }
-    }
-
     /// Considers a suspect dead, unless it refuted the suspicion or a newer suspicion has a later
     /// deadline.
     fn on_suspicion_timeout(
@@ -696,14 +601,13 @@ impl Swim {
         if state.status(member) != MemberStatus::Suspect {
             return;
         }
-        let Some(record) = state.records.get(member) else { return };
-        let Belief::Suspect(suspicion) = &record.belief else { return };
+        let Some(suspicion) = state.records.suspicion_mut(member) else { return };
         if suspicion.deadline > context.now() {
             return;
         }
 
-        let incarnation = record.incarnation;
-        let reason = suspicion_reason(suspicion.silent_since);
+        let reason = suspicion.reason;
+        let incarnation = state.incarnation_of(member);
         let dead =
             Update { member, reported_by: context.me(), status: MemberStatus::Dead, incarnation };
         self.on_dead(state, context, dead, reason);
@@ -723,10 +627,7 @@ impl Swim {
         if incarnation < state.incarnation_of(member) || state.is_gone(member) {
             return;
         }
-        state.records.insert(
-            member,
-            MemberRecord { incarnation, belief: Belief::Dead { since: context.now() } },
-        );
+        state.records.insert(member, incarnation, Belief::Dead { since: context.now() });
         self.broadcast(state, context, update);
         context.consider_dead(member, reason);
     }
@@ -741,15 +642,24 @@ impl Swim {
         state.incarnation = incarnation;
         if self.lifeguard {
             // Being suspected is a sign of bad health.
-            state.health_score = state.worse_health_score(1);
+            state.worsen_health(1);
         }
         self.broadcast(state, context, Update::about_self(me, MemberStatus::Alive, incarnation));
     }
 }
 
-/// `silent_since` is set if the suspect has not answered a probe of this member itself.
-fn suspicion_reason(silent_since: Option<Time>) -> SuspicionReason {
-    silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence)
+/// Sets the timer for the end of a suspicion. With a fast clock, the timer expires before
+/// `deadline`. The suspicion then gets that earlier deadline, or the timer would seem outdated.
+fn schedule_suspicion_timeout(
+    state: &mut MemberState,
+    context: &mut impl Context<Swim>,
+    member: NodeId,
+    deadline: Time,
+) {
+    let wakes_at = context.wake_at(deadline, Timer::SuspicionTimeout(member));
+    if let Some(suspicion) = state.records.suspicion_mut(member) {
+        suspicion.deadline = deadline.min(wakes_at);
+    }
 }
 
 /// Spreads updates: piggybacked on other messages, and by gossip.
@@ -839,7 +749,6 @@ impl Swim {
     /// too, so that they can refute.
     fn gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         state.gossip_scheduled = false;
-        let me = context.me();
         let now = context.now();
         let receives_gossip = |member| {
             let is_recent = |record: &MemberRecord| !record.is_long_dead(self.gossip_to_dead, now);
@@ -848,12 +757,12 @@ impl Swim {
         };
 
         if !state.broadcasts.is_empty() {
-            let stream = context.random_at_this_time(RandomPurpose::Gossip, me);
-            let picked = pick_members(context, stream, self.gossip_fanout, receives_gossip);
+            let picked =
+                pick_members(context, RandomPurpose::Gossip, self.gossip_fanout, receives_gossip);
             for member in &picked {
                 // An earlier message of this round may have emptied the queue.
                 if !state.broadcasts.is_empty() {
-                    let message = Message::new(MessageKind::Gossip, me, NO_PROBE);
+                    let message = Message::new(MessageKind::Gossip, NO_PROBE);
                     self.send(state, context, *member, message);
                 }
             }
@@ -899,7 +808,7 @@ hbsim_base::table! {
         /// The time between two full state exchanges; `"0s"` for none. Longer above 32 nodes.
         push_pull_interval: Span = default(Span::from_secs(30)),
         /// How long dead nodes still receive gossip. Then they are forgotten.
-        gossip_to_dead: Span = default(DEFAULT_GOSSIP_TO_DEAD),
+        gossip_to_dead: Span = default(Span::from_secs(30)),
         /// How often a dead node is tried again, as Serf does; `"0s"` for never. Then a long
         /// partition does not heal.
         reconnect_interval: Span = default(Span::ZERO),
@@ -946,8 +855,6 @@ impl Keyword for ProbeOrder {}
 /// As in memberlist's settings for a local network.
 const DEFAULT_SUSPICION_MULT: u32 = 4;
 
-/// The default of `gossip_to_dead`.
-const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);
 /// The first retransmission timeout of a ping over TCP.
 const TCP_FALLBACK_RTO: Span = Span::from_millis(200);
 /// memberlist's `TCPTimeout` in a LAN. It gives up after this time: to open a connection, to send,
@@ -1000,15 +907,26 @@ impl Swim {
 
 impl Traffic for Swim {
     fn message_kinds(&self) -> &'static [&'static str] {
-        if self.tcp_fallback {
-            MessageKind::NAMES
-        } else {
-            &MessageKind::NAMES[..MessageKind::NAMES_WITHOUT_TCP]
-        }
+        let all =
+            &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
+        if self.tcp_fallback { all } else { &all[..all.len() - 2] }
     }
 
+    #[inline]
     fn message_kind(message: &Message) -> usize {
-        message.kind.name_index()
+        match message.kind {
+            MessageKind::Ping | MessageKind::IndirectPing => 0,
+            MessageKind::Ack | MessageKind::IndirectAck => 1,
+            MessageKind::PingReq => 2,
+            MessageKind::Nack => 3,
+            MessageKind::Gossip => 4,
+            MessageKind::PushPullRequest
+            | MessageKind::PushPullReply
+            | MessageKind::Connect
+            | MessageKind::Accept => 5,
+            MessageKind::TcpPing => 6,
+            MessageKind::TcpAck => 7,
+        }
     }
 
     fn extra_bytes(&self, message: &Message) -> u64 {
@@ -1016,7 +934,7 @@ impl Traffic for Swim {
         let updates = if is_push_pull(message.kind) {
             u64::from(self.members)
         } else {
-            u64::from(message.updates())
+            u64::from(message.updates)
         };
         updates * u64::from(self.entry_bytes)
     }

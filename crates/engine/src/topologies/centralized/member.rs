@@ -4,7 +4,7 @@
 //! With `acknowledge`, the monitor replies to each heartbeat, as when a lease is renewed. A member
 //! can then wait for the reply before it plans its next heartbeat (`ack_timeout`), let the monitor
 //! choose that time (`announce`), and give up if replies stay away (`connection_check`).
-//! [`Pacing`] says who sets the timer for the next heartbeat. If the member waits for replies:
+//! If the member waits for replies, either of two timers sends its next heartbeat:
 //!
 //! ```text
 //! with a reply   heartbeat ├──────▶ reply ├──── interval ────┤ Timer::Heartbeat: next heartbeat
@@ -15,45 +15,30 @@
 //!
 //! With standbys, a member sends its heartbeats only to the active monitor.
 
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Time;
 
 use super::packing::{PackedTimer, number_after};
-use super::{Centralized, Message, Timer, heartbeat_timer, send};
+use super::{Centralized, Message, Timer, heartbeat_timer, send, send_to_monitors};
 use crate::monitoring::grid_at_or_after;
 use crate::protocol::{Context, NodeId};
 use crate::topologies::DueTime;
 use crate::topologies::shared::monitors::MonitorMessage;
 
-/// When the next heartbeat is due.
-#[derive(Clone, Copy, PartialEq)]
-enum Pacing {
-    /// As the schedule says, whether or not there are replies.
-    Schedule,
-    /// One interval after the reply, or at the timeout if there is no reply.
-    AfterReply { timeout: Span },
-    /// Like `AfterReply`, but the monitor chooses the jitter of that interval.
-    Announced { timeout: Span },
-}
+/// Asks a monitor whether it is the active one.
+const ROLE_REQUEST: Message = Message::Monitor(MonitorMessage::RoleRequest);
 
-impl Pacing {
-    /// `ack_timeout` is only set with `acknowledge` and a fixed delay, and `Centralized::check`
-    /// rejects `announce` without it.
-    #[inline]
-    fn of(config: &Centralized) -> Pacing {
-        match config.ack_timeout {
-            None => Pacing::Schedule,
-            Some(timeout) if config.announce => Pacing::Announced { timeout },
-            Some(timeout) => Pacing::AfterReply { timeout },
-        }
-    }
-}
-
-#[derive(Debug)]
 pub(crate) struct Member {
-    /// Set if monitors reply.
-    pub(super) acknowledgements: Option<Acknowledgements>,
     /// Set if there are standbys. Otherwise all monitors get the heartbeats.
-    pub(super) active_monitor: Option<NodeId>,
+    active_monitor: Option<NodeId>,
+    /// The number of the last heartbeat. It stays 0 if monitors do not reply.
+    pub(super) last_number: u32,
+    /// When that heartbeat was sent, or else when the member started. Only `connection_check` needs
+    /// this. That key turns the fast path off, so the fast path need not update it.
+    pub(super) last_sent: Time,
+    awaits_reply: bool,
+    /// With `ack_timeout`: the timer that was set last. Timers cannot be cancelled, so earlier ones
+    /// still expire, and must be ignored.
+    pub(super) next_timer: PackedTimer,
 }
 
 impl Member {
@@ -63,19 +48,18 @@ impl Member {
         context: &mut impl Context<Centralized>,
         first: DueTime,
     ) -> Member {
-        let mut member = Member { acknowledgements: None, active_monitor: None };
-        if config.acknowledge {
-            member.acknowledgements =
-                Some(Acknowledgements::new(Timer::Heartbeat(first), context.now()));
+        // The run starts with the first monitor active. After a restart, a member must ask.
+        let has_standbys = config.monitors.have_standbys();
+        if has_standbys && context.now() > Time::ZERO {
+            send_to_monitors(context, ROLE_REQUEST);
         }
-        if config.monitors.have_standbys() {
-            // The run starts with the first monitor active. After a restart, a member must ask.
-            member.active_monitor = Some(context.cluster().monitor(0));
-            if context.now() > Time::ZERO {
-                ask_for_active_monitor(context);
-            }
+        Member {
+            active_monitor: has_standbys.then_some(context.cluster().monitor(0)),
+            last_number: 0,
+            last_sent: context.now(),
+            awaits_reply: false,
+            next_timer: heartbeat_timer(first),
         }
-        member
     }
 
     #[inline]
@@ -92,6 +76,47 @@ impl Member {
         }
     }
 
+    /// Whether a later timer has replaced this one.
+    #[inline]
+    pub(super) fn is_outdated(&self, config: &Centralized, timer: Timer) -> bool {
+        config.ack_timeout.is_some() && timer.packed() != self.next_timer
+    }
+
+    #[inline(never)]
+    fn send_heartbeat(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        due_time: DueTime,
+    ) {
+        config.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, heartbeat_timer);
+
+        if config.acknowledge {
+            // The last heartbeat got no reply, so a standby may have taken over.
+            if self.awaits_reply && self.active_monitor.is_some() {
+                send_to_monitors(context, ROLE_REQUEST);
+            }
+            self.last_number = number_after(self.last_number, 1);
+            self.last_sent = context.now();
+            self.awaits_reply = true;
+        }
+
+        let heartbeat = Message::Heartbeat(self.last_number);
+        match self.active_monitor {
+            Some(monitor) => send(context, monitor, heartbeat),
+            None => send_to_monitors(context, heartbeat),
+        }
+
+        if let Some(timeout) = config.ack_timeout {
+            // The next heartbeat waits for the reply. One exactly at the timeout is still in time.
+            let end = (context.now() + timeout).just_after();
+            self.next_timer = Timer::AckTimeout(DueTime(end)).packed();
+            context.wake_at(end, self.next_timer);
+        } else {
+            config.heartbeat_schedule.repeat_after_fixed_delay(context, heartbeat_timer);
+        }
+    }
+
     #[inline]
     pub(super) fn on_message(
         &mut self,
@@ -104,15 +129,40 @@ impl Member {
         match message {
             // With `watch_monitors`, monitors send heartbeats, too.
             Message::Heartbeat(_) => context.heartbeat_received(from, sent),
-            Message::Reply(number) => {
-                if let Some(acknowledgements) = &mut self.acknowledgements {
-                    acknowledgements.on_reply(config, context, sent, number);
-                }
+            // Only the first reply to the latest heartbeat counts, or each would set a timer.
+            Message::Reply(number) if self.awaits_reply && number == self.last_number => {
+                self.on_reply(config, context, sent)
             }
             Message::Monitor(MonitorMessage::ActiveMonitor(active)) => {
                 self.active_monitor = Some(active)
             }
-            Message::Monitor(_) | Message::Leave => (),
+            _ => (),
+        }
+    }
+
+    /// Plans the next heartbeat, if that has waited for this reply.
+    fn on_reply(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        sent: Time,
+    ) {
+        self.awaits_reply = false;
+        if config.ack_timeout.is_none() {
+            return;
+        }
+
+        let schedule = &config.heartbeat_schedule;
+        if config.announce {
+            // The monitor has drawn the same interval when it sent the reply.
+            let next = context.now() + schedule.draw_interval(context, context.me(), sent);
+            self.next_timer = heartbeat_timer(DueTime(next));
+            context.wake_at(next, self.next_timer);
+        } else {
+            schedule.repeat_after_fixed_delay(context, |due_time| {
+                self.next_timer = heartbeat_timer(due_time);
+                self.next_timer
+            });
         }
     }
 
@@ -122,172 +172,17 @@ impl Member {
         context: &mut impl Context<Centralized>,
         monitor: NodeId,
     ) {
-        if let Some(acknowledgements) = &self.acknowledgements
-            && self.active_monitor.is_none_or(|active| active == monitor)
-        {
-            send(context, monitor, Message::Heartbeat(acknowledgements.last_number));
+        if self.active_monitor.is_none_or(|active| active == monitor) {
+            send(context, monitor, Message::Heartbeat(self.last_number));
         }
     }
-
-    /// Whether a timer must be ignored. With `ack_timeout`, each heartbeat sets an `AckTimeout`,
-    /// and a reply replaces that with a `Heartbeat` timer. But timers cannot be cancelled, so the
-    /// `AckTimeout` still expires.
-    #[inline]
-    pub(super) fn is_outdated(&self, config: &Centralized, timer: Timer) -> bool {
-        let Some(acknowledgements) = &self.acknowledgements else { return false };
-        Pacing::of(config) != Pacing::Schedule && timer.packed() != acknowledgements.next_timer
-    }
-
-    #[inline(never)]
-    fn send_heartbeat(
-        &mut self,
-        config: &Centralized,
-        context: &mut impl Context<Centralized>,
-        due_time: DueTime,
-    ) {
-        let me = context.me();
-        config.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, heartbeat_timer);
-
-        let mut number = 0;
-        if let Some(acknowledgements) = &mut self.acknowledgements {
-            // The last heartbeat got no reply, so a standby may have taken over.
-            if self.active_monitor.is_some() && !acknowledgements.is_acknowledged {
-                ask_for_active_monitor(context);
-            }
-            number = acknowledgements.next_number(context.now());
-        }
-
-        if let Some(monitor) = self.active_monitor {
-            send(context, monitor, Message::Heartbeat(number));
-        } else {
-            for monitor in context.cluster().all_monitors() {
-                send(context, monitor, Message::Heartbeat(number));
-            }
-        }
-
-        if let Some(acknowledgements) = &mut self.acknowledgements
-            && let Pacing::AfterReply { timeout } | Pacing::Announced { timeout } =
-                Pacing::of(config)
-        {
-            // The next heartbeat waits for the reply. One exactly at the timeout is still in time.
-            let end = (context.now() + timeout).just_after();
-            let timer = acknowledgements.replace_next_timer(Timer::AckTimeout(DueTime(end)));
-            context.wake_at(end, timer);
-        } else {
-            config.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
-        }
-    }
-}
-
-fn ask_for_active_monitor(context: &mut impl Context<Centralized>) {
-    for monitor in context.cluster().all_monitors() {
-        send(context, monitor, Message::Monitor(MonitorMessage::RoleRequest));
-    }
-}
-
-/// What a member knows about the replies to its heartbeats.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Acknowledgements {
-    /// The number of the last heartbeat.
-    last_number: u32,
-    /// When it was sent, or else when the member started. Only `connection_check` needs this, and
-    /// that key turns the fast path off. So `skip_rounds` need not update it.
-    last_sent: Time,
-    is_acknowledged: bool,
-    /// The timer for the next heartbeat, if heartbeats wait for replies. Timers cannot be
-    /// cancelled, so any other is outdated.
-    next_timer: PackedTimer,
-}
-
-impl Acknowledgements {
-    fn new(first_timer: Timer, now: Time) -> Acknowledgements {
-        let next_timer = first_timer.packed();
-        Acknowledgements { last_number: 0, last_sent: now, is_acknowledged: true, next_timer }
-    }
-
-    /// Makes this the timer of the next heartbeat, so that all earlier timers are outdated.
-    #[inline]
-    pub(super) fn replace_next_timer(&mut self, timer: Timer) -> PackedTimer {
-        self.next_timer = timer.packed();
-        self.next_timer
-    }
-
-    /// A heartbeat is about to be sent. Returns its number.
-    pub(super) fn next_number(&mut self, now: Time) -> u32 {
-        self.last_number = number_after(self.last_number, 1);
-        self.last_sent = now;
-        self.is_acknowledged = false;
-        self.last_number
-    }
-
-    /// The fast path has skipped `count` heartbeats, whose numbers are now used up.
-    pub(super) fn skip_rounds(&mut self, count: u32) {
-        self.last_number = number_after(self.last_number, count);
-    }
-
-    /// A monitor has replied at `sent` to the heartbeat with this number.
-    fn on_reply(
-        &mut self,
-        config: &Centralized,
-        context: &mut impl Context<Centralized>,
-        sent: Time,
-        number: u32,
-    ) {
-        // Only the first reply to the latest heartbeat counts, or each would set a timer.
-        if number != self.last_number || self.is_acknowledged {
-            return;
-        }
-        self.is_acknowledged = true;
-
-        let me = context.me();
-        let schedule = &config.heartbeat_schedule;
-        match Pacing::of(config) {
-            Pacing::Schedule => (),
-            Pacing::AfterReply { .. } => {
-                schedule.repeat_after_fixed_delay(context, me, |due_time| {
-                    self.replace_next_timer(Timer::Heartbeat(due_time))
-                })
-            }
-            Pacing::Announced { .. } => {
-                // The monitor has calculated the same time when it sent the reply.
-                let next = context.now() + schedule.draw_interval(context, me, sent);
-                let timer = self.replace_next_timer(Timer::Heartbeat(DueTime(next)));
-                context.wake_at(next, timer);
-            }
-        }
-    }
-
-    /// For a member that resumes after a pause: whether it has given up, because it has read no
-    /// reply for too long. The last reply is taken to have come when the last heartbeat was sent.
-    pub(super) fn member_finds_connection_closed(
-        &self,
-        config: &Centralized,
-        context: &impl Context<Centralized>,
-    ) -> bool {
-        has_closed_connection(config, context, context.me(), self.last_sent)
-    }
-}
-
-/// For a monitor that receives a heartbeat which was sent at `sent`: whether the member has given
-/// up while that heartbeat was on its way. The monitor cannot learn of that sooner, so it works out
-/// the result of the member's checks, and the member needs no timer for them.
-pub(super) fn monitor_finds_connection_closed(
-    config: &Centralized,
-    context: &impl Context<Centralized>,
-    member: NodeId,
-    sent: Time,
-) -> bool {
-    let interval = config.heartbeat_schedule.interval;
-    // The last reply is taken to be that to the previous heartbeat: one interval earlier, but not
-    // before the start of the run.
-    let previous_sent = Time::ZERO + (sent.since_start().max(interval) - interval);
-    has_closed_connection(config, context, member, previous_sent)
 }
 
 /// Whether a member has closed its connection, because it read nothing between two of its periodic
 /// checks. With checks at 10 s and 20 s and the last reply at 7 s, the first check passes, and the
 /// second closes the connection.
-fn has_closed_connection(
+#[inline]
+pub(super) fn has_closed_connection(
     config: &Centralized,
     context: &impl Context<Centralized>,
     member: NodeId,

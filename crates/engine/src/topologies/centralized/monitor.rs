@@ -10,27 +10,27 @@ use hbsim_base::units::Time;
 use super::packing::{PackedMessage, PackedTimer};
 use super::{Centralized, Message, Timer, heartbeat_timer, member, send};
 use crate::protocol::{Context, NodeId, Opinion};
-use crate::topologies::shared::monitors::{
-    MonitorGroupState, MonitorMessage, MonitoredTopology, RoleChange,
-};
+use crate::topologies::shared::failover::FailoverAction;
+use crate::topologies::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology};
 
 /// What a monitor remembers. The heartbeats are not here, because its detector keeps them.
-#[derive(Debug)]
 pub(crate) struct Monitor {
     /// What it knows about the other monitors.
     pub(super) group: MonitorGroupState,
-    takeover: Takeover,
+    /// The members that have sent no heartbeat since this monitor took over. They may have missed
+    /// its announcement, so it tells them again.
+    silent_members: BTreeSet<NodeId>,
 }
 
 impl Monitor {
     pub(super) fn start(config: &Centralized, context: &mut impl Context<Centralized>) -> Monitor {
-        let (group, change) = config.monitors.start(context);
-        let mut takeover = Takeover::default();
-        takeover.follow_role(config, context, change);
-        if config.monitors.are_watched() {
-            config.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
+        let (group, action) = config.monitors.start(context);
+        let mut monitor = Monitor { group, silent_members: BTreeSet::new() };
+        monitor.follow_role(config, context, action);
+        if config.monitors.watch_monitors {
+            config.heartbeat_schedule.start(context, heartbeat_timer);
         }
-        Monitor { group, takeover }
+        monitor
     }
 
     pub(super) fn on_timer(
@@ -45,8 +45,8 @@ impl Monitor {
                 config.send_heartbeats(context, due_time, context.cluster().all_members())
             }
             Timer::Monitor => {
-                let change = config.monitors.on_timer(&mut self.group, context);
-                self.takeover.follow_role(config, context, change);
+                let action = config.monitors.on_timer(&mut self.group, context);
+                self.follow_role(config, context, action);
             }
             Timer::AckTimeout(_) => (),
         }
@@ -64,14 +64,14 @@ impl Monitor {
         match message {
             Message::Heartbeat(number) => self.on_heartbeat(config, context, from, sent, number),
             Message::Monitor(message) => {
-                let change = config.monitors.on_monitor_message(
+                let action = config.monitors.on_monitor_message(
                     &mut self.group,
                     context,
                     from,
                     sent,
                     message,
                 );
-                self.takeover.follow_role(config, context, change);
+                self.follow_role(config, context, action);
             }
             Message::Reply(_) | Message::Leave => (),
         }
@@ -85,8 +85,11 @@ impl Monitor {
         opinion: Opinion,
     ) {
         config.monitors.on_opinion(Some(&mut self.group), context, subject, opinion);
-        if opinion == Opinion::Dead {
-            self.takeover.on_considered_dead(context, subject);
+
+        // A silent member is told of the takeover one last time. It may be alive, and still send
+        // its heartbeats to the earlier monitor.
+        if opinion == Opinion::Dead && self.silent_members.remove(&subject) {
+            announce_active_monitor(context, subject, context.me());
         }
     }
 
@@ -106,12 +109,17 @@ impl Monitor {
             }
             return;
         }
-        self.takeover.on_heartbeat(from);
+        self.silent_members.remove(&from);
 
-        // With `connection_check`, the member may have closed its connection by now.
-        if member::monitor_finds_connection_closed(config, context, from, sent) {
+        // With `connection_check`, the member may have given up while this heartbeat was on its
+        // way. The monitor works that out, so that members need no timers for their checks. It
+        // assumes that the member read its last reply one interval before it sent this heartbeat.
+        let interval = config.heartbeat_schedule.interval;
+        let last_read = Time::from_nanos(sent.nanos().saturating_sub(interval.nanos()));
+        if member::has_closed_connection(config, context, from, last_read) {
             return context.subject_left(from, context.now());
         }
+
         context.heartbeat_received(from, sent);
         if config.acknowledge {
             if config.announce {
@@ -121,6 +129,27 @@ impl Monitor {
             send(context, from, Message::Reply(number));
         }
     }
+
+    /// Announces a takeover to all members, and later repeats that to the silent ones.
+    fn follow_role(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        action: Option<FailoverAction>,
+    ) {
+        let Some(action) = action else { return };
+        // At the start of the run, all members know the active monitor.
+        let must_announce = config.monitors.have_standbys() && context.now() > Time::ZERO;
+        if action == FailoverAction::TakeOver && must_announce {
+            self.silent_members.extend(context.cluster().all_members());
+        } else if action == FailoverAction::StepDown {
+            self.silent_members.clear();
+        }
+
+        for &member in &self.silent_members {
+            announce_active_monitor(context, member, context.me());
+        }
+    }
 }
 
 impl MonitoredTopology for Centralized {
@@ -128,54 +157,6 @@ impl MonitoredTopology for Centralized {
 
     fn monitor_message(message: MonitorMessage) -> PackedMessage {
         Message::Monitor(message).packed()
-    }
-}
-
-/// The members that have sent no heartbeat since this monitor took over. They may have missed its
-/// announcement, so it tells them again.
-#[derive(Debug, Default)]
-struct Takeover {
-    silent_members: BTreeSet<NodeId>,
-}
-
-impl Takeover {
-    /// Announces a takeover to all members, and repeats it to the silent ones when the role is
-    /// confirmed. `change` is `None` if nothing has happened to the role of this monitor.
-    fn follow_role(
-        &mut self,
-        config: &Centralized,
-        context: &mut impl Context<Centralized>,
-        change: Option<RoleChange>,
-    ) {
-        // At the start of the run, all members know the active monitor.
-        let is_takeover = config.monitors.have_standbys() && context.now() > Time::ZERO;
-        match change {
-            Some(RoleChange::Activated) if is_takeover => {
-                self.silent_members.extend(context.cluster().all_members());
-                self.announce(context);
-            }
-            Some(RoleChange::Confirmed) => self.announce(context),
-            Some(RoleChange::Deactivated) => self.silent_members.clear(),
-            Some(RoleChange::Activated) | None => (),
-        }
-    }
-
-    fn announce(&self, context: &mut impl Context<Centralized>) {
-        for member in &self.silent_members {
-            announce_active_monitor(context, *member, context.me());
-        }
-    }
-
-    fn on_heartbeat(&mut self, member: NodeId) {
-        self.silent_members.remove(&member);
-    }
-
-    /// Tells a silent member of the takeover one last time. It may be alive, and still send its
-    /// heartbeats to the earlier monitor.
-    fn on_considered_dead(&mut self, context: &mut impl Context<Centralized>, member: NodeId) {
-        if self.silent_members.remove(&member) {
-            announce_active_monitor(context, member, context.me());
-        }
     }
 }
 

@@ -124,12 +124,11 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
         .and_then(|period| period.parse().ok());
     let period: Span = period.expect("it is a time span");
     assert!((Span::from_millis(4_500)..=Span::from_millis(5_500)).contains(&period), "{period}");
-    let Some(Role::Member(Member { acknowledgements: Some(known), .. })) =
-        member.state.as_deref_mut()
-    else {
+    let Some(Role::Member(known)) = member.state.as_deref() else {
         panic!("it is a member that gets replies")
     };
-    assert_eq!(known.next_number(time(6_990)), 1);
+    let first_timer = known.next_timer.unpack();
+    assert_eq!(member.expire(6_990, first_timer).lines().next(), Some("to m0: Heartbeat(1)"));
     let next = time(7_010) + period;
     assert_eq!(
         member.receive(7_010, monitor, Message::Reply(1)),

@@ -13,7 +13,6 @@ use crate::protocol::{NodeId, Random};
 type Members = SmallVec<[u32; 4]>;
 
 /// The partners of the current round, and the members that are never chosen.
-#[derive(Debug)]
 pub(super) struct Partners {
     selected: Members,
     /// This member, those that have left, and with `avoid = "dead"` those that it considers dead.

@@ -20,7 +20,7 @@ use crate::topologies::shared::failover::{FailoverAction, FailoverState};
 use crate::topologies::shared::quorum::Vote;
 
 /// The state of a coordinator.
-#[derive(Clone, Debug)]
+#[derive(Default)]
 pub(crate) struct Coordinator {
     /// The members of its region.
     region: Range<u32>,
@@ -37,7 +37,7 @@ pub(crate) struct Coordinator {
 }
 
 /// What the active coordinator knows about the members of its region.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 struct ActiveState {
     /// The members that it considers dead, sorted by id. This is the content of its reports.
     dead: Vec<NodeId>,
@@ -48,17 +48,17 @@ struct ActiveState {
 
 /// What has become of each member since the takeover. It only decides whether reports are complete,
 /// and who gets announcements. The current opinions are in [`ActiveState::dead`].
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 struct Roster {
-    /// One for each member of the region; empty once all have sent a heartbeat.
+    /// One for each member of the region.
     contacts: Vec<Contact>,
-    /// How many of `contacts` are not `Heard`. This saves a search for each heartbeat.
+    /// How many of `contacts` are not `Heard`.
     unheard: u32,
-    /// How many of `contacts` are `Unknown`. This saves a search for each report.
+    /// How many of `contacts` are `Unknown`. Reports are complete when none is.
     unknown: u32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq)]
 enum Contact {
     /// The member has neither sent a heartbeat nor timed out.
     Unknown,
@@ -78,25 +78,14 @@ impl Coordinator {
         let cluster = context.cluster();
         let region = config.regions[config.region_number(cluster, me)].clone();
         let coordinators = config.coordinators_of(cluster, NodeId(region.start));
-        let (failover_state, action) = match &config.failover {
-            None => (None, Some(FailoverAction::TakeOver)),
-            Some(failover) => {
-                let (failover_state, action) =
-                    failover.start(context, coordinators, Timer::Failover);
-                (Some(failover_state), action)
-            }
-        };
+        let mut coordinator = Coordinator { region, ..Coordinator::default() };
+        if let Some(failover) = &config.failover {
+            let (failover_state, _) = failover.start(context, coordinators, Timer::Failover);
+            coordinator.failover_state = Some(failover_state);
+        }
 
-        let mut coordinator = Coordinator {
-            region,
-            failover_state,
-            active: ActiveState::default(),
-            reported_deaths: ReportedDeaths::new(),
-            must_announce_to_members: false,
-        };
-        if action == Some(FailoverAction::TakeOver) {
-            coordinator.start_watching(context);
-            coordinator.announce_to_coordinators(context);
+        if !coordinator.is_standby() {
+            coordinator.take_over(context);
         }
         coordinator
     }
@@ -117,13 +106,15 @@ impl Coordinator {
         {
             // A standby tells the member which coordinator is active. A query needs no such answer:
             // the member has sent it to all coordinators, so the active one answers.
-            if !is_query && let Some(active_node) = failover_state.active_node() {
+            if !is_query && let Some(active_node) = failover_state.active_node {
                 context.send(member, Message::ActiveCoordinator(active_node));
             }
             return;
         }
 
-        self.active.roster.record(&self.region, member, Contact::Heard);
+        if self.active.roster.unheard > 0 {
+            self.active.roster.record(&self.region, member, Contact::Heard);
+        }
         context.heartbeat_received(member, sent);
 
         // The detector knows nothing of an inherited death, so it would not withdraw it.
@@ -181,56 +172,43 @@ impl Coordinator {
         let list = DeadList {
             dead: context.store_payload(&self.active.dead),
             count: self.active.dead.len() as u32,
-            complete: self.active.roster.is_complete(),
+            complete: self.active.roster.unknown == 0,
         };
         self.send_to_observers(context, Message::Report(list));
 
         // The announcement of the takeover may have been lost.
-        if self.must_announce_to_members {
+        if self.must_announce_to_members && self.active.roster.unheard > 0 {
             self.announce_to_members(context);
         }
     }
 
     /// Sends a message to the global monitors and the standbys.
     fn send_to_observers(&self, context: &mut impl Context<Hierarchical>, message: Message) {
-        let me = context.me();
-        let globals = context.cluster().nodes_with_role(NodeRole::Global);
-        for receiver in globals.chain(self.other_coordinators(me)) {
-            context.send(receiver, message);
+        for global in context.cluster().nodes_with_role(NodeRole::Global) {
+            context.send(global, message);
+        }
+        self.send_to_coordinators(context, message);
+    }
+
+    /// Sends a message to the other coordinators of the region.
+    fn send_to_coordinators(&self, context: &mut impl Context<Hierarchical>, message: Message) {
+        let Some(failover_state) = &self.failover_state else { return };
+        for other in failover_state.others(context.me()) {
+            context.send(other, message);
         }
     }
 
-    /// A standby receives the report of the active coordinator.
+    /// A standby adopts the opinions of the active coordinator: a single change, or a whole list.
     pub(super) fn on_report(
         &mut self,
         context: &mut impl Context<Hierarchical>,
         sent: Time,
-        list: DeadList,
+        report: Message,
     ) {
         if self.is_standby() {
-            let dead = context.payload(list.dead);
-            for vote in self.reported_deaths.apply_list(sent, dead, list.complete) {
+            for vote in self.reported_deaths.apply(context, sent, report) {
                 adopt_opinion(context, vote);
             }
-        }
-    }
-
-    /// A standby receives a changed opinion of the active coordinator.
-    pub(super) fn on_reported_change(
-        &mut self,
-        context: &mut impl Context<Hierarchical>,
-        sent: Time,
-        vote: Vote,
-    ) {
-        if self.is_standby() && self.reported_deaths.apply_change(sent, vote.subject, vote.dead) {
-            adopt_opinion(context, vote);
-        }
-    }
-
-    fn other_coordinators(&self, me: NodeId) -> Vec<NodeId> {
-        match &self.failover_state {
-            Some(state) => state.others(me).collect(),
-            None => Vec::new(),
         }
     }
 
@@ -272,8 +250,7 @@ impl Coordinator {
         match action {
             Some(FailoverAction::TakeOver) => {
                 self.must_announce_to_members = true;
-                self.start_watching(context);
-                self.announce_to_coordinators(context);
+                self.take_over(context);
                 self.announce_to_members(context);
             }
             Some(FailoverAction::StepDown) => {
@@ -282,13 +259,16 @@ impl Coordinator {
                 }
                 self.active = ActiveState::default();
             }
-            Some(FailoverAction::AnnounceActive) => self.announce_to_coordinators(context),
+            Some(FailoverAction::AnnounceActive) => {
+                self.send_to_coordinators(context, Message::ActiveCoordinator(context.me()))
+            }
             None => (),
         }
     }
 
-    /// Watches all members, and inherits the deaths that it has learned of as a standby.
-    fn start_watching(&mut self, context: &mut impl Context<Hierarchical>) {
+    /// Watches all members, inherits the deaths that it has learned of as a standby, and tells the
+    /// other coordinators.
+    fn take_over(&mut self, context: &mut impl Context<Hierarchical>) {
         for member in self.region.clone() {
             context.watch(NodeId(member));
         }
@@ -300,18 +280,11 @@ impl Coordinator {
             inherited: self.reported_deaths.dead().collect(),
             roster: Roster::new(&self.region),
         };
-        self.reported_deaths = ReportedDeaths::new();
+        self.reported_deaths = ReportedDeaths::default();
         for member in &self.active.dead {
             context.consider_dead(*member, SuspicionReason::ReportedByOther);
         }
-    }
-
-    /// Tells the other coordinators of the region that it is active.
-    fn announce_to_coordinators(&self, context: &mut impl Context<Hierarchical>) {
-        let me = context.me();
-        for other in self.other_coordinators(me) {
-            context.send(other, Message::ActiveCoordinator(me));
-        }
+        self.send_to_coordinators(context, Message::ActiveCoordinator(context.me()));
     }
 
     /// Tells members that it is active, unless they have sent a heartbeat to it already.
@@ -340,20 +313,8 @@ impl Roster {
         Roster { contacts: vec![Contact::Unknown; region.len()], unheard: count, unknown: count }
     }
 
-    /// Whether each member has sent a heartbeat or timed out.
-    fn is_complete(&self) -> bool {
-        self.unknown == 0
-    }
-
-    /// Records a heartbeat or a timeout of a member, unless all members have been heard already.
-    #[inline]
+    /// Records a heartbeat or a timeout of a member.
     fn record(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
-        if !self.contacts.is_empty() {
-            self.update(region, member, contact);
-        }
-    }
-
-    fn update(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
         // A node outside of the region has no entry, and is ignored.
         let Some(position) = member.0.checked_sub(region.start) else { return };
         let Some(entry) = self.contacts.get_mut(position as usize) else { return };
@@ -366,10 +327,6 @@ impl Roster {
 
         if contact == Contact::Heard {
             self.unheard -= 1;
-        }
-        if self.unheard == 0 {
-            // Further heartbeats cannot change the roster, so they need not look at it.
-            self.contacts = Vec::new();
         }
     }
 }

@@ -20,7 +20,7 @@ use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::protocol::{Cluster, Context, NodeId, NodeRole, SuspicionReason};
-use crate::topologies::shared::quorum::{QuorumState, Vote};
+use crate::topologies::shared::quorum::{QuorumState, VOTE_LIFETIME_INTERVALS, Vote};
 
 /// What a global monitor believes about the members of a region that no longer reports.
 ///
@@ -38,7 +38,6 @@ pub enum SilentRegion {
 impl Keyword for SilentRegion {}
 
 /// The state of a global monitor.
-#[derive(Clone, Debug)]
 pub(crate) struct Global {
     regions: Vec<Region>,
     /// For each coordinator, whether it is considered dead.
@@ -51,7 +50,6 @@ pub(crate) struct Global {
 }
 
 /// What a global monitor knows about a region.
-#[derive(Clone, Debug)]
 struct Region {
     /// The coordinator that sent the last report.
     last_coordinator: NodeId,
@@ -82,7 +80,7 @@ impl Global {
                 last_coordinator: first_coordinator,
                 last_report_at: now,
                 expects_report: true,
-                reported_deaths: ReportedDeaths::new(),
+                reported_deaths: ReportedDeaths::default(),
             });
         }
 
@@ -90,38 +88,20 @@ impl Global {
         Global {
             regions,
             dead_coordinators: vec![false; cluster.coordinators as usize],
-            votes_by_global: vec![ReportedDeaths::new(); voters as usize],
+            votes_by_global: vec![ReportedDeaths::default(); voters as usize],
             last_vote_at: vec![now; voters as usize],
             quorum_state: QuorumState::default(),
         }
     }
 
-    /// The run begins without a member, and everybody knows that. So this acts as if the report and
-    /// the votes had arrived already, because real ones could arrive after the member has joined.
-    pub(super) fn on_planned_absence(
-        &mut self,
-        config: &Hierarchical,
-        context: &mut impl Context<Hierarchical>,
-        member: NodeId,
-    ) {
-        let me = context.me();
-        let cluster = context.cluster();
-        let vote = Vote { subject: member, dead: true };
-        let coordinator = NodeId(config.coordinators_of(cluster, member).start);
-        self.on_reported_change(config, context, coordinator, Time::ZERO, vote);
-        if config.quorum.needs_votes() {
-            for voter in other_globals(cluster, me) {
-                self.on_vote(config, context, voter, Time::ZERO, vote);
-            }
-        }
-    }
-
-    /// A coordinator has sent a report or a change, so it is alive and active.
-    pub(super) fn on_coordinator_alive(
+    /// A coordinator has sent a single change, or the list of all dead members.
+    pub(super) fn on_report(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
         coordinator: NodeId,
+        sent: Time,
+        report: Message,
     ) {
         let now = context.now();
         let cluster = context.cluster();
@@ -133,16 +113,18 @@ impl Global {
         // A region has one timer. If that is set, it finds the new deadline when it expires.
         if !region.expects_report {
             region.expects_report = true;
-            context.wake_at(
-                (now + config.uplink.report_timeout()).just_after(),
-                Timer::ReportTimeout(number as u32),
-            );
+            let deadline = now + config.uplink.report_timeout();
+            context.wake_at(deadline.just_after(), Timer::ReportTimeout(number as u32));
         }
 
         let is_dead = &mut self.dead_coordinators[cluster.number(coordinator) as usize];
         if *is_dead {
             *is_dead = false;
             context.trust(coordinator);
+        }
+
+        for vote in region.reported_deaths.apply(context, sent, report) {
+            self.adopt_and_vote(config, context, vote);
         }
     }
 
@@ -180,41 +162,6 @@ impl Global {
         }
     }
 
-    /// A coordinator has sent the list of all dead members.
-    pub(super) fn on_report(
-        &mut self,
-        config: &Hierarchical,
-        context: &mut impl Context<Hierarchical>,
-        coordinator: NodeId,
-        sent: Time,
-        list: DeadList,
-    ) {
-        let region = config.region_number(context.cluster(), coordinator);
-        let changes = self.regions[region].reported_deaths.apply_list(
-            sent,
-            context.payload(list.dead),
-            list.complete,
-        );
-        for vote in changes {
-            self.adopt_and_vote(config, context, vote);
-        }
-    }
-
-    /// A coordinator has changed its opinion about a member.
-    pub(super) fn on_reported_change(
-        &mut self,
-        config: &Hierarchical,
-        context: &mut impl Context<Hierarchical>,
-        coordinator: NodeId,
-        sent: Time,
-        vote: Vote,
-    ) {
-        let region = config.region_number(context.cluster(), coordinator);
-        if self.regions[region].reported_deaths.apply_change(sent, vote.subject, vote.dead) {
-            self.adopt_and_vote(config, context, vote);
-        }
-    }
-
     /// Takes over the opinion of a coordinator, and votes accordingly.
     fn adopt_and_vote(
         &mut self,
@@ -232,7 +179,7 @@ impl Global {
         }
     }
 
-    /// Repeats all own votes to the other global monitors, and lets old votes of those expire.
+    /// Removes the votes of global monitors that have fallen silent, and repeats all own votes.
     pub(super) fn send_votes(
         &mut self,
         config: &Hierarchical,
@@ -240,7 +187,14 @@ impl Global {
     ) {
         let me = context.me();
         let cluster = context.cluster();
-        self.remove_silent_voters(config, context);
+        let lifetime = config.uplink.interval.times(VOTE_LIFETIME_INTERVALS);
+        for voter in other_globals(cluster, me) {
+            let number = cluster.number(voter) as usize;
+            if context.now() > self.last_vote_at[number] + lifetime {
+                self.votes_by_global[number] = ReportedDeaths::default();
+                config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
+            }
+        }
 
         let dead: Vec<NodeId> =
             self.regions.iter().flat_map(|region| region.reported_deaths.dead()).collect();
@@ -258,60 +212,39 @@ impl Global {
         }
     }
 
-    /// Removes the votes of global monitors that have fallen silent.
-    fn remove_silent_voters(
+    /// Another global monitor has sent a single vote, or the list of all its votes.
+    pub(super) fn on_votes(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
+        voter: NodeId,
+        sent: Time,
+        votes: Message,
     ) {
-        /// After so many report intervals without a message, the votes of a global monitor expire.
-        const VOTE_LIFETIME_INTERVALS: u64 = 3;
+        let number = context.cluster().number(voter) as usize;
+        self.last_vote_at[number] = context.now();
+        for vote in self.votes_by_global[number].apply(context, sent, votes) {
+            config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
+        }
+    }
 
-        let now = context.now();
-        let timeout = config.uplink.interval.times(VOTE_LIFETIME_INTERVALS);
-        for voter in other_globals(context.cluster(), context.me()) {
-            let number = context.cluster().number(voter) as usize;
-            if now > self.last_vote_at[number] + timeout {
-                self.votes_by_global[number] = ReportedDeaths::new();
-                config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
+    /// The run begins without a member, and everybody knows that. So this acts as if the report and
+    /// the votes had arrived already, because real ones could arrive after the member has joined.
+    pub(super) fn on_planned_absence(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        member: NodeId,
+    ) {
+        let me = context.me();
+        let cluster = context.cluster();
+        let vote = Vote { subject: member, dead: true };
+        let coordinator = NodeId(config.coordinators_of(cluster, member).start);
+        self.on_report(config, context, coordinator, Time::ZERO, Message::Change(vote));
+        if config.quorum.needs_votes() {
+            for voter in other_globals(cluster, me) {
+                self.on_votes(config, context, voter, Time::ZERO, Message::Vote(vote));
             }
-        }
-    }
-
-    /// Another global monitor has changed its opinion about a member.
-    pub(super) fn on_vote(
-        &mut self,
-        config: &Hierarchical,
-        context: &mut impl Context<Hierarchical>,
-        voter: NodeId,
-        sent: Time,
-        vote: Vote,
-    ) {
-        let number = context.cluster().number(voter) as usize;
-        self.last_vote_at[number] = context.now();
-        if self.votes_by_global[number].apply_change(sent, vote.subject, vote.dead) {
-            config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
-        }
-    }
-
-    /// Another global monitor has sent the list of all members that it considers dead.
-    pub(super) fn on_vote_list(
-        &mut self,
-        config: &Hierarchical,
-        context: &mut impl Context<Hierarchical>,
-        voter: NodeId,
-        sent: Time,
-        list: DeadList,
-    ) {
-        let number = context.cluster().number(voter) as usize;
-        self.last_vote_at[number] = context.now();
-        let changes = self.votes_by_global[number].apply_list(
-            sent,
-            context.payload(list.dead),
-            list.complete,
-        );
-        for vote in changes {
-            config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
         }
     }
 }

@@ -6,10 +6,10 @@ use super::{Hierarchical, Message};
 use crate::protocol::{Context, NodeId};
 
 /// The state of a member.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct Member {
     /// The active coordinator of its region, as far as it knows; `None` until it has learnt one.
-    active: Option<NodeId>,
+    pub(super) active: Option<NodeId>,
     /// When the announcement of that coordinator was sent.
     announced_at: Time,
 }
@@ -21,11 +21,6 @@ impl Member {
         let is_known = coordinators.len() == 1 || context.now() == Time::ZERO;
         let active = is_known.then_some(NodeId(coordinators.start));
         Member { active, announced_at: Time::ZERO }
-    }
-
-    #[inline]
-    pub(super) fn active_coordinator(self) -> Option<NodeId> {
-        self.active
     }
 
     /// Sends a heartbeat to the active coordinator, or to all if it is not known.

@@ -18,11 +18,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hbsim_base::units::Time;
 
-use crate::protocol::NodeId;
+use super::{Hierarchical, Message};
+use crate::protocol::{Context, NodeId};
 use crate::topologies::shared::quorum::Vote;
 
 /// The members that another node considers dead.
-#[derive(Clone, Debug)]
+#[derive(Clone, Default)]
 pub(super) struct ReportedDeaths {
     dead: BTreeSet<NodeId>,
     /// When the newest complete list was sent.
@@ -32,12 +33,28 @@ pub(super) struct ReportedDeaths {
 }
 
 impl ReportedDeaths {
-    pub(super) fn new() -> ReportedDeaths {
-        ReportedDeaths { dead: BTreeSet::new(), last_full_list: None, changed_at: BTreeMap::new() }
+    /// Applies a message with a single change or with a list. Returns what is new in it.
+    #[inline]
+    pub(super) fn apply(
+        &mut self,
+        context: &impl Context<Hierarchical>,
+        sent: Time,
+        message: Message,
+    ) -> Vec<Vote> {
+        match message {
+            Message::Change(vote) | Message::Vote(vote) => {
+                let is_new = self.apply_change(sent, vote.subject, vote.dead);
+                if is_new { vec![vote] } else { Vec::new() }
+            }
+            Message::Report(list) | Message::VoteList(list) => {
+                self.apply_list(sent, context.payload(list.dead), list.complete)
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Applies a change on one member. Returns whether its status has changed.
-    pub(super) fn apply_change(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
+    fn apply_change(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
         let newest = self.changed_at.get(&subject).copied().or(self.last_full_list);
         if newest.is_some_and(|newest| sent < newest) {
             return false;
@@ -68,13 +85,8 @@ impl ReportedDeaths {
             }
         }
 
-        for &Vote { subject, dead } in &changes {
-            if dead {
-                self.dead.insert(subject);
-            } else {
-                self.dead.remove(&subject);
-            }
-            self.changed_at.insert(subject, sent);
+        for vote in &changes {
+            self.apply_change(sent, vote.subject, vote.dead);
         }
 
         // The time of a complete list stands for all members, so older times are no longer needed.
@@ -109,7 +121,7 @@ mod tests {
 
     #[test]
     fn the_message_that_was_sent_last_counts() {
-        let mut reported_deaths = ReportedDeaths::new();
+        let mut reported_deaths = ReportedDeaths::default();
         assert!(reported_deaths.apply_change(at(10), A, true));
         assert!(!reported_deaths.apply_change(at(10), A, true), "no change");
         assert!(!reported_deaths.apply_change(at(9), A, false), "an old verdict");
@@ -140,7 +152,7 @@ mod tests {
 
     #[test]
     fn an_incomplete_list_does_not_change_other_members() {
-        let mut reported_deaths = ReportedDeaths::new();
+        let mut reported_deaths = ReportedDeaths::default();
         reported_deaths.apply_change(at(1), A, true);
         assert_eq!(
             reported_deaths.apply_list(at(5), &[B], false),

@@ -10,9 +10,7 @@ use hbsim_base::units::{MinMax, Time};
 use super::state::MemberState;
 use super::{Leader, Message, Timer, majority, others};
 use crate::protocol::exchange::{Reply, ReplyMeaning, RoundDeadline};
-use crate::protocol::{
-    ClusterView, Context, ElectionRole, Exchange, NodeId, RoundTimes, Shortcuts, Traffic,
-};
+use crate::protocol::{ClusterView, Context, Exchange, NodeId, RoundTimes, Shortcuts, Traffic};
 use crate::topologies::DueTime;
 
 impl Shortcuts for Leader {
@@ -27,7 +25,7 @@ impl Shortcuts for Leader {
         let Timer::Heartbeat(due_time) = timer else { return None };
         let leader = view.state;
         let MinMax { min, max } = self.election_timeout;
-        if leader.role != ElectionRole::Leader || leader.next_heartbeat != Some(due_time) {
+        if !leader.is_leader() || leader.next_heartbeat != Some(due_time) {
             return None;
         }
 
@@ -77,11 +75,10 @@ impl Shortcuts for Leader {
         context: &mut impl Context<Self>,
         rounds: &RoundTimes,
     ) {
-        match state.role {
-            ElectionRole::Leader => replay_at_leader(self, state, context, rounds),
-            ElectionRole::Follower | ElectionRole::Candidate => {
-                replay_at_follower(self, state, context, rounds)
-            }
+        if !state.is_leader() {
+            replay_at_follower(self, state, context, rounds);
+        } else if self.check_quorum {
+            replay_at_leader(self, state, context, rounds);
         }
     }
 
@@ -144,10 +141,6 @@ fn replay_at_leader(
     context: &mut impl Context<Leader>,
     rounds: &RoundTimes,
 ) {
-    if !config.check_quorum {
-        return;
-    }
-
     // Each pass records the replies that arrived before `next_check`, and then moves that check
     // forward. The loop ends with the first check that comes after all replies.
     let mut next_check = state.next_quorum_check;

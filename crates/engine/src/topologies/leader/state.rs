@@ -80,10 +80,9 @@ impl MemberState {
         *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");
     }
 
-    /// Whether this member knows no leader, or is the leader itself.
     #[inline]
-    pub(super) fn follows_nobody(&self) -> bool {
-        self.leader.is_none()
+    pub(super) fn is_leader(&self) -> bool {
+        self.role == ElectionRole::Leader
     }
 
     /// Whether this member follows the leader and agrees with it, so that a further heartbeat would
@@ -124,7 +123,7 @@ impl MemberState {
 }
 
 /// A set of nodes, sorted by id.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Default, PartialEq)]
 pub(super) struct SortedNodes(Vec<NodeId>);
 
 impl SortedNodes {

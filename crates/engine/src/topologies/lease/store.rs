@@ -8,7 +8,6 @@ use super::{Lease, Message, Record};
 use crate::protocol::{Context, NodeId};
 
 /// The state of the store.
-#[derive(Debug)]
 pub(crate) struct Store {
     record: Record,
     /// A real store keeps the lease on disk. Here a restarted one gives it to nobody until its

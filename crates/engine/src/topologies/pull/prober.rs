@@ -4,41 +4,26 @@
 //! (`complete_probe`), or a timeout or a refused connection does (`fail_probe`). Only the first of
 //! these events counts. For example, a probe at 10 s with a timeout of 1 s fails just after 11 s,
 //! and a reply at 11.2 s cannot complete it any more.
-//!
-//! With `connect_within`, a subject is *connecting* from `send_probe` until its connection opens,
-//! and then *connected* until the next `send_probe`. That decides which timer can fail a probe:
-//!
-//! ```text
-//!                                        ProbeTimeout      ReplyTimeout
-//! connecting, or no `connect_within`     fails its probe   is ignored
-//! connected                              is ignored        fails its probe
-//! ```
-//!
-//! So the timer of an earlier probe sees the phase of the latest one. Usually the earlier probe has
-//! ended by then, and its timer changes nothing in either phase.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 
 use super::{Message, Pull, Timer};
 use crate::protocol::{ConnectionEvent, Context, DisconnectPolicy, MissedReply, NodeId, NodeRole};
-use crate::topologies::shared::monitors::{
-    MonitorGroupState, MonitorMessage, MonitoredTopology, RoleChange,
-};
+use crate::topologies::shared::failover::FailoverAction;
+use crate::topologies::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology};
 use crate::topologies::shared::probes::Probes;
 use crate::topologies::{HeartbeatSchedule, IntervalMode, NodePart};
 
 /// A monitor, or a member that watches the monitors.
-#[derive(Debug)]
 pub(crate) struct Prober {
     /// What it knows about the other monitors, if it is a monitor.
     pub(super) group: Option<MonitorGroupState>,
     /// When this process started. Replies to probes from before that are ignored.
     pub(super) started_at: Time,
-    /// The subjects that are connected, and since when. Empty without `connect_within`.
-    connected_at: BTreeMap<NodeId, Time>,
+    /// With `connect_within`: the subjects whose latest probe has got its connection, and when.
+    pub(super) connected_at: BTreeMap<NodeId, Time>,
     /// Whether the periodic timers are set. They continue until the node crashes, even if it
     /// becomes a standby.
     has_timers: bool,
@@ -51,42 +36,37 @@ pub(crate) struct Prober {
 }
 
 impl Prober {
-    /// Starts a monitor. Unless it is a standby, it begins to probe all members.
-    pub(super) fn start_monitor(config: &Pull, context: &mut impl Context<Pull>) -> Prober {
-        let (group, change) = config.monitors.start(context);
-        let members = context.cluster().range(NodeRole::Member);
-        let mut prober = Prober::new(Some(group), members, context.now());
-        prober.follow_role(config, context, change);
-        prober
-    }
-
-    /// Starts a member that watches the monitors.
-    pub(super) fn start_member(config: &Pull, context: &mut impl Context<Pull>) -> Prober {
+    /// A member begins to probe the monitors. A monitor begins to probe the members, unless it is a
+    /// standby.
+    pub(super) fn start(config: &Pull, context: &mut impl Context<Pull>) -> Prober {
         let me = context.me();
         let cluster = context.cluster();
-        for (number, monitor) in (0..).zip(cluster.all_monitors()) {
-            context.watch(monitor);
-            // Each member has a series of random phases. With two monitors, these probe it in its
-            // phases 0 and 1, and it probes them in its phases 2 and 3.
-            let phase_index = cluster.monitors + number;
-            config
-                .heartbeat_schedule
-                .start_nth(context, me, phase_index, |due_time| Timer::Probe(monitor, due_time));
-        }
-        let monitors = cluster.range(NodeRole::Monitor);
-        Prober { has_timers: true, ..Prober::new(None, monitors, context.now()) }
-    }
-
-    fn new(group: Option<MonitorGroupState>, subjects: Range<u32>, now: Time) -> Prober {
-        Prober {
-            group,
-            has_timers: false,
-            started_at: now,
+        let is_member = cluster.is_member(me);
+        let subjects = cluster.range(if is_member { NodeRole::Monitor } else { NodeRole::Member });
+        let mut prober = Prober {
+            group: None,
+            has_timers: is_member,
+            started_at: context.now(),
             connected_at: BTreeMap::new(),
             first_subject: subjects.start,
-            probes: vec![Probes::new(now); subjects.len()],
+            probes: vec![Probes::new(context.now()); subjects.len()],
             waiting: BTreeSet::new(),
+        };
+
+        if is_member {
+            // Each member has a series of random phases. With two monitors, these probe it in its
+            // phases 0 and 1, and it probes them in its phases 2 and 3.
+            for (monitor, phase_index) in cluster.all_monitors().zip(cluster.monitors..) {
+                context.watch(monitor);
+                let timer = |due_time| Timer::Probe(monitor, due_time);
+                config.heartbeat_schedule.start_nth(context, me, phase_index, timer);
+            }
+        } else {
+            let (group, action) = config.monitors.start(context);
+            prober.group = Some(group);
+            prober.follow_role(config, context, action);
         }
+        prober
     }
 
     /// Starts the timers for probes when the monitor becomes active for the first time.
@@ -94,9 +74,9 @@ impl Prober {
         &mut self,
         config: &Pull,
         context: &mut impl Context<Pull>,
-        change: Option<RoleChange>,
+        action: Option<FailoverAction>,
     ) {
-        if change == Some(RoleChange::Activated) && !self.has_timers {
+        if action == Some(FailoverAction::TakeOver) && !self.has_timers {
             self.has_timers = true;
             let phase_index = context.cluster().number(context.me());
             for member in context.cluster().all_members() {
@@ -149,41 +129,9 @@ impl Prober {
         was_open
     }
 
-    /// The first timeout of a probe has expired. For a connected subject, `on_reply_timeout`
-    /// decides instead.
-    #[inline]
-    pub(super) fn on_probe_timeout(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-        requested_at: Time,
-    ) {
-        let is_connected = self.connected_at.contains_key(&subject);
-        if !is_connected {
-            let end = requested_at + config.first_timeout();
-            self.fail_probe(config, context, subject, requested_at, end);
-        }
-    }
-
-    /// With `connect_within`: a probe has had its connection for `probe_timeout`.
-    #[inline]
-    pub(super) fn on_reply_timeout(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-        requested_at: Time,
-    ) {
-        if let Some(&connected_at) = self.connected_at.get(&subject) {
-            let end = connected_at + config.probe_timeout;
-            self.fail_probe(config, context, subject, requested_at, end);
-        }
-    }
-
     /// The probe that was sent at `requested_at` has failed at `end`, unless it has ended already.
     /// The detector learns of that.
-    fn fail_probe(
+    pub(super) fn fail_probe(
         &mut self,
         config: &Pull,
         context: &mut impl Context<Pull>,
@@ -213,10 +161,13 @@ impl Prober {
         match event {
             // Without `connect_within`, one timeout covers the connection and the reply.
             ConnectionEvent::Opened if config.connect_within.is_some() => {
-                if let Some(requested_at) = self.last_probe(peer) {
+                // Monitors also connect to each other, and such a peer is no subject.
+                if let Some(index) = peer.0.checked_sub(self.first_subject)
+                    && let Some(probes) = self.probes.get(index as usize)
+                {
                     self.connected_at.insert(peer, now);
                     let timeout = (now + config.probe_timeout).just_after();
-                    context.wake_at(timeout, Timer::ReplyTimeout(peer, requested_at));
+                    context.wake_at(timeout, Timer::ReplyTimeout(peer, probes.last_sent()));
                 }
             }
             ConnectionEvent::Refused { sent, message: Message::ProbeRequest } => {
@@ -252,13 +203,6 @@ impl Prober {
     #[inline]
     pub(super) fn has_open_probe(&self, subject: NodeId) -> bool {
         !self.probes[self.index_of(subject)].are_closed()
-    }
-
-    /// When the last probe of a node was sent. Monitors also connect to each other, and such a peer
-    /// is no subject: its index lies outside of `probes`, so the result is `None`.
-    fn last_probe(&self, node: NodeId) -> Option<Time> {
-        let index = node.0.wrapping_sub(self.first_subject) as usize;
-        self.probes.get(index).map(Probes::last_sent)
     }
 
     /// The index of a subject in `probes`.

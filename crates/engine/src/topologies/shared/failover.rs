@@ -37,20 +37,19 @@ hbsim_base::table! {
 }
 
 /// What one node knows about the others.
-#[derive(Clone, Debug)]
 pub(crate) struct FailoverState {
     /// All nodes that can be active. Earlier ones take over first.
     takeover_order: Range<u32>,
     role: FailoverRole,
     /// The active node, as far as this one knows.
-    active_node: Option<NodeId>,
+    pub active_node: Option<NodeId>,
     /// When the last announcement arrived, or this node started.
     last_announcement: Time,
     /// When the next timer expires. Timers that expire earlier are outdated.
     next_wake: Time,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq)]
 enum FailoverRole {
     Standby,
     /// A standby that waits for the election delay to pass.
@@ -120,7 +119,8 @@ impl Failover {
             let action = self.take_over(&mut state, context, timer);
             return (state, Some(action));
         }
-        state.wake_at(context, self.takeover_deadline(&state, context.me()).just_after(), timer);
+        let deadline = self.takeover_deadline(&state, context.me());
+        state.next_wake = context.wake_at(deadline.just_after(), timer);
         (state, None)
     }
 
@@ -147,7 +147,7 @@ impl Failover {
         // no timer for each announcement. But a node that was no standby has a timer for something
         // else, and another active node can move the deadline before the present timer.
         if previous_role != FailoverRole::Standby || deadline < state.next_wake {
-            state.wake_at(context, deadline, timer);
+            state.next_wake = context.wake_at(deadline, timer);
         }
         (previous_role == FailoverRole::Active).then_some(FailoverAction::StepDown)
     }
@@ -167,16 +167,16 @@ impl Failover {
         let deadline = self.takeover_deadline(state, context.me());
         match state.role {
             FailoverRole::Active => {
-                state.wake_at(context, now + self.interval, timer);
+                state.next_wake = context.wake_at(now + self.interval, timer);
                 Some(FailoverAction::AnnounceActive)
             }
             FailoverRole::Standby if now <= deadline => {
-                state.wake_at(context, deadline.just_after(), timer);
+                state.next_wake = context.wake_at(deadline.just_after(), timer);
                 None
             }
             FailoverRole::Standby if self.election_delay > Span::ZERO => {
                 state.role = FailoverRole::Candidate;
-                state.wake_at(context, now + self.election_delay, timer);
+                state.next_wake = context.wake_at(now + self.election_delay, timer);
                 None
             }
             FailoverRole::Standby | FailoverRole::Candidate => {
@@ -193,7 +193,7 @@ impl Failover {
     ) -> FailoverAction {
         state.role = FailoverRole::Active;
         state.active_node = Some(context.me());
-        state.wake_at(context, context.now() + self.interval, timer);
+        state.next_wake = context.wake_at(context.now() + self.interval, timer);
         FailoverAction::TakeOver
     }
 
@@ -212,18 +212,9 @@ impl FailoverState {
         self.role == FailoverRole::Active
     }
 
-    /// The active node, as far as this one knows.
-    pub(crate) fn active_node(&self) -> Option<NodeId> {
-        self.active_node
-    }
-
     /// All nodes that can be active, except for `me`.
     pub(crate) fn others(&self, me: NodeId) -> impl Iterator<Item = NodeId> + use<> {
         self.takeover_order.clone().map(NodeId).filter(move |node| *node != me)
-    }
-
-    fn wake_at<T: Topology>(&mut self, context: &mut impl Context<T>, at: Time, timer: T::Timer) {
-        self.next_wake = context.wake_at(at, timer);
     }
 }
 
@@ -343,7 +334,7 @@ mod tests {
         assert_eq!(third.output(), "wake at 4.500000001s for TestTimer");
         let output = third.receive(4_400, M1).output();
         assert_eq!(output, "wake at 8.400000001s for TestTimer", "m1 was faster");
-        assert_eq!(third.state.active_node(), Some(M1));
+        assert_eq!(third.state.active_node, Some(M1));
         third.wake();
         assert_eq!(third.output(), "wake at 8.900000001s for TestTimer", "one second for m0");
     }
@@ -374,7 +365,7 @@ mod tests {
     fn after_a_restart_even_the_first_node_is_a_standby() {
         let mut first = Observer::start(M0, 10_000);
         assert_eq!(first.output(), "wake at 13.000000001s for TestTimer");
-        assert_eq!(first.state.active_node(), None);
+        assert_eq!(first.state.active_node, None);
         first.receive(10_700, M1).wake();
         assert_eq!(first.output(), "wake at 13.700000001s for TestTimer");
         let mut second = Observer::start(M1, 10_000);

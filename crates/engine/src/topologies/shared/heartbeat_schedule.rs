@@ -81,37 +81,44 @@ impl Keyword for ResumeOrder {}
 pub(crate) struct DueTime(pub Time);
 
 impl HeartbeatSchedule {
-    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        if let Some(MinMax { min, max }) = self.jitter
-            && min > max
-        {
-            let reason = format!("the minimum jitter {min} is greater than the maximum {max}");
-            table.report("jitter", reason, "write the smaller number first");
-        }
-        if self.catch_up != MissedTimers::One && !self.is_strict_fixed_rate() {
-            let reason = "`catch_up` needs schedule = \"fixed-rate\" without jitter";
-            table.report(
-                "catch_up",
-                reason,
-                "remove catch_up: after a pause, one heartbeat is sent at once",
-            );
-        }
-    }
-
-    /// Sets the first timer for `member`. That is this node itself, or a member that it probes.
-    /// Each member has its own random phase, which does not depend on who sets the timer. Returns
-    /// when the timer is due.
+    /// Sets the timer for the first heartbeat of this node, and returns when it is due.
     pub(crate) fn start<T: Topology>(
         &self,
         context: &mut impl Context<T>,
-        member: NodeId,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) -> DueTime {
-        self.start_nth(context, member, 0, timer)
+        self.start_nth(context, context.me(), 0, timer)
     }
 
-    /// Like [`Self::start`], where several timers belong to the same member. Each `phase_index`
-    /// gives another random phase.
+    /// With a fixed rate, sets the next timer when one expires. Without jitter, the timer is
+    /// periodic and needs nothing.
+    #[inline(always)]
+    pub(crate) fn repeat_at_fixed_rate<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        due_time: DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        if self.is_fixed_rate_with_jitter() {
+            self.schedule_next(context, context.me(), due_time, timer);
+        }
+    }
+
+    /// With a fixed delay, sets the next timer when a heartbeat is complete.
+    #[inline]
+    pub(crate) fn repeat_after_fixed_delay<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        self.repeat_after_delay_from(context, context.me(), context.now(), timer);
+    }
+
+    // Most topologies only need the three methods above. The next three take the `member` whose
+    // random phase and jitter apply, because a monitor has a timer for each member that it probes.
+
+    /// Sets the first timer. If several timers belong to the same member, each `phase_index` gives
+    /// another random phase.
     pub(crate) fn start_nth<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -139,44 +146,6 @@ impl HeartbeatSchedule {
         DueTime(first)
     }
 
-    /// With a fixed rate, sets the next timer when one expires. Without jitter, the timer is
-    /// periodic and needs nothing.
-    #[inline(always)]
-    pub(crate) fn repeat_at_fixed_rate<T: Topology>(
-        &self,
-        context: &mut impl Context<T>,
-        member: NodeId,
-        due_time: DueTime,
-        timer: impl FnOnce(DueTime) -> T::Timer,
-    ) {
-        if self.schedule == IntervalMode::FixedRate && self.jitter.is_some() {
-            self.schedule_next_with_jitter(context, member, due_time, timer);
-        }
-    }
-
-    fn schedule_next_with_jitter<T: Topology>(
-        &self,
-        context: &mut impl Context<T>,
-        member: NodeId,
-        DueTime(due): DueTime,
-        timer: impl FnOnce(DueTime) -> T::Timer,
-    ) {
-        let next = self.jittered_interval().next_due(due, context.now());
-        context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
-    }
-
-    /// With a fixed delay, sets the next timer when a heartbeat is complete.
-    #[inline]
-    pub(crate) fn repeat_after_fixed_delay<T: Topology>(
-        &self,
-        context: &mut impl Context<T>,
-        member: NodeId,
-        timer: impl FnOnce(DueTime) -> T::Timer,
-    ) {
-        let now = context.now();
-        self.repeat_after_delay_from(context, member, now, timer);
-    }
-
     /// With a fixed delay, sets the next timer for a heartbeat that was complete at `end`, which
     /// can be in the past.
     pub(crate) fn repeat_after_delay_from<T: Topology>(
@@ -192,9 +161,8 @@ impl HeartbeatSchedule {
         }
     }
 
-    /// Sets one timer in either mode, and returns when it is due. This replaces `start` and the
-    /// `repeat` methods for a node that can stop its heartbeats, such as a leader: `start` may set
-    /// a periodic timer, which would go on.
+    /// Sets the timer for the heartbeat after the one that was `due`, in either mode. This timer is
+    /// never periodic, so it also suits a node that stops its heartbeats later, such as a leader.
     pub(crate) fn schedule_next<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -266,24 +234,6 @@ impl HeartbeatSchedule {
         MinMax { min: self.interval.scaled(1.0 + min), max: self.interval.scaled(1.0 + max) }
     }
 
-    /// Whether heartbeats have no jitter.
-    pub(crate) fn has_no_jitter(&self) -> bool {
-        self.jitter.is_none()
-    }
-
-    /// All nodes send at the same time. For tests.
-    #[cfg(test)]
-    pub(crate) fn aligned(interval: Span) -> HeartbeatSchedule {
-        let schedule = hbsim_base::config::defaults(&()).expect("no key is required");
-        HeartbeatSchedule { interval, phase: Phase::Aligned, ..schedule }
-    }
-
-    /// This schedule with `schedule = "fixed-delay"`. For tests.
-    #[cfg(test)]
-    pub(crate) fn with_fixed_delay(self) -> HeartbeatSchedule {
-        HeartbeatSchedule { schedule: IntervalMode::FixedDelay, ..self }
-    }
-
     /// How much jitter lengthens the interval on average, as a share of it. At a fixed rate that is
     /// 0, because jitter moves each heartbeat but not the times at which the later ones are due.
     pub fn mean_jitter(&self) -> f64 {
@@ -294,6 +244,11 @@ impl HeartbeatSchedule {
     /// Whether heartbeats have a fixed rate without jitter.
     pub fn is_strict_fixed_rate(&self) -> bool {
         self.schedule == IntervalMode::FixedRate && self.jitter.is_none()
+    }
+
+    #[inline]
+    pub(crate) fn is_fixed_rate_with_jitter(&self) -> bool {
+        self.schedule == IntervalMode::FixedRate && self.jitter.is_some()
     }
 
     /// Whether heartbeats have a fixed rate without jitter, and each member has its own phase.
@@ -308,5 +263,36 @@ impl HeartbeatSchedule {
         properties.process.on_resume = self.on_resume;
         properties.heartbeats.bytes = self.heartbeat_bytes.into();
         properties
+    }
+
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        if let Some(MinMax { min, max }) = self.jitter
+            && min > max
+        {
+            let reason = format!("the minimum jitter {min} is greater than the maximum {max}");
+            table.report("jitter", reason, "write the smaller number first");
+        }
+        if self.catch_up != MissedTimers::One && !self.is_strict_fixed_rate() {
+            let reason = "`catch_up` needs schedule = \"fixed-rate\" without jitter";
+            table.report(
+                "catch_up",
+                reason,
+                "remove catch_up: after a pause, one heartbeat is sent at once",
+            );
+        }
+    }
+}
+
+#[cfg(test)]
+impl HeartbeatSchedule {
+    /// All nodes send at the same time.
+    pub(crate) fn aligned(interval: Span) -> HeartbeatSchedule {
+        let schedule = hbsim_base::config::defaults(&()).expect("no key is required");
+        HeartbeatSchedule { interval, phase: Phase::Aligned, ..schedule }
+    }
+
+    /// This schedule with `schedule = "fixed-delay"`.
+    pub(crate) fn with_fixed_delay(self) -> HeartbeatSchedule {
+        HeartbeatSchedule { schedule: IntervalMode::FixedDelay, ..self }
     }
 }

@@ -1,17 +1,15 @@
 //! The monitors of a cluster, for topologies with dedicated monitors.
 //!
-//! Either all monitors watch all members, and may need a quorum. Or one monitor is active, and the
-//! others are standbys.
+//! Several monitors share the work in one of two ways:
 //!
-//! - With `redundancy = "all"`, `failover` and `failover_state` are `None`. If the quorum is above
-//!   one, monitors exchange votes (see `quorum.rs`), and their timer repeats these votes.
-//! - With `redundancy = "standby"`, both are set, and nobody votes. The timer drives announcements
-//!   and takeovers (see `failover.rs`).
+//! - With `redundancy = "all"`, all monitors watch all members. If the quorum is above one, they
+//!   exchange votes (see `quorum.rs`), and their timer repeats these votes.
+//! - With `redundancy = "standby"`, one monitor is active, and nobody votes. The timer drives
+//!   announcements and takeovers (see `failover.rs`).
 //!
-//! `Monitors` is the configuration, and `MonitorGroupState` is the state of one monitor. A
-//! topology forwards its events to `start`, `on_timer`, `on_monitor_message` and `on_opinion`. The
-//! first three return a `RoleChange` if the topology may have to react, for example by starting
-//! to probe.
+//! A topology forwards its events to [`Monitors`], which does the watching and the voting. If a
+//! monitor takes over or steps down, that is returned as a [`FailoverAction`], so that the topology
+//! can react, for example by starting to probe.
 
 use hbsim_base::config::{Keyword, TableReader, default, keys_of, optional};
 use hbsim_base::units::{Span, Time, counted};
@@ -39,7 +37,7 @@ hbsim_base::table! {
         /// All monitors watch the nodes, or one is active and the others are standbys.
         redundancy: Redundancy = default(Redundancy::All),
         /// Whether nodes also watch the monitors. Doubles the messages. Not with standbys.
-        watch_monitors: bool = default(false),
+        pub(crate) watch_monitors: bool = default(false),
         /// Set if there are standbys.
         #[serde(flatten)]
         failover: Option<Failover> = keys_of::<Failover>()
@@ -81,22 +79,11 @@ pub(crate) enum MonitorMessage {
 }
 
 /// What one monitor knows about the others.
-#[derive(Clone, Debug)]
+#[derive(Default)]
 pub(crate) struct MonitorGroupState {
     quorum_state: QuorumState,
     /// Set if there are standbys.
     failover_state: Option<FailoverState>,
-}
-
-/// What has changed for a monitor. It watches all members while it is active.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RoleChange {
-    /// It has started to watch the members.
-    Activated,
-    /// It is still active, and has announced that to the other monitors again.
-    Confirmed,
-    /// It no longer watches the members.
-    Deactivated,
 }
 
 /// A topology with dedicated monitors. It embeds their messages and their timer into its own.
@@ -109,212 +96,29 @@ pub(crate) trait MonitoredTopology: Topology {
 }
 
 impl Monitors {
-    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let monitors = self.monitors;
-        let quorum = self.quorum.size;
-        if quorum > monitors {
-            let reason = format!(
-                "{} cannot reach a quorum of {quorum}",
-                counted(monitors.into(), "monitor")
-            );
-            table.report("quorum", reason, "make quorum at most monitors; a majority is usual");
-            return;
-        }
-
-        if self.watch_monitors || self.have_standbys() {
-            for key in ["replaced_after", "exits_after"].into_iter().filter(|key| table.has(key)) {
-                let reason = format!("`{key}` cannot be combined with standbys or watch_monitors");
-                table.report(key, reason, format!("remove {key}"));
-            }
-        }
-
-        if self.redundancy == Redundancy::All {
-            let help = "write redundancy = \"standby\", or remove the key";
-            return Failover::reject(table, "without standby monitors", help);
-        }
-
-        // The rest only applies to standbys.
-        if quorum > 1 {
-            let reason = "with redundancy = \"standby\", only one monitor is active and can vote";
-            table.report("quorum", reason, "remove quorum, or write redundancy = \"all\"");
-        }
-        if self.watch_monitors {
-            let reason = "with redundancy = \"standby\", members cannot watch the monitors";
-            table.report(
-                "watch_monitors",
-                reason,
-                "remove watch_monitors, or write redundancy = \"all\"",
-            );
-        }
-        if monitors < 2 {
-            let reason = "redundancy = \"standby\" needs at least two monitors";
-            table.report("redundancy", reason, "write monitors = 2, or remove redundancy");
-        }
-    }
-
-    /// A single monitor. For tests.
-    #[cfg(test)]
-    pub(crate) fn one() -> Monitors {
-        let quorum = Quorum { size: 1, repeat_interval: Span::SECOND };
-        let redundancy = Redundancy::All;
-        Monitors {
-            monitors: 1,
-            quorum,
-            redundancy,
-            watch_monitors: false,
-            failover: None,
-            replaced_after: None,
-            exits_after: None,
-            capacity: None,
-        }
-    }
-
-    /// Lets members also watch the monitors. For tests.
-    #[cfg(test)]
-    pub(crate) fn watched_by_members(self) -> Monitors {
-        Monitors { watch_monitors: true, ..self }
-    }
-
-    /// Several monitors with a quorum. For tests.
-    #[cfg(test)]
-    pub(crate) fn with_quorum(quorum: u32, monitors: u32) -> Monitors {
-        Monitors {
-            monitors,
-            quorum: Quorum { size: quorum, repeat_interval: Span::SECOND },
-            ..Monitors::one()
-        }
-    }
-
-    /// One active monitor with standbys. For tests.
-    #[cfg(test)]
-    pub(crate) fn with_standbys(failover: Failover, monitors: u32) -> Monitors {
-        let redundancy = Redundancy::Standby;
-        Monitors { monitors, redundancy, failover: Some(failover), ..Monitors::one() }
-    }
-
-    /// A cluster with so many members, and these monitors.
-    pub(crate) fn cluster(&self, members: u32) -> Cluster {
-        Cluster::monitored(members, self.monitors)
-    }
-
-    /// Whether one monitor is active, and the others are standbys.
-    #[inline]
-    pub(crate) fn have_standbys(&self) -> bool {
-        self.failover.is_some()
-    }
-
-    /// Whether members also watch the monitors.
-    #[inline]
-    pub(crate) fn are_watched(&self) -> bool {
-        self.watch_monitors
-    }
-
-    /// How many pairs of observer and subject there are per member. With `watch_monitors`, each
-    /// pair also exists in the other direction.
-    pub(crate) fn watches_per_member(&self) -> f64 {
-        f64::from(self.active_count()) * if self.watch_monitors { 2.0 } else { 1.0 }
-    }
-
-    /// Whether monitors must exchange votes.
-    pub(crate) fn need_votes(&self) -> bool {
-        self.quorum.needs_votes()
-    }
-
-    /// How many monitors are active at a time.
-    pub(crate) fn active_count(&self) -> u32 {
-        if self.have_standbys() { 1 } else { self.monitors }
-    }
-
-    /// How many monitors are standbys.
-    pub(crate) fn standby_count(&self) -> u32 {
-        self.monitors - self.active_count()
-    }
-
-    /// The properties of a topology with these monitors.
-    pub(crate) fn properties(
-        &self,
-        cluster: Cluster,
-        heartbeat_schedule: &HeartbeatSchedule,
-    ) -> Properties {
-        let members = cluster.range(NodeRole::Member);
-        let monitors = cluster.range(NodeRole::Monitor);
-        let mut groups =
-            vec![ObserverGroup { observers: monitors.clone(), subjects: members.clone() }];
-        if self.watch_monitors {
-            groups.push(ObserverGroup { observers: members, subjects: monitors });
-        }
-
-        let mut properties = heartbeat_schedule.properties();
-        properties.watches = Watches::Groups(groups);
-        properties.authority = self.quorum.authority();
-        properties.reacts_to_opinions = self.quorum.needs_votes();
-        // A standby can take over at any time.
-        properties.speed.has_exchanges = !self.have_standbys();
-        let Monitors { replaced_after, exits_after, .. } = *self;
-        if replaced_after.is_some() || exits_after.is_some() {
-            properties.process.monitor_lease = Some(MonitorLease { replaced_after, exits_after });
-        }
-        properties
-    }
-
-    /// The share of so many messages per interval that a monitor can handle; `None` without
-    /// `capacity`.
-    pub(crate) fn handled_share(&self, messages: f64, interval: Span) -> Option<f64> {
-        let capacity = self.capacity?;
-        Some((interval.seconds() / (capacity.per_message.seconds() * messages)).min(1.0))
-    }
-
-    /// How the messages arise. `initiator` is the side that starts an exchange.
-    pub(crate) fn traffic_pattern(&self, cluster: Cluster, initiator: Initiator) -> TrafficPattern {
-        let members = f64::from(cluster.members);
-        let on_events = if self.have_standbys() {
-            EventTraffic::More("members that lose their monitor ask for another")
-        } else if self.need_votes() {
-            EventTraffic::More("monitors exchange votes")
-        } else {
-            EventTraffic::Nothing
-        };
-        TrafficPattern {
-            initiator,
-            observer_initiated: f64::from(self.standby_count()) / members,
-            on_events,
-            received_per_observer: Some(members),
-            ..TrafficPattern::HEARTBEATS_ONLY
-        }
-    }
-
-    /// How a crash is detected. If the monitors start the exchanges, each probes in its own phase.
-    pub(crate) fn detection_model(&self, initiator: Initiator) -> DetectionModel {
-        DetectionModel::Observers {
-            observers: self.active_count(),
-            quorum: self.quorum.size,
-            independent_phases: initiator == Initiator::Observer,
-        }
-    }
-
-    /// A monitor starts.
+    /// A monitor starts. Without standbys, every monitor takes over at once.
     pub(crate) fn start<T: MonitoredTopology>(
         &self,
         context: &mut impl Context<T>,
-    ) -> (MonitorGroupState, Option<RoleChange>) {
-        let mut group =
-            MonitorGroupState { quorum_state: QuorumState::default(), failover_state: None };
-        let Some(failover) = &self.failover else {
-            // A restarted monitor has lost the votes of the others, so it asks for them.
-            if self.quorum.needs_votes() && context.now() > Time::ZERO {
-                Self::send_to_others(context, [MonitorMessage::RoleRequest]);
-            }
-            for member in context.cluster().all_members() {
-                context.watch(member);
-            }
-            return (group, Some(RoleChange::Activated));
-        };
+    ) -> (MonitorGroupState, Option<FailoverAction>) {
+        let mut group = MonitorGroupState::default();
+        if let Some(failover) = &self.failover {
+            let takeover_order = context.cluster().range(NodeRole::Monitor);
+            let (failover_state, action) =
+                failover.start(context, takeover_order, T::MONITOR_TIMER);
+            group.failover_state = Some(failover_state);
+            carry_out(action, context);
+            return (group, action);
+        }
 
-        let takeover_order = context.cluster().range(NodeRole::Monitor);
-        let (failover_state, action) = failover.start(context, takeover_order, T::MONITOR_TIMER);
-        let change = Self::apply_failover(&failover_state, context, action);
-        group.failover_state = Some(failover_state);
-        (group, change)
+        // A restarted monitor has lost the votes of the others, so it asks for them.
+        if self.quorum.needs_votes() && context.now() > Time::ZERO {
+            send_to_others(context, [MonitorMessage::RoleRequest]);
+        }
+        for member in context.cluster().all_members() {
+            context.watch(member);
+        }
+        (group, Some(FailoverAction::TakeOver))
     }
 
     /// Handles a message from another monitor or from a member.
@@ -326,7 +130,7 @@ impl Monitors {
         from: NodeId,
         sent: Time,
         message: MonitorMessage,
-    ) -> Option<RoleChange> {
+    ) -> Option<FailoverAction> {
         match message {
             MonitorMessage::Vote(vote) => {
                 self.quorum.count_expiring_vote(&mut group.quorum_state, context, from, sent, vote);
@@ -342,7 +146,8 @@ impl Monitors {
                     active_node,
                     T::MONITOR_TIMER,
                 );
-                Self::apply_failover(failover_state, context, action)
+                carry_out(action, context);
+                action
             }
             MonitorMessage::RoleRequest => {
                 self.answer_role_request(group, context, from);
@@ -379,16 +184,17 @@ impl Monitors {
         &self,
         group: &mut MonitorGroupState,
         context: &mut impl Context<T>,
-    ) -> Option<RoleChange> {
+    ) -> Option<FailoverAction> {
         if let Some(failover) = &self.failover
             && let Some(failover_state) = &mut group.failover_state
         {
             let action = failover.on_timer(failover_state, context, T::MONITOR_TIMER);
-            return Self::apply_failover(failover_state, context, action);
+            carry_out(action, context);
+            return action;
         }
 
         let votes = self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
-        Self::send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
+        send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
         None
     }
 
@@ -444,54 +250,45 @@ impl Monitors {
             };
         };
 
-        if let Some(vote) = self.quorum.own_opinion_changed(quorum_state, context, subject, opinion)
-        {
-            Self::send_to_others(context, [MonitorMessage::Vote(vote)]);
-            self.quorum.schedule_refresh(quorum_state, context, T::MONITOR_TIMER);
-        }
+        let vote = Vote { subject, dead: opinion == Opinion::Dead };
+        self.quorum.count_vote(quorum_state, context, context.me(), vote);
+        send_to_others(context, [MonitorMessage::Vote(vote)]);
+        self.quorum.schedule_refresh(quorum_state, context, T::MONITOR_TIMER);
     }
+}
 
-    /// Starts or stops watching the members, and tells the other monitors which one is active.
-    fn apply_failover<T: MonitoredTopology>(
-        failover_state: &FailoverState,
-        context: &mut impl Context<T>,
-        action: Option<FailoverAction>,
-    ) -> Option<RoleChange> {
-        let me = context.me();
-        let members = context.cluster().all_members();
-        let change = match action? {
-            FailoverAction::TakeOver => RoleChange::Activated,
-            FailoverAction::AnnounceActive => RoleChange::Confirmed,
-            FailoverAction::StepDown => {
-                for member in members {
-                    context.unwatch(member);
-                }
-                return Some(RoleChange::Deactivated);
-            }
-        };
-
-        for other in failover_state.others(me) {
-            context.send(other, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
-        }
-        if change == RoleChange::Activated {
+/// Tells the other monitors that this one is active, and starts or stops watching the members.
+fn carry_out<T: MonitoredTopology>(action: Option<FailoverAction>, context: &mut impl Context<T>) {
+    let announcement = [MonitorMessage::ActiveMonitor(context.me())];
+    let members = context.cluster().all_members();
+    match action {
+        Some(FailoverAction::TakeOver) => {
+            send_to_others(context, announcement);
             for member in members {
                 context.watch(member);
             }
         }
-        Some(change)
+        Some(FailoverAction::AnnounceActive) => send_to_others(context, announcement),
+        Some(FailoverAction::StepDown) => {
+            for member in members {
+                context.unwatch(member);
+            }
+        }
+        None => (),
     }
+}
 
-    #[inline(never)]
-    fn send_to_others<T: MonitoredTopology>(
-        context: &mut impl Context<T>,
-        messages: impl IntoIterator<Item = MonitorMessage>,
-    ) {
-        let me = context.me();
-        let others: Vec<NodeId> =
-            context.cluster().all_monitors().filter(|other| *other != me).collect();
-        for message in messages {
-            for other in &others {
-                context.send(*other, T::monitor_message(message));
+#[inline(never)]
+fn send_to_others<T: MonitoredTopology>(
+    context: &mut impl Context<T>,
+    messages: impl IntoIterator<Item = MonitorMessage>,
+) {
+    let me = context.me();
+    let monitors = context.cluster().all_monitors();
+    for message in messages {
+        for monitor in monitors.clone() {
+            if monitor != me {
+                context.send(monitor, T::monitor_message(message));
             }
         }
     }
@@ -500,11 +297,185 @@ impl Monitors {
 impl MonitorGroupState {
     /// The active monitor, if there are standbys and this monitor knows it.
     pub(crate) fn active_monitor(&self) -> Option<NodeId> {
-        self.failover_state.as_ref()?.active_node()
+        self.failover_state.as_ref()?.active_node
     }
 
     /// Without standbys, every monitor is active.
     pub(crate) fn is_active(&self) -> bool {
         self.failover_state.as_ref().is_none_or(FailoverState::is_active)
+    }
+}
+
+/// What follows from the keys, for the engine and for predictions.
+impl Monitors {
+    /// A cluster with so many members, and these monitors.
+    pub(crate) fn cluster(&self, members: u32) -> Cluster {
+        Cluster::monitored(members, self.monitors)
+    }
+
+    /// Whether one monitor is active, and the others are standbys.
+    #[inline]
+    pub(crate) fn have_standbys(&self) -> bool {
+        self.failover.is_some()
+    }
+
+    /// How many pairs of observer and subject there are per member. With `watch_monitors`, each
+    /// pair also exists in the other direction.
+    pub(crate) fn watches_per_member(&self) -> f64 {
+        f64::from(self.active_count()) * if self.watch_monitors { 2.0 } else { 1.0 }
+    }
+
+    /// How many monitors are active at a time.
+    pub(crate) fn active_count(&self) -> u32 {
+        if self.have_standbys() { 1 } else { self.monitors }
+    }
+
+    /// How many monitors are standbys.
+    pub(crate) fn standby_count(&self) -> u32 {
+        self.monitors - self.active_count()
+    }
+
+    /// The properties of a topology with these monitors.
+    pub(crate) fn properties(
+        &self,
+        cluster: Cluster,
+        heartbeat_schedule: &HeartbeatSchedule,
+    ) -> Properties {
+        let members = cluster.range(NodeRole::Member);
+        let monitors = cluster.range(NodeRole::Monitor);
+        let mut groups =
+            vec![ObserverGroup { observers: monitors.clone(), subjects: members.clone() }];
+        if self.watch_monitors {
+            groups.push(ObserverGroup { observers: members, subjects: monitors });
+        }
+
+        let mut properties = heartbeat_schedule.properties();
+        properties.watches = Watches::Groups(groups);
+        properties.authority = self.quorum.authority();
+        properties.reacts_to_opinions = self.quorum.needs_votes();
+        // A standby can take over at any time.
+        properties.speed.has_exchanges = !self.have_standbys();
+        let Monitors { replaced_after, exits_after, .. } = *self;
+        if replaced_after.is_some() || exits_after.is_some() {
+            properties.process.monitor_lease = Some(MonitorLease { replaced_after, exits_after });
+        }
+        properties
+    }
+
+    /// The share of so many messages per interval that a monitor can handle; `None` without
+    /// `capacity`.
+    pub(crate) fn handled_share(&self, messages: f64, interval: Span) -> Option<f64> {
+        let capacity = self.capacity?;
+        Some((interval.seconds() / (capacity.per_message.seconds() * messages)).min(1.0))
+    }
+
+    /// How the messages arise. `initiator` is the side that starts an exchange.
+    pub(crate) fn traffic_pattern(&self, cluster: Cluster, initiator: Initiator) -> TrafficPattern {
+        let members = f64::from(cluster.members);
+        let on_events = if self.have_standbys() {
+            EventTraffic::More("members that lose their monitor ask for another")
+        } else if self.quorum.needs_votes() {
+            EventTraffic::More("monitors exchange votes")
+        } else {
+            EventTraffic::Nothing
+        };
+        TrafficPattern {
+            initiator,
+            observer_initiated: f64::from(self.standby_count()) / members,
+            on_events,
+            received_per_observer: Some(members),
+            ..TrafficPattern::HEARTBEATS_ONLY
+        }
+    }
+
+    /// How a crash is detected. If the monitors start the exchanges, each probes in its own phase.
+    pub(crate) fn detection_model(&self, initiator: Initiator) -> DetectionModel {
+        DetectionModel::Observers {
+            observers: self.active_count(),
+            quorum: self.quorum.size,
+            independent_phases: initiator == Initiator::Observer,
+        }
+    }
+
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let monitors = self.monitors;
+        let quorum = self.quorum.size;
+        if quorum > monitors {
+            let reason = format!(
+                "{} cannot reach a quorum of {quorum}",
+                counted(monitors.into(), "monitor")
+            );
+            table.report("quorum", reason, "make quorum at most monitors; a majority is usual");
+            return;
+        }
+
+        if self.watch_monitors || self.have_standbys() {
+            for key in ["replaced_after", "exits_after"].into_iter().filter(|key| table.has(key)) {
+                let reason = format!("`{key}` cannot be combined with standbys or watch_monitors");
+                table.report(key, reason, format!("remove {key}"));
+            }
+        }
+
+        if self.redundancy == Redundancy::All {
+            let help = "write redundancy = \"standby\", or remove the key";
+            return Failover::reject(table, "without standby monitors", help);
+        }
+
+        // The rest only applies to standbys.
+        if quorum > 1 {
+            let reason = "with redundancy = \"standby\", only one monitor is active and can vote";
+            table.report("quorum", reason, "remove quorum, or write redundancy = \"all\"");
+        }
+        if self.watch_monitors {
+            let reason = "with redundancy = \"standby\", members cannot watch the monitors";
+            table.report(
+                "watch_monitors",
+                reason,
+                "remove watch_monitors, or write redundancy = \"all\"",
+            );
+        }
+        if monitors < 2 {
+            let reason = "redundancy = \"standby\" needs at least two monitors";
+            table.report("redundancy", reason, "write monitors = 2, or remove redundancy");
+        }
+    }
+}
+
+#[cfg(test)]
+impl Monitors {
+    /// A single monitor.
+    pub(crate) fn one() -> Monitors {
+        let quorum = Quorum { size: 1, repeat_interval: Span::SECOND };
+        let redundancy = Redundancy::All;
+        Monitors {
+            monitors: 1,
+            quorum,
+            redundancy,
+            watch_monitors: false,
+            failover: None,
+            replaced_after: None,
+            exits_after: None,
+            capacity: None,
+        }
+    }
+
+    /// Lets members also watch the monitors.
+    pub(crate) fn watched_by_members(self) -> Monitors {
+        Monitors { watch_monitors: true, ..self }
+    }
+
+    /// Several monitors with a quorum.
+    pub(crate) fn with_quorum(quorum: u32, monitors: u32) -> Monitors {
+        Monitors {
+            monitors,
+            quorum: Quorum { size: quorum, repeat_interval: Span::SECOND },
+            ..Monitors::one()
+        }
+    }
+
+    /// One active monitor with standbys.
+    pub(crate) fn with_standbys(failover: Failover, monitors: u32) -> Monitors {
+        let redundancy = Redundancy::Standby;
+        Monitors { monitors, redundancy, failover: Some(failover), ..Monitors::one() }
     }
 }

@@ -33,11 +33,11 @@ use hbsim_base::units::{Span, Time};
 use serde::Serialize;
 
 use crate::network::key_numbers::KeyNumbers;
-use crate::protocol::{Authority, Context, NodeId, Opinion, Topology};
+use crate::protocol::{Authority, Context, NodeId, Topology};
 use crate::topologies::TopologyReadContext;
 
 /// How many observers must agree.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize)]
 #[serde(transparent)]
 pub(crate) struct Quorum {
     /// A larger quorum causes fewer false positives, but detects later. If it needs all observers,
@@ -58,7 +58,7 @@ pub(crate) struct Vote {
 }
 
 /// The votes that one observer knows.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub(crate) struct QuorumState {
     votes: VotesBySubject,
     /// The nodes that this observer has declared dead for the cluster.
@@ -69,46 +69,14 @@ pub(crate) struct QuorumState {
     refresh_scheduled: bool,
 }
 
-/// For each subject, the votes that it is dead, sorted by voter. This is one map with two indices:
-/// one for quick lookups, and one for visiting the subjects in order.
-#[derive(Clone, Debug, Default)]
-struct VotesBySubject {
-    lists: Vec<Vec<DeadVote>>,
-    /// The index in `lists` of each node that has ever received a vote.
-    indices: KeyNumbers,
-    /// The same index, but only of the nodes that have votes now.
-    subjects: BTreeMap<NodeId, usize>,
-}
-
 /// A vote that a node is dead.
-#[derive(Clone, Copy, Debug)]
 struct DeadVote {
     voter: NodeId,
     expires: Time,
 }
 
-/// What happens to the vote of one observer about one subject.
-#[derive(Clone, Copy)]
-enum VoteChange {
-    /// The voter considers the subject dead. The vote counts until this time.
-    DeadUntil(Time),
-    /// The voter no longer considers the subject dead.
-    Withdrawn,
-    /// The voter has fallen silent or restarted. That is no sign of life of the subject, so the
-    /// lapse itself ends no verdict that this observer agrees with. The next vote or withdrawal
-    /// does, unless the quorum is reached again.
-    Lapsed,
-}
-
-impl VoteChange {
-    #[inline]
-    fn of(vote: Vote, expires: Time) -> VoteChange {
-        if vote.dead { VoteChange::DeadUntil(expires) } else { VoteChange::Withdrawn }
-    }
-}
-
 /// How long a vote counts. Two repetitions can be lost.
-const VOTE_LIFETIME_INTERVALS: u64 = 3;
+pub(crate) const VOTE_LIFETIME_INTERVALS: u64 = 3;
 /// How long a withdrawal is remembered.
 const WITHDRAWAL_LIFETIME_INTERVALS: u64 = 60;
 
@@ -128,22 +96,6 @@ impl Quorum {
         if self.needs_votes() { Authority::Protocol } else { Authority::FirstObserver }
     }
 
-    /// This observer has changed its opinion. Returns its vote for the others, if they need it.
-    pub(crate) fn own_opinion_changed<T: Topology>(
-        self,
-        state: &mut QuorumState,
-        context: &mut impl Context<T>,
-        subject: NodeId,
-        opinion: Opinion,
-    ) -> Option<Vote> {
-        if !self.needs_votes() {
-            return None;
-        }
-        let vote = Vote { subject, dead: opinion == Opinion::Dead };
-        self.count_vote(state, context, context.me(), vote);
-        Some(vote)
-    }
-
     /// Counts a vote until the voter changes it.
     pub(crate) fn count_vote<T: Topology>(
         self,
@@ -152,7 +104,7 @@ impl Quorum {
         voter: NodeId,
         vote: Vote,
     ) {
-        self.record_vote(state, context, voter, vote.subject, VoteChange::of(vote, Time::NEVER));
+        self.record_vote(state, context, voter, vote, Time::NEVER);
     }
 
     /// Counts a vote that the voter will repeat. A late copy of a vote that was withdrawn does not
@@ -172,7 +124,7 @@ impl Quorum {
         // already. Then only the expiry changes.
         if vote.dead
             && let Some(votes) = state.votes.get_mut(vote.subject)
-            && votes.len() >= self.size as usize
+            && self.is_reached_by(votes)
             && let Ok(position) = position_of(votes, voter)
         {
             votes[position].expires = expires;
@@ -186,7 +138,7 @@ impl Quorum {
         } else if state.withdrawn.get(&key).is_some_and(|withdrawn| sent <= *withdrawn) {
             return; // The withdrawal has overtaken this vote.
         }
-        self.record_vote(state, context, voter, vote.subject, VoteChange::of(vote, expires));
+        self.record_vote(state, context, voter, vote, expires);
     }
 
     /// Removes expired votes. Returns the votes of this observer, which must be repeated.
@@ -203,7 +155,7 @@ impl Quorum {
             now - *sent < self.repeat_interval.times(WITHDRAWAL_LIFETIME_INTERVALS)
         });
 
-        let mut own = Vec::with_capacity(state.votes.subject_count());
+        let mut own = Vec::with_capacity(state.votes.subjects.len());
         let mut expired = Vec::new();
         for (subject, votes) in state.votes.iter() {
             for &DeadVote { voter, expires } in votes {
@@ -215,7 +167,7 @@ impl Quorum {
             }
         }
         for (subject, voter) in expired {
-            self.record_vote(state, context, voter, subject, VoteChange::Lapsed);
+            self.expire_vote(state, context, voter, subject);
         }
 
         self.schedule_refresh(state, context, timer);
@@ -231,39 +183,54 @@ impl Quorum {
     ) {
         let subjects: Vec<NodeId> = state.considered_dead_by(voter).collect();
         for subject in subjects {
-            self.record_vote(state, context, voter, subject, VoteChange::Lapsed);
+            self.expire_vote(state, context, voter, subject);
         }
     }
 
-    /// Stores or removes a vote, and then declares the subject dead or alive according to the
-    /// quorum.
+    /// Stores or withdraws a vote, and then declares the subject dead or alive.
     #[inline(never)]
     fn record_vote<T: Topology>(
         self,
         state: &mut QuorumState,
         context: &mut impl Context<T>,
         voter: NodeId,
-        subject: NodeId,
-        change: VoteChange,
+        Vote { subject, dead }: Vote,
+        expires: Time,
     ) {
-        let Some(votes) = state.votes.apply(subject, voter, change) else { return };
+        let votes = if dead {
+            state.votes.insert(subject, DeadVote { voter, expires })
+        } else {
+            state.votes.remove(subject, voter)
+        };
 
-        if votes.len() >= self.size as usize {
+        if self.is_reached_by(votes) {
             if state.declared_dead.insert(subject) {
                 context.declare_dead(subject);
             }
-            return;
-        }
-
-        let ends_verdict = match change {
-            // Only if this observer does not consider the subject dead itself.
-            VoteChange::Lapsed => position_of(votes, context.me()).is_err(),
-            // Even a vote "dead" does, after a lapse: see the example at the top of the file.
-            VoteChange::Withdrawn | VoteChange::DeadUntil(_) => true,
-        };
-        if ends_verdict && state.declared_dead.remove(&subject) {
+        } else if state.declared_dead.remove(&subject) {
             context.declare_alive(subject);
         }
+    }
+
+    /// Removes the vote of an observer that has fallen silent or restarted. That is no sign of life
+    /// of the subject, so it stays dead if this observer considers it dead itself.
+    fn expire_vote<T: Topology>(
+        self,
+        state: &mut QuorumState,
+        context: &mut impl Context<T>,
+        voter: NodeId,
+        subject: NodeId,
+    ) {
+        let votes = state.votes.remove(subject, voter);
+        let stays_dead = self.is_reached_by(votes) || position_of(votes, context.me()).is_ok();
+        if !stays_dead && state.declared_dead.remove(&subject) {
+            context.declare_alive(subject);
+        }
+    }
+
+    #[inline]
+    fn is_reached_by(self, votes: &[DeadVote]) -> bool {
+        votes.len() >= self.size as usize
     }
 
     /// Sets the timer for [`Quorum::refresh_votes`], if there are votes and it is not set yet.
@@ -274,7 +241,7 @@ impl Quorum {
         context: &mut impl Context<T>,
         timer: T::Timer,
     ) {
-        if !state.refresh_scheduled && state.votes.subject_count() > 0 {
+        if !state.refresh_scheduled && !state.votes.subjects.is_empty() {
             state.refresh_scheduled = true;
             context.wake_at(context.now() + self.repeat_interval, timer);
         }
@@ -297,13 +264,18 @@ impl QuorumState {
     }
 }
 
-impl VotesBySubject {
-    /// How many nodes have votes.
-    #[inline]
-    fn subject_count(&self) -> usize {
-        self.subjects.len()
-    }
+/// For each subject, the votes that it is dead, sorted by voter. This is one map with two indices:
+/// one for quick lookups, and one for visiting the subjects in order.
+#[derive(Default)]
+struct VotesBySubject {
+    lists: Vec<Vec<DeadVote>>,
+    /// The index in `lists` of each node that has ever received a vote.
+    indices: KeyNumbers,
+    /// The same index, but only of the nodes that have votes now.
+    subjects: BTreeMap<NodeId, usize>,
+}
 
+impl VotesBySubject {
     /// The nodes that have votes, in the order of their ids.
     #[inline]
     fn iter(&self) -> impl Iterator<Item = (NodeId, &[DeadVote])> {
@@ -315,14 +287,9 @@ impl VotesBySubject {
         self.lists.get_mut(self.indices.get(subject.0.into())?)
     }
 
-    /// Stores or removes a vote, and returns all votes about the subject. Returns `None` for a
-    /// removal if the subject had no votes.
+    /// Stores or renews a vote. Returns all votes about the subject.
     #[inline]
-    fn apply(&mut self, subject: NodeId, voter: NodeId, change: VoteChange) -> Option<&[DeadVote]> {
-        if !matches!(change, VoteChange::DeadUntil(_)) && !self.subjects.contains_key(&subject) {
-            return None;
-        }
-
+    fn insert(&mut self, subject: NodeId, vote: DeadVote) -> &[DeadVote] {
         let (index, is_new) = self.indices.number(subject.0.into());
         if is_new {
             self.lists.push(Vec::new());
@@ -330,19 +297,24 @@ impl VotesBySubject {
         self.subjects.insert(subject, index);
 
         let votes = &mut self.lists[index];
-        match (position_of(votes, voter), change) {
-            (Ok(position), VoteChange::DeadUntil(expires)) => votes[position].expires = expires,
-            (Err(position), VoteChange::DeadUntil(expires)) => {
-                votes.insert(position, DeadVote { voter, expires })
-            }
-            (Ok(position), _) => _ = votes.remove(position),
-            (Err(_), _) => (),
+        match position_of(votes, vote.voter) {
+            Ok(position) => votes[position] = vote,
+            Err(position) => votes.insert(position, vote),
         }
+        votes
+    }
 
+    /// Removes a vote, if it exists. Returns the remaining votes about the subject.
+    fn remove(&mut self, subject: NodeId, voter: NodeId) -> &[DeadVote] {
+        let Some(&index) = self.subjects.get(&subject) else { return &[] };
+        let votes = &mut self.lists[index];
+        if let Ok(position) = position_of(votes, voter) {
+            votes.remove(position);
+        }
         if votes.is_empty() {
             votes.shrink_to_fit();
             self.subjects.remove(&subject);
         }
-        Some(votes)
+        votes
     }
 }

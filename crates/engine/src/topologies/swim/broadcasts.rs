@@ -34,7 +34,7 @@ pub(super) type Updates = SmallVec<[Update; USUAL_UPDATES]>;
 
 /// The updates that a member still sends to others, each a limited number of times. There is at
 /// most one per member: a new update replaces the old one.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub(super) struct BroadcastQueue {
     queue: Vec<Broadcast>,
     /// Replaces `queue` while there are many updates. It gives the same messages, only faster.
@@ -88,13 +88,17 @@ impl BroadcastQueue {
     /// first, then the newest. An update that was sent `limit` times leaves the queue.
     pub(super) fn take_updates(&mut self, limit: u32, room: usize, taken: &mut Updates) {
         // A backlog is built for one limit, which changes with the size of the cluster.
-        self.end_backlog_if(|backlog| backlog.limit != limit);
+        if let Some(backlog) = &self.backlog
+            && backlog.limit != limit
+        {
+            self.end_backlog();
+        }
 
         if let Some(backlog) = &mut self.backlog {
             backlog.take_updates(room, taken);
-            self.end_backlog_if(|backlog| {
-                backlog.len() <= SHORT_BACKLOG_MESSAGES * room || backlog.is_mostly_empty()
-            });
+            if backlog.len <= SHORT_BACKLOG_MESSAGES * room || backlog.is_mostly_empty() {
+                self.end_backlog();
+            }
         } else {
             self.take_from_queue(limit, room, taken);
             if self.queue.len() > LONG_QUEUE_MESSAGES * room {
@@ -115,13 +119,12 @@ impl BroadcastQueue {
         self.queue.retain(|broadcast| broadcast.transmits < limit);
     }
 
-    /// Moves the updates of the backlog back into the queue, if it fulfils the condition.
-    fn end_backlog_if(&mut self, condition: impl Fn(&Backlog) -> bool) {
-        if let Some(backlog) = self.backlog.take_if(|backlog| condition(backlog)) {
-            self.queue = backlog.broadcasts();
-            self.last_number =
-                self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
-        }
+    /// Moves the updates of the backlog back into the queue.
+    fn end_backlog(&mut self) {
+        let Some(backlog) = self.backlog.take() else { return };
+        self.queue = backlog.broadcasts();
+        self.last_number =
+            self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
     }
 }
 

@@ -11,16 +11,6 @@
 //! push-pull       a ──PushPullRequest──▶ b ──PushPullReply──▶ a
 //! reconnecting    a ──Connect──▶ b ──Accept──▶ a                and then a push-pull from a
 //! ```
-//!
-//! All kinds share one small struct, in which the meaning of two fields depends on the kind:
-//!
-//! | kind                                       | `subject`  | `probe_number`              |
-//! |--------------------------------------------|------------|-----------------------------|
-//! | `Ping`, `Ack`, `Nack`, `TcpPing`, `TcpAck` | not read   | the probe of the origin     |
-//! | `PingReq`                                  | the target | the probe of the origin     |
-//! | `IndirectPing`, `IndirectAck`              | the origin | the probe of the origin     |
-//! | `PushPullRequest`, `PushPullReply`         | not read   | a time, for `waited_until`  |
-//! | `Gossip`, `Connect`, `Accept`              | not read   | not read                    |
 
 use std::fmt;
 
@@ -29,17 +19,17 @@ use hbsim_base::units::{Span, Time};
 use crate::protocol::{NodeId, PayloadId};
 use crate::topologies::DueTime;
 
-/// A message, which can carry updates in a payload.
-#[derive(Clone, Copy, PartialEq, Eq)]
+/// A message, which can carry updates in a payload. All kinds share this struct of 16 bytes.
+#[derive(Clone, Copy)]
 pub(crate) struct Message {
     pub(super) kind: MessageKind,
     /// In a push-pull: whether the sender knows all members. Only then can the receiver conclude
     /// that a member without an update is alive.
     pub(super) knows_cluster: bool,
     /// How many updates the payload contains. Without updates there is no payload.
-    updates: u16,
-    /// In an indirect probe, the third member besides sender and receiver. Other messages fill it
-    /// with their sender or receiver.
+    pub(super) updates: u16,
+    /// In an indirect probe, the third member besides sender and receiver. That is the target in a
+    /// `PingReq`, and the origin in an `IndirectPing` and its ack.
     pub(super) subject: NodeId,
     /// The number of the probe at the member that started it. A push-pull has no probe, and stores
     /// here when the member that started it began to wait, as [`wrapping_millis`].
@@ -140,20 +130,26 @@ impl Update {
 }
 
 impl Message {
-    pub(super) fn new(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
+    pub(super) fn new(kind: MessageKind, probe_number: u32) -> Message {
         Message {
             kind,
             knows_cluster: true,
             updates: 0,
-            subject,
+            subject: NodeId(0),
             probe_number,
             payload_id: PayloadId(0),
         }
     }
 
+    /// A part of an indirect probe.
+    #[inline]
+    pub(super) fn indirect(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
+        Message { subject, ..Message::new(kind, probe_number) }
+    }
+
     /// A part of a push-pull. The member that has started it waits `since` this time.
-    pub(super) fn push_pull(kind: MessageKind, sender: NodeId, since: Time) -> Message {
-        Message::new(kind, sender, wrapping_millis(since))
+    pub(super) fn push_pull(kind: MessageKind, since: Time) -> Message {
+        Message::new(kind, wrapping_millis(since))
     }
 
     /// How long the member that has started this push-pull has waited at `time`.
@@ -171,57 +167,12 @@ impl Message {
     pub(super) fn payload_id(&self) -> Option<PayloadId> {
         (self.updates > 0).then_some(self.payload_id)
     }
-
-    /// The number of updates in the payload.
-    pub(super) fn updates(&self) -> u16 {
-        self.updates
-    }
 }
 
 /// A time in 32 bits, because a `Time` would make all events larger. It wraps after 49 days, and no
 /// message waits for so long.
 fn wrapping_millis(time: Time) -> u32 {
     (time.nanos() / Span::from_millis(1).nanos()) as u32
-}
-
-/// What tables count a message as. [`MessageKind::NAMES`] has a text for each, in the same order.
-enum CountedAs {
-    Ping,
-    Ack,
-    PingReq,
-    Nack,
-    Gossip,
-    PushPull,
-    // These two must stay last, because they are left out without `tcp_fallback`.
-    TcpPing,
-    TcpAck,
-}
-
-impl MessageKind {
-    /// The names as tables show them.
-    pub(super) const NAMES: &'static [&'static str] =
-        &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
-    /// How many of the names are in use without `tcp_fallback`.
-    pub(super) const NAMES_WITHOUT_TCP: usize = CountedAs::TcpPing as usize;
-
-    /// The index in [`MessageKind::NAMES`].
-    #[inline]
-    pub(super) fn name_index(self) -> usize {
-        let counted_as = match self {
-            MessageKind::Ping | MessageKind::IndirectPing => CountedAs::Ping,
-            MessageKind::Ack | MessageKind::IndirectAck => CountedAs::Ack,
-            MessageKind::PingReq => CountedAs::PingReq,
-            MessageKind::Nack => CountedAs::Nack,
-            MessageKind::Gossip => CountedAs::Gossip,
-            MessageKind::PushPullRequest
-            | MessageKind::PushPullReply
-            | MessageKind::Connect
-            | MessageKind::Accept => CountedAs::PushPull,
-            MessageKind::TcpPing => CountedAs::TcpPing,
-            MessageKind::TcpAck => CountedAs::TcpAck,
-        };
-        counted_as as usize
-    }
 }
 
 impl fmt::Debug for Message {
@@ -238,13 +189,7 @@ impl fmt::Debug for Message {
             MessageKind::IndirectPing | MessageKind::IndirectAck | MessageKind::PingReq => {
                 write!(f, "{kind:?} n{} {probe_number}", subject.0)
             }
-            MessageKind::Gossip
-            | MessageKind::PushPullRequest
-            | MessageKind::PushPullReply
-            | MessageKind::Connect
-            | MessageKind::Accept => {
-                write!(f, "{kind:?}")
-            }
+            _ => write!(f, "{kind:?}"),
         }
     }
 }

@@ -20,7 +20,7 @@ use super::messages::{MemberStatus, MessageKind};
 use super::state::MemberState;
 use super::timing::push_pull_scaled;
 use super::{Message, Swim, TCP_TIMEOUT, Timer, Update, pick_members};
-use crate::protocol::{Context, NodeId, RandomPurpose};
+use crate::protocol::{Context, NodeId, RandomPurpose, SuspicionReason};
 
 /// Sets the timer for the push-pull that follows one interval after `from`.
 pub(super) fn schedule(
@@ -41,15 +41,13 @@ pub(super) fn start(config: &Swim, state: &mut MemberState, context: &mut impl C
         return;
     }
     let is_alive = |member| state.status(member) == MemberStatus::Alive;
-    let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
-    if let Some(member) = pick_members(context, stream, 1, is_alive).first() {
+    if let Some(member) = pick_members(context, RandomPurpose::FullExchange, 1, is_alive).first() {
         send_request(state, context, *member);
     }
 }
 
 pub(super) fn send_request(state: &MemberState, context: &mut impl Context<Swim>, to: NodeId) {
-    let waits_since = context.now();
-    let request = Message::push_pull(MessageKind::PushPullRequest, context.me(), waits_since);
+    let request = Message::push_pull(MessageKind::PushPullRequest, context.now());
     send_full_state(state, context, to, request);
 }
 
@@ -67,7 +65,7 @@ pub(super) fn on_request(
 
     // Answers with the state from before the merge, as memberlist does. The sender has been waiting
     // for this reply since `sent`.
-    let reply = Message::push_pull(MessageKind::PushPullReply, context.me(), sent);
+    let reply = Message::push_pull(MessageKind::PushPullReply, sent);
     send_full_state(state, context, from, reply);
     merge_full_state(config, state, context, request);
 }
@@ -137,7 +135,7 @@ fn merge_full_state(
             MemberStatus::Suspect | MemberStatus::Dead | MemberStatus::Forgotten => {
                 let suspect =
                     Update { reported_by: context.me(), status: MemberStatus::Suspect, ..update };
-                config.on_suspect(state, context, suspect, None);
+                config.on_suspect(state, context, suspect, SuspicionReason::ReportedByOther);
             }
         }
     }

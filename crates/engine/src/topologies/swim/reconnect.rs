@@ -64,7 +64,7 @@ fn schedule_next(config: &Swim, context: &mut impl Context<Swim>) {
 }
 
 fn send_connect(context: &mut impl Context<Swim>, member: NodeId, retransmissions: u8) {
-    context.send(member, Message::new(MessageKind::Connect, member, NO_PROBE));
+    context.send(member, Message::new(MessageKind::Connect, NO_PROBE));
     let time_left = TCP_TIMEOUT - waited_before(retransmissions);
     let wait = handshake_timeout(retransmissions).min(time_left);
     context.wake_at(context.now() + wait, Timer::RetryConnect(retransmissions + 1));

@@ -13,17 +13,18 @@
 //! incarnation 2 (summary 8), then "dead in incarnation 1" (7) is outdated, but "dead in
 //! incarnation 2" (11) is not. Every method that changes a record must also update its summary.
 
+use hbsim_base::units::Time;
+
 use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, Suspicion};
 use crate::protocol::prefetch::prefetch;
-use crate::protocol::{NodeId, NodeMap};
+use crate::protocol::{NodeId, NodeMap, SuspicionReason};
 
 /// Summaries are kept once more than one in so many members has a record. Then they need about as
 /// much memory as the records.
 const MEMBERS_PER_RECORD: u32 = 64;
 
 /// There is no record of a member that is alive with incarnation 0.
-#[derive(Clone, Debug)]
 pub(super) struct Records {
     records: NodeMap<MemberRecord>,
     /// By member. Empty while there are only few records: see [`MEMBERS_PER_RECORD`].
@@ -33,7 +34,7 @@ pub(super) struct Records {
 
 /// The incarnation in the upper bits, and how far a suspicion has got in the lower ones. Newer news
 /// is higher.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
 struct Summary(u8);
 
 impl Summary {
@@ -133,7 +134,8 @@ impl Records {
             .is_some_and(|recorded| Summary::new(update.incarnation, stage) <= recorded)
     }
 
-    pub(super) fn insert(&mut self, member: NodeId, record: MemberRecord) {
+    pub(super) fn insert(&mut self, member: NodeId, incarnation: u64, belief: Belief) {
+        let record = MemberRecord { incarnation, belief };
         if let Some(summary) = self.summaries.get_mut(member.index()) {
             *summary = Summary::of(&record);
         }
@@ -149,19 +151,25 @@ impl Records {
         }
     }
 
-    /// Changes the suspicion of a member, if it is suspected.
+    /// The suspicion of a member. Confirmations must go through [`Records::confirm`] instead.
     #[inline]
-    pub(super) fn with_suspicion<R>(
-        &mut self,
-        member: NodeId,
-        change: impl FnOnce(&mut Suspicion) -> R,
-    ) -> Option<R> {
-        let record = self.records.get_mut(member)?;
+    pub(super) fn suspicion_mut(&mut self, member: NodeId) -> Option<&mut Suspicion> {
+        match &mut self.records.get_mut(member)?.belief {
+            Belief::Suspect(suspicion) => Some(suspicion),
+            _ => None,
+        }
+    }
+
+    /// Counts a further update about a suspected member. If it is a new confirmation, returns the
+    /// new deadline of the suspicion.
+    #[inline]
+    pub(super) fn confirm(&mut self, update: Update, reason: SuspicionReason) -> Option<Time> {
+        let record = self.records.get_mut(update.member)?;
         let Belief::Suspect(suspicion) = &mut record.belief else { return None };
-        let result = change(suspicion);
-        if let Some(summary) = self.summaries.get_mut(member.index()) {
+        let deadline = suspicion.confirm(update.reported_by, reason)?;
+        if let Some(summary) = self.summaries.get_mut(update.member.index()) {
             *summary = Summary::of(record);
         }
-        Some(result)
+        Some(deadline)
     }
 }

@@ -11,16 +11,15 @@ use hbsim_base::units::{Span, Time};
 use smallvec::SmallVec;
 
 use super::broadcasts::BroadcastQueue;
-use super::messages::MemberStatus;
+use super::messages::{MemberStatus, Update};
 use super::records::Records;
 use super::timing::SuspicionTimeoutRange;
-use crate::protocol::NodeId;
+use crate::protocol::{NodeId, SuspicionReason};
 
 /// The worst local health.
-const MAX_HEALTH_SCORE: u8 = 7;
+const MAX_HEALTH_SCORE: u16 = 7;
 
 /// The state of one member.
-#[derive(Clone, Debug)]
 pub(crate) struct MemberState {
     pub(super) probe: Probe,
     pub(super) cursor: ProbeCursor,
@@ -47,7 +46,6 @@ pub(crate) struct MemberState {
 }
 
 /// The current probe, or the last one.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct Probe {
     pub(super) target: NodeId,
     pub(super) probe_number: u32,
@@ -64,7 +62,6 @@ pub(super) struct Probe {
 }
 
 /// The position in the shuffled list of all other members.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct ProbeCursor {
     /// Determines the order of the list.
     pub(super) order_key: u64,
@@ -72,14 +69,12 @@ pub(super) struct ProbeCursor {
 }
 
 /// What is known about another member.
-#[derive(Clone, Debug)]
 pub(super) struct MemberRecord {
     pub(super) incarnation: u64,
     pub(super) belief: Belief,
 }
 
 /// A status, with what belongs to it.
-#[derive(Clone, Debug)]
 pub(super) enum Belief {
     Alive,
     Suspect(Box<Suspicion>),
@@ -91,7 +86,6 @@ pub(super) enum Belief {
 const USUAL_CONFIRMATIONS: usize = 4;
 
 /// A member that is suspected, and by whom.
-#[derive(Clone, Debug)]
 pub(super) struct Suspicion {
     timeout: SuspicionTimeoutRange,
     started: Time,
@@ -100,12 +94,12 @@ pub(super) struct Suspicion {
     confirmed_by: SmallVec<[NodeId; USUAL_CONFIRMATIONS]>,
     /// When the member is declared dead.
     pub(super) deadline: Time,
-    /// Since when my own probe is unanswered; `None` if I only know of the suspicion from others.
-    pub(super) silent_since: Option<Time>,
+    /// Whether my own probe has failed, or I only know of the suspicion from others.
+    pub(super) reason: SuspicionReason,
 }
 
 /// A ping that I sent because `origin` asked for an indirect probe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(PartialEq)]
 pub(super) struct RelayedProbe {
     pub(super) origin: NodeId,
     pub(super) probe_number: u32,
@@ -128,9 +122,8 @@ impl MemberState {
         matches!(self.status(member), MemberStatus::Dead | MemberStatus::Forgotten)
     }
 
-    /// The health score after so many more points.
-    pub(super) fn worse_health_score(&self, points: u16) -> u8 {
-        (u16::from(self.health_score) + points).min(u16::from(MAX_HEALTH_SCORE)) as u8
+    pub(super) fn worsen_health(&mut self, points: u16) {
+        self.health_score = (u16::from(self.health_score) + points).min(MAX_HEALTH_SCORE) as u8;
     }
 
     /// As a helper: stops waiting for the target. Returns false if the target had answered already,
@@ -158,7 +151,7 @@ impl MemberState {
         // `long_dead` includes those that were forgotten before.
         self.remembered_members = all_members - long_dead.len() as u32;
         for member in long_dead {
-            self.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
+            self.records.insert(member, 0, Belief::Forgotten);
         }
     }
 }
@@ -200,6 +193,12 @@ impl Probe {
         }
     }
 
+    /// The update which says that the target is suspected.
+    pub(super) fn suspicion(&self, reported_by: NodeId) -> Update {
+        let status = MemberStatus::Suspect;
+        Update { member: self.target, reported_by, status, incarnation: self.incarnation }
+    }
+
     /// A helper has got no answer from the target.
     pub(super) fn count_nack(&mut self, probe_number: u32) {
         if self.is_running(probe_number) && self.nacks < self.helpers {
@@ -219,7 +218,7 @@ impl Suspicion {
     pub(super) fn start(
         timeout: SuspicionTimeoutRange,
         from: NodeId,
-        silent_since: Option<Time>,
+        reason: SuspicionReason,
         now: Time,
     ) -> Suspicion {
         let deadline = now + timeout.after_confirmations(0);
@@ -229,7 +228,7 @@ impl Suspicion {
             suspected_by: from,
             confirmed_by: SmallVec::new(),
             deadline,
-            silent_since,
+            reason,
         }
     }
 
@@ -239,15 +238,19 @@ impl Suspicion {
         self.confirmed_by.len() as u32 >= self.timeout.confirmations
     }
 
-    /// Another member suspects, too. Returns whether this was a new confirmation, which can shorten
-    /// the timeout.
-    pub(super) fn confirm(&mut self, from: NodeId) -> bool {
-        if self.is_confirmed() || self.suspected_by == from || self.confirmed_by.contains(&from) {
-            return false;
+    /// Another member suspects, too. If that is a new confirmation, it shortens the timeout, and
+    /// the new deadline is returned.
+    pub(super) fn confirm(&mut self, from: NodeId, reason: SuspicionReason) -> Option<Time> {
+        if self.reason == SuspicionReason::ReportedByOther {
+            self.reason = reason;
         }
+        if self.is_confirmed() || self.suspected_by == from || self.confirmed_by.contains(&from) {
+            return None;
+        }
+
         self.confirmed_by.push(from);
         self.deadline =
             self.started + self.timeout.after_confirmations(self.confirmed_by.len() as u32);
-        true
+        Some(self.deadline)
     }
 }

@@ -74,7 +74,7 @@ impl TestNode {
         self.receive(
             millis,
             from,
-            Message::new(MessageKind::Gossip, from, 0).with_updates(payload_id, updates.len()),
+            Message::new(MessageKind::Gossip, 0).with_updates(payload_id, updates.len()),
         )
     }
 
@@ -100,7 +100,7 @@ fn update(member: NodeId, status: MemberStatus, incarnation: u64, from: NodeId) 
 }
 
 fn ack(number: u32) -> Message {
-    Message::new(MessageKind::Ack, N0, number)
+    Message::new(MessageKind::Ack, number)
 }
 
 #[test]
@@ -174,9 +174,9 @@ fn an_acknowledged_probe_needs_no_indirect_probes() {
 #[test]
 fn a_member_acknowledges_direct_and_indirect_pings() {
     let mut node = TestNode::of(config(3));
-    assert_eq!(node.receive(7, N1, Message::new(MessageKind::Ping, N0, 3)), "to n1: Ack 3");
+    assert_eq!(node.receive(7, N1, Message::new(MessageKind::Ping, 3)), "to n1: Ack 3");
     assert_eq!(
-        node.receive(8, N1, Message::new(MessageKind::IndirectPing, N2, 4)),
+        node.receive(8, N1, Message::indirect(MessageKind::IndirectPing, N2, 4)),
         "to n1: IndirectAck n2 4"
     );
 }
@@ -223,8 +223,8 @@ fn a_target_is_suspected_if_no_ack_arrives_within_the_interval() {
 
 #[test]
 fn a_helper_pings_the_target_and_replies_with_an_ack_or_a_nack() {
-    let request = Message::new(MessageKind::PingReq, N2, 9);
-    let answer = Message::new(MessageKind::IndirectAck, N1, 9);
+    let request = Message::indirect(MessageKind::PingReq, N2, 9);
+    let answer = Message::indirect(MessageKind::IndirectAck, N1, 9);
     let mut helper = TestNode::of(config(3));
     let helps = "to n2: IndirectPing n1 9\n\
         wake at 1.500000001s for HelperTimeout { origin: NodeId(1), probe_number: 9 }";
@@ -263,7 +263,7 @@ fn without_a_direct_ack_the_target_is_also_pinged_over_tcp() {
         target.0
     );
     assert!(output.ends_with(&stream), "{output}");
-    assert_eq!(node.receive(1_350, target, Message::new(MessageKind::TcpAck, N0, 1)), "");
+    assert_eq!(node.receive(1_350, target, Message::new(MessageKind::TcpAck, 1)), "");
     assert_eq!(
         node.timer(1_500, Timer::RetryTcp { probe_number: 1, next_wait: Span::from_millis(400) }),
         "",
@@ -284,14 +284,14 @@ fn a_ping_over_tcp_is_repeated_until_the_probe_ends() {
     );
     assert_eq!(node.timer(1_900, again(800)), "to n1: TcpPing 1", "the next would be too late");
     assert!(node.timer(2_000, Timer::ProbeFailed(1)).contains("suspect n1"));
-    assert_eq!(node.receive(2_050, N1, Message::new(MessageKind::TcpAck, N0, 1)), "", "too late");
+    assert_eq!(node.receive(2_050, N1, Message::new(MessageKind::TcpAck, 1)), "", "too late");
 }
 
 #[test]
 fn a_ping_over_tcp_is_acknowledged_over_tcp_without_updates() {
     let mut node = TestNode::of(config(3));
     node.receive_updates(100, N1, &[update(N2, MemberStatus::Suspect, 0, N1)]);
-    assert_eq!(node.receive(200, N1, Message::new(MessageKind::TcpPing, N0, 3)), "to n1: TcpAck 3");
+    assert_eq!(node.receive(200, N1, Message::new(MessageKind::TcpPing, 3)), "to n1: TcpAck 3");
 }
 
 #[test]
@@ -301,7 +301,7 @@ fn missing_nacks_worsen_the_local_health_and_make_probes_longer() {
         node.start_probe(1_000);
         node.timer(1_500, Timer::IndirectProbe(1));
         for _ in 0..nacks {
-            node.receive(1_900, N3, Message::new(MessageKind::Nack, N0, 1));
+            node.receive(1_900, N3, Message::new(MessageKind::Nack, 1));
         }
         node.timer(2_000, Timer::ProbeFailed(1));
         assert_eq!(node.state.health_score, health_score, "after {nacks} nacks");
@@ -404,11 +404,8 @@ fn a_suspected_member_refutes_in_its_ack() {
     ] {
         let mut node = TestNode::of(paper(3));
         let payload_id = node.recorder.payload_id(&[update(N0, status, incarnation, N1)]);
-        let output = node.receive(
-            50,
-            N1,
-            Message::new(MessageKind::Ping, N0, 3).with_updates(payload_id, 1),
-        );
+        let output =
+            node.receive(50, N1, Message::new(MessageKind::Ping, 3).with_updates(payload_id, 1));
         let update = refutes_with.map(|higher| format!(" with [n0 Alive {higher} from n0]"));
         assert_eq!(output, format!("to n1: Ack 3{}", update.unwrap_or_default()));
     }
@@ -485,10 +482,10 @@ fn updates_are_piggybacked_on_all_messages() {
         "consider n3 dead, reported by others"
     );
     assert_eq!(
-        node.receive(1, N1, Message::new(MessageKind::Ping, N0, 1)),
+        node.receive(1, N1, Message::new(MessageKind::Ping, 1)),
         format!("to n1: Ack 1{update_text}")
     );
-    let output = node.receive(2, N1, Message::new(MessageKind::PingReq, N2, 1));
+    let output = node.receive(2, N1, Message::indirect(MessageKind::PingReq, N2, 1));
     assert!(output.starts_with(&format!("to n2: IndirectPing n1 1{update_text}")), "{output}");
     assert_eq!(
         node.timer(502, Timer::HelperTimeout { origin: N1, probe_number: 1 }),
@@ -497,7 +494,7 @@ fn updates_are_piggybacked_on_all_messages() {
     let output = node.timer(1_000, Timer::Probe(DueTime(time(1_000))));
     assert!(output.contains(update_text), "{output}");
     assert_eq!(
-        node.receive(1_100, N1, Message::new(MessageKind::Ping, N0, 2)),
+        node.receive(1_100, N1, Message::new(MessageKind::Ping, 2)),
         "to n1: Ack 2",
         "four times in all"
     );
@@ -541,14 +538,14 @@ fn push_pull_exchanges_the_full_state_and_turns_deaths_into_suspicions() {
     let output = node.receive(
         32_000,
         N3,
-        Message::new(MessageKind::PushPullRequest, N3, 0).with_updates(payload_id, 3),
+        Message::new(MessageKind::PushPullRequest, 0).with_updates(payload_id, 3),
     );
     let expected = "to n3: PushPullReply with [n0 Alive 0 from n0, n1 Alive 7 from n0]\n\
         suspect n2, reported by others\n\
         wake at 56s for SuspicionTimeout(NodeId(2))";
     assert_eq!(output, expected);
     assert_eq!((node.state.incarnation_of(N1), node.state.incarnation), (8, 1));
-    let large = Message::new(MessageKind::PushPullRequest, N0, 0);
+    let large = Message::new(MessageKind::PushPullRequest, 0);
     assert_eq!(node.config.extra_bytes(&large), 4 * 12, "an entry for every member");
 }
 
@@ -571,7 +568,7 @@ fn a_push_pull_fails_if_it_has_to_wait_for_more_than_ten_seconds() {
     ] {
         let TestNode { config, mut state, mut recorder } = TestNode::of(config(4));
         let payload_id = recorder.payload_id(&[update(N2, MemberStatus::Suspect, 0, N1)]);
-        let message = Message::push_pull(kind, N1, time(1000)).with_updates(payload_id, 1);
+        let message = Message::push_pull(kind, time(1000)).with_updates(payload_id, 1);
         config.on_message(&mut state, recorder.at(received), N1, time(sent), message);
         assert_eq!(recorder.take_output().contains("suspect n2"), is_merged, "{case}");
     }
@@ -599,7 +596,7 @@ fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
         let mut updates = vec![sender];
         updates.extend(about_it.map(|status| update(N2, status, 1, N1)));
         let payload_id = node.recorder.payload_id(&updates);
-        let mut reply = Message::push_pull(MessageKind::PushPullReply, N1, time(40_000))
+        let mut reply = Message::push_pull(MessageKind::PushPullReply, time(40_000))
             .with_updates(payload_id, updates.len());
         reply.knows_cluster = knows_cluster;
         let expected = if returns { ("trust n2", 3) } else { ("", 2) };
@@ -624,7 +621,7 @@ fn a_member_tries_to_reconnect_for_ten_seconds_and_then_waits_for_an_interval() 
         "to n2: Connect\nwake at 50s for RetryConnect(7)"
     );
     assert_eq!(node.timer(50_000, Timer::RetryConnect(7)), "wake at 1m 20s for Reconnect");
-    let accept = Message::new(MessageKind::Accept, N0, 0);
+    let accept = Message::new(MessageKind::Accept, 0);
     assert_eq!(node.receive(51_000, N2, accept), "", "it is too late");
     node.state.connecting_to = Some(N2);
     assert!(node.receive(52_000, N2, accept).starts_with("to n2: PushPullRequest"));
@@ -652,7 +649,7 @@ fn a_restarted_member_announces_a_higher_incarnation() {
 #[test]
 fn the_size_of_a_message_depends_on_its_updates() {
     let mut node = TestNode::of(config(5));
-    let ping = Message::new(MessageKind::Ping, N1, 1);
+    let ping = Message::new(MessageKind::Ping, 1);
     let updates = [update(N3, MemberStatus::Dead, 0, N1); 2];
     let payload_id = node.recorder.payload_id(&updates);
     assert_eq!(node.config.extra_bytes(&ping), 0);

@@ -32,7 +32,7 @@ const BLOCK_LEN: usize = u64::BITS as usize;
 /// A backlog is worth building anew if it has stored this many times the updates that still wait.
 const STORED_PER_WAITING: usize = 16;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub(super) struct Backlog {
     /// How often an update is sent.
     pub limit: u32,
@@ -41,7 +41,7 @@ pub(super) struct Backlog {
     /// For each block, a mask of the updates that were neither replaced nor sent often enough.
     waiting: Vec<u64>,
     /// The number of bits that are set in `waiting`.
-    len: usize,
+    pub len: usize,
     /// Sorted by priority, so the last group is sent first.
     groups: Vec<Group>,
     /// For each member, the position of its newest update in `updates`, counted from 1. The map
@@ -50,7 +50,7 @@ pub(super) struct Backlog {
 }
 
 /// The updates of one block that were sent equally often.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 struct Group {
     transmits: u32,
     block: u32,
@@ -66,11 +66,6 @@ impl Backlog {
             backlog.add(broadcast.update, broadcast.transmits);
         }
         backlog
-    }
-
-    /// How many updates wait.
-    pub(super) fn len(&self) -> usize {
-        self.len
     }
 
     /// Whether most of the memory holds updates that are no longer sent. `updates` never shrinks,
