@@ -131,23 +131,6 @@ pub struct Routing {
 }
 
 impl Clients {
-    /// How a request finds its node.
-    pub fn routing(&self) -> Routing {
-        Routing {
-            to_leader: self.target == Target::Leader,
-            has_standbys: self.actions.fail_over.is_some(),
-            follow_verdicts_after: self
-                .actions
-                .takeover_delay()
-                .map(|delay| (delay + self.learn_after).seconds()),
-        }
-    }
-
-    /// The links of these clients in a network with this latency and packet loss.
-    pub fn links(&self, latency: &LatencyDistribution, loss: f64) -> Links {
-        Links::new(latency, loss, self.timeout)
-    }
-
     /// What these clients experience in the `measured` part of a run.
     pub fn outcome(
         &self,
@@ -164,20 +147,32 @@ impl Clients {
 
         let mut tally = Tally::new(self.rate.per_second(), &history.load_factors, measured);
         if self.target == Target::Leader {
-            leaders::add_elected(self, history, &timelines, links.usual, &mut tally);
-        } else if self.actions.fail_over.is_some() {
-            leaders::add_standbys(self, history, &timelines, links.usual, &mut tally);
+            leaders::add_elected(self, history, timelines, links.usual, &mut tally);
+        } else if let Some(fail_over) = self.actions.fail_over {
+            leaders::add_standbys(self, fail_over, history, &timelines, links.usual, &mut tally);
         } else {
             balanced::add(self, &timelines, links.usual, &mut tally);
         }
 
-        // With backlogs, the failover times from above hold, but the requests are counted anew.
         if self.backlog.is_some() {
-            tally.outcome.failed = Default::default();
-            tally.outcome.retried = 0.0;
-            backlog::add(self, history, links, &mut tally);
+            return backlog::recount_requests(self, history, links, tally);
         }
         tally.outcome
+    }
+
+    /// How a request finds its node.
+    pub fn routing(&self) -> Routing {
+        let takeover = self.actions.takeover_delay();
+        Routing {
+            to_leader: self.target == Target::Leader,
+            has_standbys: self.actions.fail_over.is_some(),
+            follow_verdicts_after: takeover.map(|delay| (delay + self.learn_after).seconds()),
+        }
+    }
+
+    /// The links of these clients in a network with this latency and packet loss.
+    pub fn links(&self, latency: &LatencyDistribution, loss: f64) -> Links {
+        Links::new(latency, loss, self.timeout)
     }
 
     /// The backlogs at the beginning of a run.
@@ -212,6 +207,7 @@ impl Clients {
         if let Some(takeover) = self.actions.takeover_delay() {
             return takeover + self.learn_after;
         }
+        // A fenced machine that stays off has a restart that takes for ever.
         if let Some(restart) = self.actions.restart_policy()
             && restart.after + restart.takes < Span::LONGEST
         {

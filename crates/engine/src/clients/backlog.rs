@@ -18,28 +18,7 @@
 //!   40 first attempts and 5 first retries.
 //!
 //! The model runs twice: during a run, because heartbeats wait in the backlogs ([`Backlogs`]), and
-//! after the run, to count the results for clients ([`add`]).
-//!
-//! # How requests are counted
-//!
-//! Only failed attempts are booked. In the end, `failed` has the requests whose last attempt has
-//! failed, and `retried` has those whose first attempt has failed, minus `failed`.
-//!
-//! Suppose that 100 requests with one retry go to two nodes, and that the usual network fails a
-//! tenth of all attempts. One node has crashed, but is still in service. It gets 45 first attempts
-//! and 4.5 retries.
-//!
-//! | requests                                        | booked by       | `retried` | `failed` |
-//! |-------------------------------------------------|-----------------|-----------|----------|
-//! | 45 first attempts fail at the crashed node      | `Servers::fail` | +45       |          |
-//! | 4.5 of their retries fail in the usual network  | `Servers::fail` | -4.5      | +4.5     |
-//! | 4.5 retries fail at the crashed node            | `Servers::fail` | -4.5      | +4.5     |
-//! | 9 get through the usual network only as a retry | `add`           | +9        |          |
-//! | 1 never gets through the usual network          | `add`           |           | +1       |
-//! | in total                                        |                 | 45        | 10       |
-//!
-//! The third row takes away requests that only the fourth row adds, after the run. So `retried` can
-//! be negative until then.
+//! after the run, to count the results for clients ([`recount_requests`]).
 
 mod collapse;
 mod history_cursor;
@@ -59,18 +38,16 @@ use crate::protocol::NodeId;
 pub use collapse::Collapse;
 use collapse::CollapseTracker;
 use history_cursor::HistoryCursor;
-use queue::Batch;
-use server::{Server, ServerLimits};
+use queue::{Batch, total};
+use server::Server;
 use steps::Steps;
 use usual_network::UsualNetwork;
-
-/// The results have one cause for pauses and for attempts that fail in the network.
-const BAD_NETWORK: FailureCause = FailureCause::Pause;
 
 /// The members as their clients see them.
 pub(super) struct Servers {
     // What the scenario fixes.
-    limits: ServerLimits,
+    /// The requests that one node can serve per second.
+    capacity: f64,
     steps: Steps,
     links: Links,
     usual_network: UsualNetwork,
@@ -101,21 +78,32 @@ pub(super) struct Servers {
     collapse: CollapseTracker,
 }
 
-/// Adds what becomes of the requests in a run.
-pub(super) fn add(clients: &Clients, history: &History, links: Links, tally: &mut Tally) {
-    let mut servers = Servers::new(clients, links, tally.clone());
-    // The last requests fail a timeout after the end.
-    servers.advance(history, tally.measured().end + clients.timeout + servers.steps.length);
-    *tally = servers.tally;
+/// Replaces the failed and retried requests in `tally`, which were counted without backlogs. Its
+/// failover times stay as they are.
+pub(super) fn recount_requests(
+    clients: &Clients,
+    history: &History,
+    links: Links,
+    mut tally: Tally,
+) -> ClientOutcome {
+    tally.outcome.failed = Default::default();
+    tally.outcome.retried = 0.0;
 
-    // The steps have not booked the requests whose first attempt fails in the usual network.
+    let mut servers = Servers::new(clients, links, tally);
+    // The last requests fail a timeout after the end.
+    servers.advance(history, servers.tally.measured.end + clients.timeout + servers.steps.length);
+    let mut outcome = servers.tally.outcome;
+
+    // The steps have not counted the requests whose first attempt fails in the usual network.
+    // They have subtracted the failed retries of these, so `retried` can be negative until now.
     let network = servers.usual_network;
     let never_arriving = network.fails_all(network.attempts());
-    tally.add_failed(BAD_NETWORK, never_arriving * tally.outcome.requests);
-    tally.outcome.retried += (network.failing - never_arriving) * tally.outcome.requests;
+    outcome.failed[FailureCause::NETWORK as usize] += never_arriving * outcome.requests;
+    outcome.retried += (network.failing - never_arriving) * outcome.requests;
 
-    tally.outcome.collapse = Some(servers.collapse.finish());
-    tally.outcome.keep_within_requests();
+    outcome.collapse = Some(servers.collapse.finish());
+    outcome.keep_within_requests();
+    outcome
 }
 
 impl Backlogs for Servers {
@@ -123,7 +111,7 @@ impl Backlogs for Servers {
         self.advance(history, now);
         let server = &mut self.all[node.index()];
         server.set_arrival_rates(&self.rates_per_node, self.in_service);
-        server.work_after((now - self.now).seconds(), self.limits)
+        server.work_after((now - self.now).seconds())
     }
 }
 
@@ -133,10 +121,7 @@ impl Servers {
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
 
         let mut servers = Servers {
-            limits: ServerLimits {
-                capacity: clients.capacity_per_s(),
-                max_backlog: clients.backlog.map_or(0.0, f64::from),
-            },
+            capacity: clients.capacity_per_s(),
             steps: Steps::new(clients.timeout),
             usual_network: UsualNetwork::new(links.usual.failing, attempts),
             links,
@@ -144,12 +129,12 @@ impl Servers {
             now: Time::ZERO,
             cursor: HistoryCursor::new(clients.removal_delay()),
             rate: clients.rate.per_second(),
-            all: vec![Server::new(attempts); clients.members as usize],
+            all: vec![Server::new(clients, attempts); clients.members as usize],
             affected: Vec::new(),
             in_service: 0,
             rates_per_node: vec![0.0; attempts],
             keeps_up: true,
-            collapse: CollapseTracker::new(tally.measured()),
+            collapse: CollapseTracker::new(tally.measured.clone()),
             tally,
         };
         servers.distribute_requests();
@@ -158,8 +143,6 @@ impl Servers {
 
     /// Advances to the last change or end of a step that is not after `until`. Stopping in between
     /// would make the results depend on when the engine asks.
-    ///
-    /// Each pass of the loop consumes a change, a verdict or a surge, or completes a step.
     fn advance(&mut self, history: &History, until: Time) {
         loop {
             // Rates are constant until the next change, verdict, surge or end of a step.
@@ -215,49 +198,38 @@ impl Servers {
     }
 
     /// Recalculates the rate at which requests arrive at each node, and whether steps are needed.
-    /// Each stage needs the results of the one before.
     fn distribute_requests(&mut self) {
         self.affected.retain(|node| !self.all[*node].is_unaffected());
         let out_of_service = self.affected.iter().filter(|node| !self.all[**node].is_in_service());
         self.in_service = self.all.len() - out_of_service.count();
 
-        self.update_rates_per_node();
-        // Above the capacity, even healthy nodes build up a backlog.
-        if self.rates_per_node.iter().sum::<f64>() > self.limits.capacity {
-            self.affected = Vec::from_iter(0..self.all.len());
-        }
-
-        self.update_affected_nodes();
-    }
-
-    /// Divides new requests evenly among the nodes in service, and the retries after failures at
-    /// one node among the others.
-    ///
-    /// The retries are added for all nodes, and `Server::set_arrival_rates` takes a node's own
-    /// retries away again. Suppose that three nodes share 120 requests per second, and all 40 fail
-    /// at one of them. Then `rates_per_node` is `[40, 20]`, but the failing node gets `[40, 0]`.
-    fn update_rates_per_node(&mut self) {
+        // New requests are divided evenly among the nodes in service.
         let arriving = self.usual_network.arrivals(self.rate);
         for (rate, at_all_nodes) in self.rates_per_node.iter_mut().zip(arriving) {
             *rate = at_all_nodes / self.in_service.max(1) as f64;
         }
+
+        // The retries after failures at one node are divided among the others. If three nodes get
+        // 40 requests per second each, and one fails them all, `rates_per_node` is `[40, 20]`.
+        // `Server::set_arrival_rates` subtracts a node's own retries, so that node gets `[40, 0]`.
         for node in &self.affected {
             for (retries, rate) in self.rates_per_node.iter_mut().enumerate() {
                 *rate += self.all[*node].retry_rate_per_other_node(retries, self.in_service);
             }
         }
-    }
 
-    /// Gives the affected nodes their rates. That shows whether they keep up, and whether a
-    /// collapse is over.
-    fn update_affected_nodes(&mut self) {
+        // Above the capacity, even healthy nodes build up a backlog.
+        if total(&self.rates_per_node) > self.capacity {
+            self.affected = Vec::from_iter(0..self.all.len());
+        }
+
         self.keeps_up = self.in_service > 0;
         let mut strained = 0;
         for node in &self.affected {
             let server = &mut self.all[*node];
             server.set_arrival_rates(&self.rates_per_node, self.in_service);
-            self.keeps_up &= server.keeps_up(self.limits);
-            strained += usize::from(server.is_strained(self.limits));
+            self.keeps_up &= server.keeps_up();
+            strained += usize::from(server.is_strained());
         }
         self.collapse.end_if_recovered(strained, self.all.len(), self.now);
     }
@@ -266,11 +238,8 @@ impl Servers {
     fn flow(&mut self, seconds: f64, step: u64) {
         for position in 0..self.affected.len() {
             let node = self.affected[position];
-            let server = &mut self.all[node];
-            let refused = server.flow(seconds, step, self.limits);
-            let lost = server.lost_on_the_way(seconds, step);
-            let without_node = server.retries_without_node(seconds, step, self.in_service);
-            for batch in [refused, lost, without_node].into_iter().flatten() {
+            let failed = self.all[node].flow(seconds, step, self.in_service);
+            for batch in failed.into_iter().flatten() {
                 self.fail(node, &batch);
             }
 
@@ -301,13 +270,15 @@ impl Servers {
     /// Handles a batch of attempts that fail at a node. Clients try again in the next step, if they
     /// have a retry left and a node that they have not tried.
     ///
-    /// The description of this module has an example of what is booked here.
+    /// A request counts as `retried` as soon as its first attempt fails. If its last retry fails,
+    /// too, it moves from `retried` to `failed`.
     fn fail(&mut self, node: usize, Batch { step, attempts, cause }: &Batch) {
         // This is 0 for a step in the warm-up, and 1 for a step within the measured time.
         let measured_share =
             self.tally.seconds(&self.steps.times_of(*step)) / self.steps.length.seconds();
         let server = &mut self.all[node];
-        let outcome = &mut self.tally.outcome;
+        let failed = &mut self.tally.outcome.failed[*cause as usize];
+        let retried = &mut self.tally.outcome.retried;
         let others = server.others_among(self.in_service);
 
         for (retries, &requests) in attempts.iter().enumerate() {
@@ -322,28 +293,21 @@ impl Servers {
                     *later += arriving;
                 }
                 let never_arriving = requests * self.usual_network.fails_all(later_attempts.len());
-                move_from_retried_to_failed(outcome, *cause, never_arriving * measured_share);
+                *failed += never_arriving * measured_share;
+                *retried -= never_arriving * measured_share;
                 if is_first_attempt {
-                    outcome.retried += requests * measured_share;
+                    *retried += requests * measured_share;
                 }
-                continue;
-            }
-
-            if is_first_attempt {
-                outcome.failed[*cause as usize] += requests * measured_share;
             } else {
-                move_from_retried_to_failed(outcome, *cause, requests * measured_share);
-            }
-            // Only failures that the cluster brings upon itself count towards a collapse.
-            if matches!(cause, FailureCause::Overload | FailureCause::FalsePositive) {
-                self.collapse.add_failed(requests);
+                *failed += requests * measured_share;
+                if !is_first_attempt {
+                    *retried -= requests * measured_share;
+                }
+                // Only failures that the cluster brings upon itself count towards a collapse.
+                if matches!(cause, FailureCause::Overload | FailureCause::FalsePositive) {
+                    self.collapse.add_failed(requests);
+                }
             }
         }
     }
-}
-
-/// Books requests whose last retry has failed. Their first failure counts them as `retried`.
-fn move_from_retried_to_failed(outcome: &mut ClientOutcome, cause: FailureCause, requests: f64) {
-    outcome.failed[cause as usize] += requests;
-    outcome.retried -= requests;
 }

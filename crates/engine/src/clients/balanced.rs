@@ -23,9 +23,6 @@ use super::timeline::{
 use super::{Breaker, Clients, FailureCause};
 use pool::Pool;
 
-/// The results have one cause for pauses and for attempts that fail in the network.
-const BAD_NETWORK: FailureCause = FailureCause::Pause;
-
 /// Adds the results for the nodes with these timelines. All other nodes always work.
 pub(super) fn add(
     clients: &Clients,
@@ -36,10 +33,7 @@ pub(super) fn add(
     let mut changes = Changes::default();
     let mut failovers = Vec::new();
     for timeline in timelines {
-        let mut backend = Backend::new(clients, timeline);
-        if let Some(breaker) = clients.breaker {
-            backend.apply_breaker(breaker, tally, &mut changes);
-        }
+        let backend = Backend::new(clients, timeline, tally, &mut changes);
         backend.add_changes(&mut changes);
         backend.add_failovers(&mut failovers);
     }
@@ -92,16 +86,24 @@ struct Change {
 struct Changes(Vec<Change>);
 
 impl Changes {
-    /// Records that one node is in `state` during `period`.
-    fn add(&mut self, period: Range<Time>, state: State, cause: FailureCause) {
-        self.0.push(Change { time: period.start, state, cause, enters: true });
-        self.0.push(Change { time: period.end, state, cause, enters: false });
+    /// Records that one node is in `state` during these periods.
+    fn add(
+        &mut self,
+        periods: impl IntoIterator<Item = Range<Time>>,
+        state: State,
+        cause: FailureCause,
+    ) {
+        for period in periods {
+            self.0.push(Change { time: period.start, state, cause, enters: true });
+            self.0.push(Change { time: period.end, state, cause, enters: false });
+        }
     }
 }
 
 /// One node over the whole run.
 struct Backend<'a> {
     clients: &'a Clients,
+    tally: &'a Tally,
     /// When a share of the attempts fails on the node's links.
     degraded: &'a Periods<f64>,
     /// When the node does not reply at once.
@@ -114,7 +116,14 @@ struct Backend<'a> {
 }
 
 impl<'a> Backend<'a> {
-    fn new(clients: &'a Clients, timeline: &'a NodeTimeline) -> Self {
+    /// Finds when clients avoid the node: after a verdict, before it joins, and while its circuit
+    /// breaker is open. The trial requests of an open breaker are added to `changes`.
+    fn new(
+        clients: &'a Clients,
+        timeline: &'a NodeTimeline,
+        tally: &'a Tally,
+        changes: &mut Changes,
+    ) -> Self {
         let disruptions = timeline.seen_from_outside();
         let failing = failing_attempts(&disruptions, clients.timeout, FOREVER);
 
@@ -126,119 +135,20 @@ impl<'a> Backend<'a> {
         }
         removed = removed.overlaid_with(timeline.not_joined.with_value(FailureCause::Deployment));
 
-        Backend { clients, degraded: &timeline.degraded, disruptions, failing, removed }
-    }
-
-    /// Removes the node while its circuit breaker is open, and adds the failed trial requests to
-    /// `changes`. This must come before `add_changes` and `add_failovers`, which read `removed`.
-    ///
-    /// Where reasons for a removal overlap, the first of these gives the cause: not having joined,
-    /// a verdict, a failing node, degraded links.
-    fn apply_breaker(&mut self, breaker: Breaker, tally: &Tally, changes: &mut Changes) {
-        let open = self.open_while_failing(breaker, tally, changes);
-        self.removed = open.overlaid_with(std::mem::take(&mut self.removed));
-
-        let open = self.open_while_degraded(breaker, tally, changes);
-        self.removed = open.overlaid_with(std::mem::take(&mut self.removed));
-    }
-
-    /// The seconds between two requests to one node, if all nodes are in service.
-    fn request_gap_s(&self, tally: &Tally, time: Time) -> f64 {
-        f64::from(self.clients.members) / tally.rate_at(time)
-    }
-
-    /// When the breaker is open because all attempts fail. Adds the failed trials to `changes`.
-    ///
-    /// ```text
-    /// period.start                         opens                 period.end   closes
-    /// |-------------------|----------------|-----------|-----------|----:------|
-    ///   until_enough_sent    time_to_fail    trial_gap   trial_gap   trial_gap
-    /// ```
-    ///
-    /// The breaker opens when the last of `breaker.failures` requests has failed. It then lets one
-    /// trial through in each `trial_gap`, and the first trial after the episode closes it.
-    fn open_while_failing(
-        &self,
-        breaker: Breaker,
-        tally: &Tally,
-        changes: &mut Changes,
-    ) -> Periods<FailureCause> {
-        let mut open_periods = Periods::default();
-        for Episode { period, first, .. } in episodes(&self.failing) {
-            let request_gap_s = self.request_gap_s(tally, period.start);
-            let until_enough_sent = Span::from_seconds(f64::from(breaker.failures) * request_gap_s);
-            let time_to_fail =
-                if first.symptom == Symptom::Refused { Span::ZERO } else { self.clients.timeout };
-
-            let opens = match open_periods.at(period.start) {
-                // The breaker is still open from the last episode. The trial that would have closed
-                // it fails, so the new open period follows without a break.
-                Some((earlier_open_period, _)) => earlier_open_period.end,
-                None => period.start + until_enough_sent + time_to_fail,
-            };
-            if opens >= period.end || self.removed.contains(opens) {
-                continue;
-            }
-
-            // Trials cannot be more frequent than requests.
-            let trial_gap =
-                (breaker.open_for + time_to_fail).max(Span::from_seconds(request_gap_s));
-            let half_open = State::HalfOpen { failed_trials_per_s: 1.0 / trial_gap.seconds() };
-            for in_service in self.removed.gaps(opens..period.end) {
-                changes.add(in_service, half_open, first.cause);
-            }
-
-            let trials = (period.end - opens).nanos().div_ceil(trial_gap.nanos());
-            let closes = opens + Span::from_nanos(trials * trial_gap.nanos());
-            open_periods.push(opens..closes, first.cause);
+        let degraded = &timeline.degraded;
+        let mut node = Backend { clients, tally, degraded, disruptions, failing, removed };
+        if let Some(breaker) = clients.breaker {
+            // Where the node is removed already, the earlier cause stays.
+            node.removed = node.open_while_failing(breaker, changes).overlaid_with(node.removed);
+            node.removed = node.open_while_degraded(breaker, changes).overlaid_with(node.removed);
         }
-        open_periods
-    }
-
-    /// When the breaker is open because some attempts fail. Adds the failed trials to `changes`.
-    ///
-    /// The breaker opens after each series of failures, and closes with the first trial that
-    /// happens to succeed. Both are assumed to take their mean time.
-    fn open_while_degraded(
-        &self,
-        breaker: Breaker,
-        tally: &Tally,
-        changes: &mut Changes,
-    ) -> Periods<FailureCause> {
-        let mut open_periods = Periods::default();
-        for (period, failing_share) in self.degraded.within(Time::ZERO..tally.measured().end) {
-            let request_gap_s = self.request_gap_s(tally, period.start);
-            let trial_gap_s =
-                (breaker.open_for + self.clients.timeout).seconds().max(request_gap_s);
-            let half_open = State::HalfOpen { failed_trials_per_s: failing_share / trial_gap_s };
-
-            // If each attempt fails with chance p, then k failures in a row take on average
-            // (p^-k - 1) / (1 - p) attempts, and one success takes 1 / (1 - p).
-            let success_share = 1.0 - failing_share;
-            let requests_until_open =
-                (libm::pow(failing_share, -f64::from(breaker.failures)) - 1.0) / success_share;
-            let closed_for = Span::from_seconds(requests_until_open * request_gap_s);
-            let open_for = Span::from_seconds(trial_gap_s / success_share);
-
-            let mut opens = period.start + closed_for;
-            while opens < period.end {
-                let closes = period.end.min(opens + open_for);
-                for in_service in self.removed.gaps(opens..closes) {
-                    changes.add(in_service, half_open, BAD_NETWORK);
-                }
-                open_periods.push(opens..closes, BAD_NETWORK);
-                opens = closes + closed_for;
-            }
-        }
-        open_periods
+        node
     }
 
     /// Adds when the node is failing, removed or degraded. It is never two of these at once.
     fn add_changes(&self, changes: &mut Changes) {
         for (period, disruption) in self.failing.iter() {
-            for in_service in self.removed.gaps(period) {
-                changes.add(in_service, State::Failing, disruption.cause);
-            }
+            changes.add(self.removed.gaps(period), State::Failing, disruption.cause);
         }
 
         for (period, cause) in self.removed.iter() {
@@ -246,14 +156,13 @@ impl<'a> Backend<'a> {
             let real_failure = FailureCause::OF_RIGHT_VERDICTS.into_iter().find(|failure| {
                 self.disruptions.within(period.clone()).any(|(_, found)| found.cause == *failure)
             });
-            changes.add(period, State::Removed, real_failure.unwrap_or(cause));
+            changes.add([period], State::Removed, real_failure.unwrap_or(cause));
         }
 
         for (period, failing_share) in self.degraded.iter() {
             for in_service in self.removed.gaps(period) {
-                for working in self.failing.gaps(in_service) {
-                    changes.add(working, State::Degraded { failing_share }, BAD_NETWORK);
-                }
+                let working = self.failing.gaps(in_service);
+                changes.add(working, State::Degraded { failing_share }, FailureCause::NETWORK);
             }
         }
     }
@@ -278,5 +187,86 @@ impl<'a> Backend<'a> {
             let is_retried_at_once = self.clients.retries > 0 && first.symptom == Symptom::Refused;
             failovers.push(period.start..if is_retried_at_once { period.start } else { end });
         }
+    }
+
+    /// The seconds between two requests to one node, if all nodes are in service.
+    fn request_gap_s(&self, time: Time) -> f64 {
+        f64::from(self.clients.members) / self.tally.rate_at(time)
+    }
+
+    /// When the breaker is open because all attempts fail. Adds the failed trials to `changes`.
+    ///
+    /// ```text
+    /// period.start                         opens                 period.end   closes
+    /// |-------------------|----------------|-----------|-----------|----:------|
+    ///   until_enough_sent    time_to_fail    trial_gap   trial_gap   trial_gap
+    /// ```
+    ///
+    /// The breaker opens when the last of `breaker.failures` requests has failed. It then lets one
+    /// trial through in each `trial_gap`, and the first trial after the episode closes it.
+    fn open_while_failing(&self, breaker: Breaker, changes: &mut Changes) -> Periods<FailureCause> {
+        let mut open_periods = Periods::default();
+        for Episode { period, first, .. } in episodes(&self.failing) {
+            let request_gap_s = self.request_gap_s(period.start);
+            let until_enough_sent = Span::from_seconds(f64::from(breaker.failures) * request_gap_s);
+            let time_to_fail =
+                if first.symptom == Symptom::Refused { Span::ZERO } else { self.clients.timeout };
+
+            let opens = match open_periods.at(period.start) {
+                // The breaker is still open from the last episode. The trial that would have closed
+                // it fails, so the new open period follows without a break.
+                Some((earlier_open_period, _)) => earlier_open_period.end,
+                None => period.start + until_enough_sent + time_to_fail,
+            };
+            if opens >= period.end || self.removed.contains(opens) {
+                continue;
+            }
+
+            // Trials cannot be more frequent than requests.
+            let trial_gap =
+                (breaker.open_for + time_to_fail).max(Span::from_seconds(request_gap_s));
+            let half_open = State::HalfOpen { failed_trials_per_s: 1.0 / trial_gap.seconds() };
+            changes.add(self.removed.gaps(opens..period.end), half_open, first.cause);
+
+            let trials = (period.end - opens).nanos().div_ceil(trial_gap.nanos());
+            let closes = opens + Span::from_nanos(trials * trial_gap.nanos());
+            open_periods.push(opens..closes, first.cause);
+        }
+        open_periods
+    }
+
+    /// When the breaker is open because some attempts fail. Adds the failed trials to `changes`.
+    ///
+    /// The breaker opens after each series of failures, and closes with the first trial that
+    /// happens to succeed. Both are assumed to take their mean time.
+    fn open_while_degraded(
+        &self,
+        breaker: Breaker,
+        changes: &mut Changes,
+    ) -> Periods<FailureCause> {
+        let mut open_periods = Periods::default();
+        for (period, failing_share) in self.degraded.within(Time::ZERO..self.tally.measured.end) {
+            let request_gap_s = self.request_gap_s(period.start);
+            let trial_gap_s =
+                (breaker.open_for + self.clients.timeout).seconds().max(request_gap_s);
+            let half_open = State::HalfOpen { failed_trials_per_s: failing_share / trial_gap_s };
+
+            // If each attempt fails with chance p, then k failures in a row take on average
+            // (p^-k - 1) / (1 - p) attempts, and one success takes 1 / (1 - p).
+            let success_share = 1.0 - failing_share;
+            let requests_until_open =
+                (libm::pow(failing_share, -f64::from(breaker.failures)) - 1.0) / success_share;
+            let closed_for = Span::from_seconds(requests_until_open * request_gap_s);
+            let open_for = Span::from_seconds(trial_gap_s / success_share);
+
+            let mut opens = period.start + closed_for;
+            while opens < period.end {
+                let closes = period.end.min(opens + open_for);
+                changes.add(self.removed.gaps(opens..closes), half_open, FailureCause::NETWORK);
+                open_periods.push(opens..closes, FailureCause::NETWORK);
+                opens = closes + closed_for;
+            }
+        }
+        open_periods
     }
 }

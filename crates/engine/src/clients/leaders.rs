@@ -9,7 +9,7 @@
 //!
 //! 1. [`add_elected`] or [`add_standbys`] turns the history into a list of [`Term`]s: who leads
 //!    when. In the example, these are n0 until 10 s, and n1 from 13 s on.
-//! 2. [`ClientGroup::follow`] goes through the terms, and collects when attempts fail. There is one
+//! 2. [`ClientGroup::new`] goes through the terms, and collects when attempts fail. There is one
 //!    group of clients for each [`Side`] of a partition.
 //! 3. [`ClientGroup::add_requests`] and [`ClientGroup::add_failovers`] turn these periods into
 //!    numbers of requests and failover times.
@@ -28,7 +28,7 @@ use super::links::FailureShares;
 use super::majority::without_majority;
 use super::outcome::Tally;
 use super::periods::overlap;
-use super::timeline::{ALWAYS, Disruptions, FOREVER, NodeTimeline};
+use super::timeline::{ALWAYS, NodeTimeline};
 use crate::outcome::history::History;
 use client_group::{ClientGroup, Side};
 pub(super) use standbys::add_standbys;
@@ -37,37 +37,31 @@ pub(super) use standbys::add_standbys;
 struct Term<'a> {
     node: &'a NodeTimeline,
     leads: Range<Time>,
-    /// When the node cannot store writes, if it needs a majority for that.
-    without_majority: &'a Disruptions,
-    /// Whether a promoted standby leads. The same machine also leads in the next term (see
-    /// [`standbys`]), so clients have nothing to learn when this term ends.
-    is_standby: bool,
 }
 
 /// Adds the results for a leader that the nodes elect.
 pub(super) fn add_elected(
     clients: &Clients,
     history: &History,
-    timelines: &[NodeTimeline],
+    mut timelines: Vec<NodeTimeline>,
     usual: FailureShares,
     tally: &mut Tally,
 ) {
-    // The nodes that ever lead, each with the periods in which it reaches no majority.
-    let mut leaders = Vec::new();
-    for timeline in timelines.iter().filter(|timeline| !timeline.leading.is_empty()) {
-        let in_minority = match timeline.node {
-            Some(node) if clients.needs_majority => {
-                without_majority(node, 0..clients.members, history, timelines)
-            }
-            _ => Disruptions::default(),
-        };
-        leaders.push((timeline, in_minority));
+    for position in 0..timelines.len() {
+        let node = &timelines[position];
+        if clients.needs_majority
+            && !node.leading.is_empty()
+            && let Some(leader) = node.id
+        {
+            timelines[position].without_majority =
+                without_majority(leader, 0..clients.members, history, &timelines);
+        }
     }
 
     let mut terms = Vec::new();
-    for (node, without_majority) in &leaders {
+    for node in &timelines {
         for leads in node.leading.iter().cloned() {
-            terms.push(Term { node, leads, without_majority, is_standby: false });
+            terms.push(Term { node, leads });
         }
     }
     terms.sort_by_key(|term| term.leads.start);
@@ -75,7 +69,7 @@ pub(super) fn add_elected(
     // A real cluster has a leader already, so the requests before the first election are left out.
     // They do count if a fault began earlier, because it may have delayed that election.
     if let Some(first) = terms.first()
-        && !has_fault_before(first.leads.start, history, timelines)
+        && !has_fault_before(first.leads.start, history, &timelines)
     {
         tally.begin_at(first.leads.start);
     }
@@ -116,22 +110,13 @@ fn add_terms(
     usual: FailureShares,
     tally: &mut Tally,
 ) {
-    for (side, share) in [
-        (Side::Outside, share * (1.0 - clients.local_share)),
-        (Side::Local, share * clients.local_share),
-    ] {
-        if side == Side::Local && share == 0.0 {
-            continue;
-        }
-        let first_election = terms.first().map_or(FOREVER, |term| term.leads.start);
-        let mut group = ClientGroup::new(clients, side, first_election);
-        for (position, term) in terms.iter().enumerate() {
-            group.follow(term, terms.get(position + 1));
-        }
-        group.add_requests(share, usual, tally);
-        // Each failover counts once, as the clients outside a partition experience it.
-        if side == Side::Outside {
-            group.add_failovers(tally);
-        }
+    let outside = ClientGroup::new(clients, Side::Outside, terms);
+    outside.add_requests(share * (1.0 - clients.local_share), usual, tally);
+    // Each failover counts once, as the clients outside a partition experience it.
+    outside.add_failovers(tally);
+
+    let local_share = share * clients.local_share;
+    if local_share > 0.0 {
+        ClientGroup::new(clients, Side::Local, terms).add_requests(local_share, usual, tally);
     }
 }

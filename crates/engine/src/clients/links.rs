@@ -36,22 +36,15 @@ pub(super) struct FailureShares {
     pub lost: f64,
 }
 
-impl FailureShares {
-    /// What a fault adds to the `usual` failures, as shares of the attempts that usually get
-    /// through. This is the inverse of [`either`].
-    fn beyond(self, usual: FailureShares) -> FailureShares {
-        let of_rest =
-            |all: f64, usual: f64| if all > usual { (all - usual) / (1.0 - usual) } else { 0.0 };
-        FailureShares {
-            failing: of_rest(self.failing, usual.failing),
-            lost: of_rest(self.lost, usual.lost),
-        }
-    }
-}
-
 /// The share of attempts that meet at least one of two independent obstacles.
 pub(super) fn either(one: f64, other: f64) -> f64 {
     one + (1.0 - one) * other
+}
+
+/// The inverse of [`either`]: what a fault adds to the `usual` failures, as a share of the attempts
+/// that usually get through.
+fn beyond(usual: f64, all: f64) -> f64 {
+    if all > usual { (all - usual) / (1.0 - usual) } else { 0.0 }
 }
 
 /// How clients reach the nodes.
@@ -121,7 +114,11 @@ impl Links {
         {
             return shares;
         }
-        let shares = self.shares_with(quality).beyond(self.usual);
+        let all = self.shares_with(quality);
+        let shares = FailureShares {
+            failing: beyond(self.usual.failing, all.failing),
+            lost: beyond(self.usual.lost, all.lost),
+        };
         self.last_shares = Some((quality, shares));
         shares
     }

@@ -89,7 +89,7 @@ fn disruptions_seen_by(
     outages.sort_by_key(|(period, _)| period.start);
     let outages = Disruptions::from_iter(outages);
 
-    match timelines.binary_search_by_key(&Some(member), |timeline| timeline.node) {
+    match timelines.binary_search_by_key(&Some(member), |timeline| timeline.id) {
         Ok(position) => outages.overlaid_with(timelines[position].seen_by_all(ALWAYS)),
         Err(_) => outages,
     }
@@ -132,7 +132,7 @@ impl<'a> MonitorMajority<'a> {
                 match self.blocked[monitor].at(*declared) {
                     None => starts.push(*declared),
                     // The regained majority only agrees if the node is still disrupted by then.
-                    Some((wait, ())) if disruptions.at(wait.end).is_some() => starts.push(wait.end),
+                    Some((wait, ())) if disruptions.contains(wait.end) => starts.push(wait.end),
                     Some(_) => (),
                 }
             }

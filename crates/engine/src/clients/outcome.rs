@@ -6,8 +6,9 @@ use hbsim_base::units::Time;
 use serde::{Deserialize, Serialize};
 
 use super::Collapse;
-use super::periods::Periods;
+use super::periods::{Periods, overlap};
 use super::timeline::FOREVER;
+use crate::outcome::history::StopReason;
 
 /// Why a request fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,9 +34,19 @@ impl FailureCause {
         FailureCause::Overload,
         FailureCause::Deployment,
     ];
+    /// Partitions and packet loss have no cause of their own in the results, and count as pauses.
+    pub(super) const NETWORK: FailureCause = FailureCause::Pause;
     /// The causes for which it is right to take a node out of service: that is no false positive.
     pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] =
         [FailureCause::Crash, FailureCause::Deployment];
+
+    pub(super) fn of_stop(reason: StopReason) -> FailureCause {
+        match reason {
+            StopReason::Failure => FailureCause::Crash,
+            StopReason::FalsePositive => FailureCause::FalsePositive,
+            StopReason::Left | StopReason::NotJoined => FailureCause::Deployment,
+        }
+    }
 }
 
 /// What clients experience in one run. Requests are rates, so their numbers can have fractions.
@@ -91,13 +102,12 @@ impl ClientOutcome {
 }
 
 /// Adds up the results in the measured part of a run.
-#[derive(Clone)]
 pub(super) struct Tally {
     /// The usual requests per second.
     rate: f64,
     /// When clients send more than the usual rate, and by which factor.
     surges: Periods<f64>,
-    measured: Range<Time>,
+    pub measured: Range<Time>,
     pub outcome: ClientOutcome,
 }
 
@@ -111,8 +121,7 @@ impl Tally {
         }
 
         let mut tally = Tally { rate, surges, measured, outcome: ClientOutcome::default() };
-        // This leaves out nothing, and only counts the requests.
-        tally.begin_at(Time::ZERO);
+        tally.outcome.requests = tally.requests(&tally.measured);
         tally
     }
 
@@ -135,14 +144,9 @@ impl Tally {
         self.rate * self.surges.at(time).map_or(1.0, |(_, factor)| factor)
     }
 
-    pub(super) fn measured(&self) -> Range<Time> {
-        self.measured.clone()
-    }
-
     /// The measured part of a period, in seconds.
     pub(super) fn seconds(&self, period: &Range<Time>) -> f64 {
-        let start = period.start.max(self.measured.start);
-        let end = period.end.min(self.measured.end);
+        let Range { start, end } = overlap(period, &self.measured);
         if start < end { (end - start).seconds() } else { 0.0 }
     }
 

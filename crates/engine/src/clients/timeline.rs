@@ -43,7 +43,7 @@ pub(super) type Disruptions = Periods<Disruption>;
 #[derive(Default)]
 pub(super) struct NodeTimeline {
     /// `None` for a standby, which is not simulated.
-    pub node: Option<NodeId>,
+    pub id: Option<NodeId>,
     /// Crashes, hangs and pauses.
     pub of_process: Disruptions,
     /// The periods in which the process is gone, and why.
@@ -63,6 +63,8 @@ pub(super) struct NodeTimeline {
     pub marked_down: Vec<Range<Time>>,
     /// When the node considers itself the leader.
     pub leading: Vec<Range<Time>>,
+    /// When it reaches too few members to store a write. Only elected leaders have such periods.
+    pub without_majority: Disruptions,
 }
 
 impl NodeTimeline {
@@ -106,7 +108,7 @@ impl NodeTimeline {
                 timeline.degraded.push(period, failing);
             }
         }
-        NodeTimeline { node: Some(node), of_process: pauses.overlaid_with(failures), ..timeline }
+        NodeTimeline { id: Some(node), of_process: pauses.overlaid_with(failures), ..timeline }
     }
 
     /// The disruptions in a period that are the same on both sides of a partition.
@@ -130,15 +132,8 @@ impl Disruption {
         Disruption { cause: FailureCause::Deployment, symptom: Symptom::Refused };
 
     pub(super) fn of_stop(refuses_connections: bool, reason: StopReason) -> Disruption {
-        let cause = match reason {
-            StopReason::Failure => FailureCause::Crash,
-            StopReason::FalsePositive => FailureCause::FalsePositive,
-            StopReason::Left | StopReason::NotJoined => FailureCause::Deployment,
-        };
-        Disruption {
-            cause,
-            symptom: if refuses_connections { Symptom::Refused } else { Symptom::Lost },
-        }
+        let symptom = if refuses_connections { Symptom::Refused } else { Symptom::Lost };
+        Disruption { cause: FailureCause::of_stop(reason), symptom }
     }
 
     pub(super) fn refused(cause: FailureCause) -> Disruption {

@@ -13,10 +13,8 @@ use smallvec::SmallVec;
 
 use crate::clients::FailureCause;
 
-/// Numbers of requests: first attempts at index 0, first retries at index 1, and so on.
+/// Numbers or rates of requests: first attempts at index 0, first retries at index 1, and so on.
 pub(super) type Attempts = SmallVec<[f64; 4]>;
-/// The same per second.
-pub(super) type AttemptRates = SmallVec<[f64; 4]>;
 
 /// The requests that have reached a node in one step.
 #[derive(Clone)]
@@ -30,7 +28,7 @@ pub(super) struct Batch {
 impl Batch {
     /// The requests that arrive at these rates in some seconds.
     pub(super) fn of_rates(
-        rates: &AttemptRates,
+        rates: &Attempts,
         seconds: f64,
         step: u64,
         cause: FailureCause,
@@ -51,31 +49,23 @@ pub(super) struct RequestQueue {
     waiting: VecDeque<Batch>,
     /// The abandoned and the waiting requests together, apart from errors of rounding. Serving
     /// `length` requests makes it exactly 0, and drops what rounding has left of the others.
-    length: f64,
-    /// The requests that were served, or have timed out without leaving work. Those that `clear`
-    /// removes do not count.
-    done: f64,
+    pub length: f64,
+    /// The requests that were served, or have timed out without leaving work. Those that
+    /// `fail_all` removes do not count.
+    pub done: f64,
 }
 
 impl RequestQueue {
-    pub(super) fn length(&self) -> f64 {
-        self.length
-    }
-
-    pub(super) fn done(&self) -> f64 {
-        self.done
-    }
-
     /// Whether there is neither work, nor a batch that could time out.
     pub(super) fn is_empty(&self) -> bool {
         self.length == 0.0 && self.waiting.is_empty()
     }
 
     /// Empties the queue. Returns the requests for which clients still waited.
-    pub(super) fn clear(&mut self) -> Vec<Batch> {
+    pub(super) fn fail_all(&mut self, cause: FailureCause) -> Vec<Batch> {
         self.abandoned = 0.0;
         self.length = 0.0;
-        self.waiting.drain(..).collect()
+        self.waiting.drain(..).map(|batch| Batch { cause, ..batch }).collect()
     }
 
     /// Adds a batch of this many `requests`. The sum of its attempts can differ by rounding.

@@ -1,10 +1,14 @@
 //! What becomes of requests while a given number of nodes is failing, removed or degraded.
+//!
+//! For example, 2 of 10 nodes in service have crashed, and clients retry once. A request fails if
+//! both attempts go to crashed nodes, which has a chance of 2/10 × 1/9, or 2.2 %. A further 17.8 %
+//! of the requests succeed only with their retry.
 
 use std::ops::Range;
 
 use hbsim_base::units::Time;
 
-use super::{BAD_NETWORK, Change, State};
+use super::{Change, State};
 use crate::clients::links::ROUNDING_ERROR;
 use crate::clients::outcome::Tally;
 use crate::clients::{Clients, FailureCause};
@@ -87,7 +91,7 @@ impl Pool {
             self.chance_that_all_attempts_fail(clients, failing_nodes, nodes_in_service);
         if failed_share > 0.0 {
             let mut nodes_to_blame = self.failing;
-            nodes_to_blame[BAD_NETWORK as usize] += unreachable_nodes;
+            nodes_to_blame[FailureCause::NETWORK as usize] += unreachable_nodes;
             add_failed_by_cause(nodes_to_blame, requests * failed_share, tally);
         }
 
@@ -137,60 +141,37 @@ impl Pool {
     ) -> f64 {
         let attempts = (clients.retries + 1).min(nodes_in_service as u32) as usize;
 
-        let mut all_fail = chances_at_failing_nodes(attempts, failing_nodes, nodes_in_service);
-        for failing_share in &self.degraded {
-            add_degraded_node(&mut all_fail, *failing_share, nodes_in_service);
-        }
-        chance_with_usual_network(all_fail, self.usual_failing_share)
-    }
-}
-
-/// For each n from 0 to `attempts`, the chance that n attempts all go to failing nodes.
-///
-/// That is drawing without replacement: if 2 of 10 nodes fail, the list is 1, 2/10, 2/10 × 1/9, 0.
-fn chances_at_failing_nodes(attempts: usize, failing: f64, in_service: f64) -> Vec<f64> {
-    let mut all_fail = vec![1.0];
-    for n in 0..attempts {
-        let next_fails = (failing - n as f64).max(0.0) / (in_service - n as f64);
-        all_fail.push(all_fail[n] * next_fails);
-    }
-    all_fail
-}
-
-/// `all_fail[n]` is the chance that n attempts all fail at the bad nodes so far. This adds one more
-/// bad node, at which `failing_share` of the attempts fail.
-///
-/// The new cases are those in which one of n + 1 attempts fails there, and the other n elsewhere.
-/// Among N nodes, one of the attempts goes there with the chance (n + 1) / N. The other n then
-/// choose among N - 1 nodes, which raises their chance to fail by the factor N / (N - n). The
-/// product is the `weight`.
-///
-/// If 2 of 10 nodes fail, a node that fails half of its attempts turns 1, 0.2, 2/90 into
-/// 1, 0.25, 4/90.
-fn add_degraded_node(all_fail: &mut [f64], failing_share: f64, in_service: f64) {
-    // Backwards, so that `all_fail[n]` does not include the new node yet.
-    for n in (0..all_fail.len() - 1).rev() {
-        let weight = (n + 1) as f64 / (in_service - n as f64);
-        all_fail[n + 1] += all_fail[n] * weight * failing_share;
-    }
-}
-
-/// The chance that all attempts fail, either in the usual network or at a bad node. `all_fail[n]`
-/// is the chance that n attempts all fail at bad nodes, and `usual` the share that the network
-/// fails.
-///
-/// Each pass adds one attempt, which either fails in the network, or is one more that must fail at
-/// a bad node. So after k passes, `all_fail[n]` is the chance that k attempts fail in either way,
-/// and n further ones at bad nodes. With a `usual` share of 0.1, the list 1, 0.25 for one attempt
-/// gives 0.1 × 1 + 0.9 × 0.25 = 0.325.
-fn chance_with_usual_network(mut all_fail: Vec<f64>, usual: f64) -> f64 {
-    let attempts = all_fail.len() - 1;
-    for _ in 0..attempts {
+        // `all_fail[n]` is the chance that n attempts all fail. At first, only the failing nodes
+        // count. If 2 of 10 nodes fail, the list is 1, 2/10, 2/10 × 1/9, 0.
+        let mut all_fail = vec![1.0];
         for n in 0..attempts {
-            all_fail[n] = usual * all_fail[n] + (1.0 - usual) * all_fail[n + 1];
+            let next_fails = (failing_nodes - n as f64).max(0.0) / (nodes_in_service - n as f64);
+            all_fail.push(all_fail[n] * next_fails);
         }
+
+        // Each degraded node adds the cases in which one of n + 1 attempts fails there, and the
+        // other n elsewhere. Among N nodes, one of the attempts goes there with the chance
+        // (n + 1) / N. The others then choose among N - 1 nodes, which raises their chance to fail
+        // by the factor N / (N - n).
+        for failing_share in &self.degraded {
+            // Backwards, so that `all_fail[n]` does not include this node yet.
+            for n in (0..attempts).rev() {
+                let weight = (n + 1) as f64 / (nodes_in_service - n as f64);
+                all_fail[n + 1] += all_fail[n] * weight * failing_share;
+            }
+        }
+
+        // Each attempt either fails in the usual network, or is one more that must fail at a node.
+        // After k passes, `all_fail[n]` is the chance that k attempts fail in either way, and n
+        // further ones at nodes.
+        let usual = self.usual_failing_share;
+        for _ in 0..attempts {
+            for n in 0..attempts {
+                all_fail[n] = usual * all_fail[n] + (1.0 - usual) * all_fail[n + 1];
+            }
+        }
+        f64::min(all_fail[0], 1.0)
     }
-    all_fail[0].min(1.0)
 }
 
 fn total(nodes: ByCause) -> f64 {

@@ -1,11 +1,9 @@
 //! What the clients on one side of a partition experience while they follow the leaders.
 //!
-//! A [`NodeTimeline`] has several views of the faults of a leader:
-//!
-//! - `of_process`: its crashes, hangs, pauses and starts.
-//! - `seen_by_all`: these, and the periods in which every attempt fails on its links.
-//! - `cut_off`: the partitions. They are in neither view, because their effect depends on the
-//!   [`Side`]: see [`ClientGroup::partition_disruptions`].
+//! Suppose that the leader n0 is cut off from 10 s to 30 s, and that n1 is elected at 13 s. The
+//! clients *outside* the partition get no reply from 10 s until they learn of n1. The *local*
+//! clients still reach n0, and stay with it. What n0 accepts from them after 13 s are *late
+//! writes*, of which n1 knows nothing. Once n0 steps down, their requests fail until 30 s.
 
 use std::ops::Range;
 
@@ -19,15 +17,6 @@ use crate::clients::timeline::{
     ALWAYS, Disruption, Disruptions, Episode, FOREVER, NodeTimeline, episodes, failing_attempts,
 };
 use crate::clients::{Clients, FailureCause};
-
-// The results have no causes of their own for the following three, and count them as pauses.
-
-/// Requests wait for the first election.
-const NO_LEADER_YET: Disruption = Disruption::PAUSE;
-/// Requests wait for the end of a partition.
-const CUT_OFF: Disruption = Disruption::PAUSE;
-/// A partition or packet loss is to blame.
-const NETWORK: FailureCause = FailureCause::Pause;
 
 /// On which side clients are when a partition cuts their leader off.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -57,151 +46,128 @@ pub(super) struct ClientGroup<'a> {
 }
 
 impl<'a> ClientGroup<'a> {
-    pub(super) fn new(clients: &'a Clients, side: Side, first_election: Time) -> ClientGroup<'a> {
-        let failing = Disruptions::from_iter([(Time::ZERO..first_election, NO_LEADER_YET)]);
-        ClientGroup {
+    /// Follows the leaders of these terms, which are sorted by their start.
+    pub(super) fn new(clients: &'a Clients, side: Side, terms: &[Term<'_>]) -> Self {
+        let first_election = terms.first().map_or(FOREVER, |term| term.leads.start);
+        let mut group = ClientGroup {
             clients,
             side,
             switches: vec![first_election],
-            disruptions: Disruptions::default(),
-            failing,
+            disruptions: Periods::default(),
+            failing: Periods::from_iter([(Time::ZERO..first_election, Disruption::PAUSE)]),
             degraded: Periods::default(),
             lost_requests: Periods::default(),
             late_writes: Vec::new(),
+        };
+
+        for (position, term) in terms.iter().enumerate() {
+            let (replaced_at, switch) = match terms.get(position + 1) {
+                Some(next) => (next.leads.start, group.switch_time(term, next)),
+                None => (FOREVER, FOREVER),
+            };
+            // The clients use this leader from their last switch until their next one.
+            let last_switch = group.switches[position];
+            let used = last_switch..switch.max(last_switch);
+            group.switches.push(used.end);
+
+            group.record_disruptions(term, replaced_at, used.clone());
+            if !clients.needs_majority {
+                group.record_late_writes(term, replaced_at, used);
+            }
+        }
+        group
+    }
+
+    /// When the clients turn from the leader of `term` to the leader of the next term.
+    fn switch_time(&self, term: &Term<'_>, next: &Term<'_>) -> Time {
+        // There is nothing to learn if the same machine goes on leading. A standby always does,
+        // under the name of the node that it has replaced.
+        let is_standby = term.node.id.is_none();
+        if is_standby || term.node.id == next.node.id {
+            return next.leads.start;
+        }
+
+        let learned = next.leads.start + self.clients.learn_after;
+        match self.side {
+            Side::Outside => learned,
+            // Local clients stay until their leader steps down and the partition ends.
+            Side::Local => term.node.cut_off.wait_out(learned.max(term.leads.end)),
         }
     }
 
-    /// Records what the clients experience while they use the leader of `term`. Terms must be
-    /// followed in the order of time.
-    pub(super) fn follow(&mut self, term: &Term<'_>, next: Option<&Term<'_>>) {
-        // The clients use this leader from their last switch until their next one.
-        let next_term_start = next.map_or(FOREVER, |next| next.leads.start);
-        let start = self.switches[self.switches.len() - 1];
-        let used = start..self.switch_time(term, next).max(start);
-        self.switches.push(used.end);
+    /// Records when attempts wait or fail while the leader of `term` is `used`. The next term
+    /// starts at `replaced_at`.
+    fn record_disruptions(&mut self, term: &Term<'_>, replaced_at: Time, used: Range<Time>) {
+        let Term { node, leads } = term;
 
-        self.degraded.extend(term.node.degraded.within(used.clone()));
-        self.lost_requests.extend(term.node.lost_requests.within(used.clone()));
-        if !self.clients.needs_majority {
-            self.record_accepted_late_writes(term, next_term_start, used.clone());
-            self.record_late_writes_after_pauses(term, next_term_start, used.clone());
-        }
+        // The leader refuses requests once it has stepped down. If fencing tokens or a majority
+        // reject its writes, requests already fail when it is replaced.
+        let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
+        let deposed = if is_fenced { leads.end.min(replaced_at) } else { leads.end };
+        // Unless the leader is down at that moment, deposing it is a false positive.
+        let cause = node.down.at(deposed).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
+        let refusing = overlap(&(deposed..FOREVER), &used);
 
-        // Where disruptions overlap, the later one in this list counts.
-        let mut disruptions = Disruptions::default();
-        for stronger in [
-            self.refusals(term, next_term_start, &used),
-            term.without_majority.within(used.clone()).collect(),
-            self.partition_disruptions(term.node, used.clone()),
-            term.node.seen_by_all(used.clone()),
-        ] {
-            disruptions = disruptions.overlaid_with(stronger);
-        }
+        // Where disruptions overlap, the later line counts. The last has crashes and pauses.
+        let mut disruptions = Periods::from_iter([(refusing, Disruption::refused(cause))])
+            .overlaid_with(node.without_majority.within(used.clone()).collect())
+            .overlaid_with(self.partition_disruptions(node, used.clone()))
+            .overlaid_with(node.seen_by_all(used.clone()));
 
         if self.side == Side::Local {
             // Once there is a successor, only the partition keeps local clients from using it. So
             // the partition is to blame for whatever disrupts them then.
-            let with_successor = overlap(&(next_term_start..FOREVER), &used);
-            let mut stranded = Disruptions::default();
-            for (outage, ()) in term.node.cut_off.within(with_successor) {
-                for (period, disruption) in disruptions.within(outage) {
-                    stranded.push(period, Disruption { cause: NETWORK, ..disruption });
+            let mut stranded = Periods::default();
+            for (outage, ()) in node.cut_off.within(overlap(&(replaced_at..FOREVER), &used)) {
+                for (period, mut disruption) in disruptions.within(outage) {
+                    disruption.cause = FailureCause::NETWORK;
+                    stranded.push(period, disruption);
                 }
             }
             disruptions = disruptions.overlaid_with(stranded);
         }
 
         // A waiting request only succeeds if the leader continues before it is replaced.
-        let failing =
-            failing_attempts(&disruptions, self.clients.timeout, next_term_start.min(used.end));
-        self.failing.extend(failing.iter());
+        let deadline = replaced_at.min(used.end);
+        self.failing.extend(failing_attempts(&disruptions, self.clients.timeout, deadline).iter());
         self.disruptions.extend(disruptions.iter());
-    }
-
-    /// The part of `used` in which the leader of `term` refuses requests, because it is deposed.
-    fn refusals(&self, term: &Term<'_>, next_term_start: Time, used: &Range<Time>) -> Disruptions {
-        // The old leader refuses requests once it has stepped down. If fencing tokens or a majority
-        // reject its writes, requests already fail when the next term starts.
-        let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
-        let refuses_from =
-            if is_fenced { term.leads.end.min(next_term_start) } else { term.leads.end };
-
-        // If the leader is down at that moment, the refusals after its restart have the same cause.
-        // Otherwise, a working leader was deposed, which is a false positive.
-        let cause =
-            term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
-        let mut refusing = Disruptions::default();
-        refusing.push(overlap(&(refuses_from..FOREVER), used), Disruption::refused(cause));
-        refusing
-    }
-
-    /// When the clients turn from the leader of `term` to the leader of the next term.
-    fn switch_time(&self, term: &Term<'_>, next: Option<&Term<'_>>) -> Time {
-        let Some(next) = next else { return FOREVER };
-        let is_same_machine = term.is_standby || std::ptr::eq(term.node, next.node);
-        if is_same_machine {
-            return next.leads.start;
-        }
-
-        let learned = next.leads.start + self.clients.learn_after;
-        if self.side == Side::Outside {
-            return learned;
-        }
-
-        // Local clients stay until their leader steps down and the partition ends.
-        let stepped_down_and_learned = learned.max(term.leads.end);
-        term.node.cut_off.wait_out(stepped_down_and_learned)
+        self.degraded.extend(node.degraded.within(used.clone()));
+        self.lost_requests.extend(node.lost_requests.within(used));
     }
 
     /// When partitions keep a node from serving these clients in a period. Outside clients cannot
     /// reach the node at all. Local clients are served until the node stops by itself.
     fn partition_disruptions(&self, node: &NodeTimeline, period: Range<Time>) -> Disruptions {
-        let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
-        match self.side {
-            Side::Outside => {
-                node.cut_off.within(period.clone()).map(|(outage, ())| (outage, CUT_OFF)).collect()
-            }
-            Side::Local => periods_without_writes(node, stop_after, period.clone())
-                .map(|stop| (overlap(&stop, &period), Disruption::refused(NETWORK)))
-                .collect(),
+        if self.side == Side::Outside {
+            let outages = node.cut_off.within(period);
+            return outages.map(|(outage, ())| (outage, Disruption::PAUSE)).collect();
         }
+        let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
+        periods_without_writes(node, stop_after, period.clone())
+            .map(|stop| (overlap(&stop, &period), Disruption::refused(FailureCause::NETWORK)))
+            .collect()
     }
 
-    /// Records the writes that the leader of `term` accepts, but that its successor does not know.
-    /// Clients send to the old leader during `used`.
-    fn record_accepted_late_writes(
-        &mut self,
-        term: &Term<'_>,
-        next_term_start: Time,
-        used: Range<Time>,
-    ) {
-        let Term { node, leads, .. } = term;
+    /// Records the writes that the leader of `term` executes, but that its successor does not know.
+    fn record_late_writes(&mut self, term: &Term<'_>, replaced_at: Time, used: Range<Time>) {
+        let Term { node, leads } = term;
 
-        let late = match node.cut_off.at(next_term_start) {
+        let late = match node.cut_off.at(replaced_at) {
             // The successor lacks all that the old leader has accepted since it was cut off.
             Some((outage, ())) if self.clients.async_replication => outage.start..leads.end,
-            _ => next_term_start..leads.end,
+            _ => replaced_at..leads.end,
         };
         // The old leader accepts such writes whenever it runs and these clients reach it.
         let of_process = node.of_process.within(used.clone()).collect();
         let disruptions = self.partition_disruptions(node, used.clone()).overlaid_with(of_process);
         self.late_writes.extend(disruptions.gaps(overlap(&late, &used)));
-    }
 
-    /// Records the writes that wait for a paused leader while it is replaced. It executes them when
-    /// it resumes, because it does not know of its successor.
-    fn record_late_writes_after_pauses(
-        &mut self,
-        term: &Term<'_>,
-        next_term_start: Time,
-        used: Range<Time>,
-    ) {
-        let Term { node, leads, .. } = term;
+        // A leader that is replaced during a pause does not know that when it resumes, so it
+        // executes the writes that have waited for it.
         for (pause, disruption) in node.of_process.overlapping(used.clone()) {
-            let is_replaced_meanwhile = next_term_start < pause.end;
             let resumes_as_leader =
                 pause.end < FOREVER && pause.end <= leads.end && !node.down.contains(pause.end);
-            if disruption == Disruption::PAUSE && is_replaced_meanwhile && resumes_as_leader {
+            if disruption == Disruption::PAUSE && replaced_at < pause.end && resumes_as_leader {
                 let sent = overlap(&pause, &used);
                 match self.side {
                     Side::Outside => self.late_writes.extend(node.cut_off.gaps(sent)),
@@ -212,7 +178,7 @@ impl<'a> ClientGroup<'a> {
     }
 
     /// Adds the failed, retried and conflicting requests. These clients send `share` of all
-    /// requests.
+    /// requests. `usual` is what the network does to attempts when there is no fault.
     pub(super) fn add_requests(&self, share: f64, usual: FailureShares, tally: &mut Tally) {
         // An episode is an unbroken period of failing attempts. Retries save the requests near its
         // end: with 2 retries and a timeout of 1 s, those of the last 2 s. The earlier ones fail.
@@ -233,7 +199,7 @@ impl<'a> ClientGroup<'a> {
             let failing = either(usual.failing, by_fault);
             for working in self.failing.gaps(period) {
                 let requests = share * tally.requests(&working);
-                tally.add_failed(NETWORK, all_fail(failing) * requests);
+                tally.add_failed(FailureCause::NETWORK, all_fail(failing) * requests);
                 tally.outcome.retried += (failing - all_fail(failing)) * requests;
             }
         }
@@ -241,12 +207,10 @@ impl<'a> ClientGroup<'a> {
         // A write conflicts if one of its attempts arrives, whether the client learns that or not.
         let mut late = 0.0;
         for period in &self.late_writes {
-            for intact in self.lost_requests.gaps(period.clone()) {
-                late += share * tally.requests(&intact) * (1.0 - all_fail(usual.lost));
-            }
-            for (degraded, lost) in self.lost_requests.within(period.clone()) {
-                late +=
-                    share * tally.requests(&degraded) * (1.0 - all_fail(either(usual.lost, lost)));
+            let intact = self.lost_requests.gaps(period.clone()).map(|part| (part, 0.0));
+            for (part, by_fault) in intact.chain(self.lost_requests.within(period.clone())) {
+                let arriving = 1.0 - all_fail(either(usual.lost, by_fault));
+                late += share * tally.requests(&part) * arriving;
             }
         }
         if self.clients.fencing_tokens {
