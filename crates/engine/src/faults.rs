@@ -8,26 +8,11 @@
 //!
 //! 1. Create a file in the folder `faults/`. `faults/crash.rs` is a short example.
 //! 2. Add a line to the list `hbsim_base::family! { … }` below.
-//! 3. Optionally, name it in `failure_timing` or `disturbance_timing`, and in `target` and
-//!    `with_timing`. Without that it is simulated, but has no timing and no rate in the formulas,
-//!    warnings and advice that use these methods.
+//! 3. Optionally, name it in the method `schedule`, and in `stops_nodes` for a failure or in
+//!    `with_timing` for a disturbance. Without that it is simulated, but formulas, warnings and
+//!    advice do not know when it occurs.
 //!
 //! `CONTRIBUTING.md` contains a complete example.
-//!
-//! # Rates and periods
-//!
-//! These methods of [`FaultConfig`] say how often a fault occurs. Each returns `None` unless its
-//! cell says otherwise, and all do so for a fault that has only `at`:
-//!
-//! | fault                | `starts_per_s` | `long_term_rate` | `period`   | `fixed_period` |
-//! |----------------------|----------------|------------------|------------|----------------|
-//! | failure, `every`     |                |                  |            | yes            |
-//! | failure, `mtbf`      | yes            | with `for`       | with `for` |                |
-//! | disturbance, `every` | yes            | with `for`       | yes        | yes            |
-//! | disturbance, `mtbf`  | yes            | with `for`       | yes        |                |
-//! | replay               |                |                  | yes        | with `offset`  |
-//!
-//! `recurring_timing` follows the column of `period`, except that a replay has no timing.
 
 mod channel;
 mod duration;
@@ -53,7 +38,6 @@ pub use monitor_lease::apply_monitor_lease;
 pub(crate) use schedule::FaultSchedule;
 pub use selector::{NodeSet, Target, selector_in};
 pub use timing::FaultTiming;
-pub(crate) use timing::StartPattern;
 
 hbsim_base::family! {
     /// The fault that `kind` in a `[[faults]]` table names.
@@ -72,6 +56,24 @@ hbsim_base::family! {
     "none" => none::NoFault,
 }
 
+/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in
+/// the scenario. Each fault comes with its number, which selects its random numbers.
+pub fn plan_all(
+    faults: &[(usize, &FaultConfig)],
+    cluster: &Cluster,
+    end: Time,
+    random_streams: RandomStreams,
+) -> Vec<(Time, FaultEvent)> {
+    let mut events = Vec::new();
+    for &(number, fault) in faults {
+        let fault_index = number as u64;
+        let context = FaultContext { fault_index, cluster: *cluster, end, random_streams };
+        events.extend(fault.implementation().plan(&context));
+    }
+    events.sort_by_key(|(time, _)| *time);
+    events
+}
+
 /// Each occurrence of a fault has a start and an end in the plan.
 const EVENTS_PER_OCCURRENCE: f64 = 2.0;
 
@@ -84,14 +86,65 @@ pub struct AffectedLinks {
 }
 
 impl FaultConfig {
+    /// The keys `nodes`, `at`, `for` and so on, which all faults of single processes have.
+    fn schedule(&self) -> Option<&FaultSchedule> {
+        Some(match self {
+            FaultConfig::Crash(crash) => &crash.schedule,
+            FaultConfig::Hang(hang) => &hang.schedule,
+            FaultConfig::Leave(leave) => &leave.schedule,
+            FaultConfig::Pause(pause) => &pause.schedule,
+            FaultConfig::Slow(slow) => &slow.schedule,
+            FaultConfig::ClockDrift(drift) => &drift.schedule,
+            _ => return None,
+        })
+    }
+
+    /// When the fault occurs and how long it lasts; `None` for the kinds `replay` and `none`.
+    fn timing(&self) -> Option<&FaultTiming> {
+        Some(match self {
+            FaultConfig::Join(join) => &join.timing,
+            FaultConfig::Partition(partition) => &partition.timing,
+            FaultConfig::Degrade(degrade) => &degrade.timing,
+            FaultConfig::Surge(surge) => &surge.timing,
+            _ => &self.schedule()?.timing,
+        })
+    }
+
+    /// The timing of a failure: a crash, a hang, a leave or a join. `None` for other faults.
+    pub fn failure_timing(&self) -> Option<&FaultTiming> {
+        if self.stops_nodes() { self.timing() } else { None }
+    }
+
+    /// The timing of a disturbance, which leaves the nodes alive. `None` for other faults.
+    pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
+        if self.stops_nodes() { None } else { self.timing() }
+    }
+
+    /// The nodes that it hits, unless it names groups or links.
+    fn target(&self) -> Option<&Target> {
+        match self {
+            FaultConfig::Partition(partition) => partition.isolate.as_ref(),
+            FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
+            _ => Some(&self.schedule()?.nodes),
+        }
+    }
+
+    /// The nodes that it hits, if each of them has occurrences of its own.
+    fn nodes_hit_separately(&self) -> Option<&Target> {
+        let nodes = self.target()?;
+        // A network fault treats a fixed set such as "n0..n4" as one group.
+        let are_one_group = self.is_between_hosts() && self.timing()?.hits_together(nodes);
+        if are_one_group || nodes.is_all_at_once() { None } else { Some(nodes) }
+    }
+
     /// Whether it is a crash, and no other kind of failure.
     pub fn is_crash(&self) -> bool {
         matches!(self, FaultConfig::Crash(_))
     }
 
-    /// Whether nodes do no work during it, and observers should know that.
+    /// Whether it is a failure: nodes do no work during it, and observers should know that.
     pub fn stops_nodes(&self) -> bool {
-        self.failure_timing().is_some()
+        matches!(self, Self::Crash(_) | Self::Hang(_)) || self.changes_members()
     }
 
     /// Whether nodes leave or join as planned.
@@ -103,67 +156,9 @@ impl FaultConfig {
     pub fn starts_nodes(&self) -> bool {
         match self {
             FaultConfig::Crash(_) | FaultConfig::Leave(_) => {
-                self.failure_timing().and_then(FaultTiming::duration).is_some()
+                self.timing().and_then(FaultTiming::duration).is_some()
             }
             _ => matches!(self, FaultConfig::Join(_)),
-        }
-    }
-
-    /// How often it starts in the whole cluster, per second. `None` unless it is a failure with an
-    /// `mtbf`, or a disturbance that repeats. A failure at fixed times has no rate, because it only
-    /// shows what happens after a failure, not how often nodes fail.
-    pub fn starts_per_s(&self, cluster: &Cluster) -> Option<f64> {
-        let timing = match self.failure_timing() {
-            Some(timing) if timing.is_random() => timing,
-            _ => self.disturbance_timing()?,
-        };
-        let period = timing.period()?;
-        if self.hits_all_at_once() {
-            return Some(1.0 / period.seconds());
-        }
-
-        // Each target has its own occurrences. `Fault` has no method that counts targets, but each
-        // kind estimates its events as targets × occurrences of each × `EVENTS_PER_OCCURRENCE`.
-        let events = self.implementation().expected_events(cluster, period);
-        let occurrences_of_all = events / EVENTS_PER_OCCURRENCE;
-        let target_count = occurrences_of_all / timing.expected_occurrences(period);
-        Some(target_count / period.seconds())
-    }
-
-    /// How often the fault starts per second in the long term.
-    pub fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
-        // A fault without an end occurs only once. `recurring_timing` has excluded such failures,
-        // but not such disturbances.
-        let has_end = self.recurring_timing()?.duration().is_some();
-        if has_end { self.starts_per_s(cluster) } else { None }
-    }
-
-    /// Whether all nodes have it at the same times.
-    fn hits_all_at_once(&self) -> bool {
-        // A network fault has shared occurrences if it names groups, links or a fixed set.
-        let is_shared = |nodes: &Option<Target>, timing: &FaultTiming| {
-            nodes.as_ref().is_none_or(|nodes| timing.hits_together(nodes))
-        };
-        match self {
-            FaultConfig::Partition(one) if is_shared(&one.isolate, &one.timing) => true,
-            FaultConfig::Degrade(one) if is_shared(&one.nodes, &one.timing) => true,
-            _ => self.target().is_some_and(Target::is_all_at_once),
-        }
-    }
-
-    /// The nodes that it hits, unless it names groups or links.
-    fn target(&self) -> Option<&Target> {
-        match self {
-            FaultConfig::Crash(crash) => Some(&crash.schedule.nodes),
-            FaultConfig::Hang(hang) => Some(&hang.schedule.nodes),
-            FaultConfig::Leave(leave) => Some(&leave.schedule.nodes),
-            FaultConfig::Pause(pause) => Some(&pause.schedule.nodes),
-            FaultConfig::Slow(slow) => Some(&slow.schedule.nodes),
-            FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
-            FaultConfig::Partition(partition) => partition.isolate.as_ref(),
-            FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
-            // A new kind of fault must compile without a line here.
-            _ => None,
         }
     }
 
@@ -175,7 +170,6 @@ impl FaultConfig {
     /// The senders and the receivers of the messages that it can affect; `None` if it does more
     /// than that.
     pub fn affected_links(&self, cluster: Cluster) -> Option<Vec<AffectedLinks>> {
-        let everybody = std::iter::once(0..cluster.nodes()).collect();
         match self {
             FaultConfig::Partition(partition) => Some(partition.blocked_links(cluster)),
             FaultConfig::Degrade(Degrade { links: Some(links), .. }) => Some(vec![AffectedLinks {
@@ -183,7 +177,7 @@ impl FaultConfig {
                 receivers: links.to.ranges(),
             }]),
             FaultConfig::Slow(slow) => Some(vec![AffectedLinks {
-                senders: everybody,
+                senders: all_nodes(cluster),
                 receivers: slow.schedule.nodes.candidates(cluster),
             }]),
             _ => None,
@@ -196,35 +190,6 @@ impl FaultConfig {
         replay.events.iter().filter(|event| event.kind == kind).map(|event| event.r#for).max()
     }
 
-    /// When the fault occurs and how long it lasts; `None` for the kinds `replay` and `none`.
-    fn timing(&self) -> Option<&FaultTiming> {
-        self.failure_timing().or(self.disturbance_timing())
-    }
-
-    /// The timing of a failure: a crash, a hang, a leave or a join. `None` for other faults.
-    pub fn failure_timing(&self) -> Option<&FaultTiming> {
-        match self {
-            FaultConfig::Crash(crash) => Some(crash.schedule.timing()),
-            FaultConfig::Hang(hang) => Some(hang.schedule.timing()),
-            FaultConfig::Leave(leave) => Some(leave.schedule.timing()),
-            FaultConfig::Join(join) => Some(&join.timing),
-            _ => None,
-        }
-    }
-
-    /// The timing of a disturbance, which leaves the nodes alive. `None` for other faults.
-    pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
-        match self {
-            FaultConfig::Pause(pause) => Some(pause.schedule.timing()),
-            FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
-            FaultConfig::ClockDrift(drift) => Some(drift.schedule.timing()),
-            FaultConfig::Partition(partition) => Some(&partition.timing),
-            FaultConfig::Degrade(degrade) => Some(&degrade.timing),
-            FaultConfig::Surge(surge) => Some(&surge.timing),
-            _ => None,
-        }
-    }
-
     /// What predictions need to know about crashes; the default for other faults.
     pub fn crash_profile(&self) -> CrashProfile {
         match self {
@@ -235,22 +200,32 @@ impl FaultConfig {
 
     // What a fault does in the long term, whatever the duration of a run.
 
-    /// The timing of a fault that occurs again and again. As in [`Self::starts_per_s`], failures at
-    /// fixed times do not count. Nor does a failure without an end, which hits a node only once.
-    pub(crate) fn recurring_timing(&self) -> Option<&FaultTiming> {
-        let timing = match self.failure_timing() {
-            Some(timing) if timing.is_random() && timing.duration().is_some() => timing,
-            _ => self.disturbance_timing()?,
-        };
-        timing.period().is_some().then_some(timing)
+    /// How often it starts in the whole cluster, per second; `None` if it does not repeat.
+    pub fn starts_per_s(&self, cluster: &Cluster) -> Option<f64> {
+        let timing = self.timing()?;
+        // A failure at fixed times only shows what happens after one, not how often nodes fail.
+        if self.stops_nodes() && !timing.is_random() {
+            return None;
+        }
+        let per_period = self.nodes_hit_separately().map_or(1, |nodes| nodes.size(cluster));
+        Some(f64::from(per_period) / timing.period()?.seconds())
     }
 
-    /// The mean time after which it occurs again, also for a log.
+    /// Like [`Self::starts_per_s`], but `None` for a fault that never ends, and so cannot recur.
+    pub fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
+        let has_end = self.timing()?.duration().is_some();
+        if has_end { self.starts_per_s(cluster) } else { None }
+    }
+
+    /// The mean time after which it occurs again. A failure only has a period if it occurs at
+    /// random, and the node recovers from it.
     pub fn period(&self) -> Option<Span> {
-        match self {
-            FaultConfig::Replay(log) => Some(log.period),
-            _ => self.recurring_timing()?.period(),
+        if let FaultConfig::Replay(log) = self {
+            return Some(log.period);
         }
+        let timing = self.timing()?;
+        let recurs_at_random = timing.is_random() && timing.duration().is_some();
+        if self.stops_nodes() && !recurs_at_random { None } else { timing.period() }
     }
 
     /// The period of a fault that occurs at the same times in every run.
@@ -262,9 +237,9 @@ impl FaultConfig {
         if timing.is_random() { None } else { timing.period() }
     }
 
-    /// The same fault in the same phase, without the periods before its first start.
+    /// Moves the first start of a disturbance back by whole periods. Failures stay as they are.
     pub fn in_first_period(&self) -> FaultConfig {
-        match self.recurring_timing() {
+        match self.disturbance_timing() {
             Some(timing) => self.with_timing(timing.in_first_period()),
             None => self.clone(),
         }
@@ -279,12 +254,10 @@ impl FaultConfig {
         Some(self.with_timing(FaultTiming::ALWAYS))
     }
 
+    /// The same disturbance at other times.
     fn with_timing(&self, timing: FaultTiming) -> FaultConfig {
         let mut fault = self.clone();
         match &mut fault {
-            FaultConfig::Crash(crash) => crash.schedule.timing = timing,
-            FaultConfig::Hang(hang) => hang.schedule.timing = timing,
-            FaultConfig::Leave(leave) => leave.schedule.timing = timing,
             FaultConfig::Pause(pause) => pause.schedule.timing = timing,
             FaultConfig::Slow(slow) => slow.schedule.timing = timing,
             FaultConfig::ClockDrift(drift) => drift.schedule.timing = timing,
@@ -300,16 +273,14 @@ impl FaultConfig {
 
     /// A pause of one member that starts within this range.
     pub fn single_pause(member: NodeId, start: MinMax<Span>, length: Span) -> FaultConfig {
+        let nodes = Target::node(member, format!("n{}", member.0));
         let timing = FaultTiming::within(start, None, length);
-        FaultConfig::Pause(Pause::of_process(FaultSchedule {
-            nodes: Target::member(member),
-            timing,
-        }))
+        FaultConfig::Pause(Pause::of_process(FaultSchedule { nodes, timing }))
     }
 
     /// A machine of any role that is down from the start.
     pub fn dead_for(node: NodeId, name: String, length: Span) -> FaultConfig {
-        let timing = FaultTiming::within(MinMax { min: Span::ZERO, max: Span::ZERO }, None, length);
+        let timing = FaultTiming::within(MinMax::default(), None, length);
         FaultConfig::Crash(Crash::of_machine(FaultSchedule {
             nodes: Target::node(node, name),
             timing,
@@ -386,20 +357,7 @@ impl FaultReadContext<'_> {
     }
 }
 
-/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in
-/// the scenario. Each fault comes with its number, which selects its random numbers.
-pub fn plan_all(
-    faults: &[(usize, &FaultConfig)],
-    cluster: &Cluster,
-    end: Time,
-    random_streams: RandomStreams,
-) -> Vec<(Time, FaultEvent)> {
-    let mut events: Vec<(Time, FaultEvent)> = Vec::new();
-    for &(number, fault) in faults {
-        let fault_index = number as u64;
-        let context = FaultContext { fault_index, cluster: *cluster, end, random_streams };
-        events.extend(fault.implementation().plan(&context));
-    }
-    events.sort_by_key(|(time, _)| *time);
-    events
+/// The numbers of the nodes of all roles.
+fn all_nodes(cluster: Cluster) -> Vec<Range<u32>> {
+    std::iter::once(0..cluster.nodes()).collect()
 }

@@ -6,7 +6,7 @@ use hbsim_base::config::{Keyword, default};
 use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::{FaultReadContext, FaultSchedule, StartPattern};
+use super::{FaultReadContext, FaultSchedule};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
@@ -40,15 +40,17 @@ impl Crash {
     /// What predictions need to know.
     pub(crate) fn profile(&self) -> CrashProfile {
         let timing = self.schedule.timing();
-        let start_window = match timing.start_pattern() {
-            StartPattern::Random(_) => Span::LONGEST,
-            _ if timing.is_staggered() => Span::ZERO,
-            StartPattern::Scheduled { first, .. } => first.max - first.min,
+        let start_window = if timing.is_random() {
+            Span::LONGEST
+        } else if timing.is_staggered() {
+            Span::ZERO
+        } else {
+            timing.first_start().max - timing.first_start().min
         };
         CrashProfile {
             min_duration: timing.min_duration(),
             is_random: timing.is_random(),
-            leader_only: self.schedule.affects_leader(),
+            leader_only: self.schedule.nodes.is_leader(),
             start_window,
             refuses_connections: self.connections == AfterCrash::Refused,
         }

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::units::{Span, Time};
 
-use super::timing::{Around, fault_events};
-use super::{Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target};
+use super::{
+    Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target, all_nodes,
+};
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
 };
@@ -57,7 +58,7 @@ impl Degrade {
     fn targets(&self) -> Vec<&Target> {
         let mut targets = Vec::from_iter(&self.nodes);
         if let Some(links) = &self.links {
-            targets.extend([links.from.as_target(), links.to.as_target()]);
+            targets.extend([&links.from.0, &links.to.0]);
         }
         targets
     }
@@ -65,22 +66,18 @@ impl Degrade {
 
 impl Fault for Degrade {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let (links, occurrences) = match (&self.nodes, &self.links) {
-            (Some(nodes), _) => match self.timing.occurrences_around(nodes, context) {
-                Around::Set(set, occurrences) => (DegradedLinks::ToAndFrom(set), occurrences),
-                Around::EachNode(occurrences) => {
-                    (DegradedLinks::ToAndFrom(Vec::new()), occurrences)
-                }
-            },
-            (None, Some(Links { from, to })) => {
-                let links = DegradedLinks::Between(from.ranges(), to.ranges());
-                (links, self.timing.network_occurrences(context))
-            }
-            (None, None) => {
-                let everybody = std::iter::once(0..context.cluster.nodes()).collect();
-                (DegradedLinks::ToAndFrom(everybody), self.timing.network_occurrences(context))
-            }
+        let hit_separately = self.nodes.as_ref().filter(|nodes| !self.timing.hits_together(nodes));
+        let links = if hit_separately.is_some() {
+            // Without a list of nodes, the engine takes the node that each occurrence names.
+            DegradedLinks::ToAndFrom(Vec::new())
+        } else if let Some(nodes) = &self.nodes {
+            DegradedLinks::ToAndFrom(nodes.fixed_set().to_vec())
+        } else if let Some(Links { from, to }) = &self.links {
+            DegradedLinks::Between(from.ranges(), to.ranges())
+        } else {
+            DegradedLinks::ToAndFrom(all_nodes(context.cluster))
         };
+
         let degradation = Degradation {
             links,
             loss: self.loss,
@@ -88,7 +85,7 @@ impl Fault for Degrade {
             added_latency: self.added_latency,
             channel: self.channel.as_ref().map(|channel| channel.number),
         };
-        fault_events(occurrences, &FaultEffect::Degradation(Arc::new(degradation)))
+        self.timing.plan(hit_separately, &FaultEffect::Degradation(Arc::new(degradation)), context)
     }
 
     /// An upper limit, which assumes that each node is affected separately.

@@ -13,7 +13,7 @@ use std::ops::Range;
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::Span;
 
-use super::{Degrade, FaultConfig, Replay, Target};
+use super::{Degrade, FaultConfig, Replay, Target, all_nodes};
 use crate::latencies::LatencyDistribution;
 use crate::protocol::{Cluster, Latency, NodeRole};
 
@@ -54,9 +54,7 @@ impl Incidents {
 
         // A fault that does not repeat occurs once in each run.
         let period = timing.period().unwrap_or(duration);
-        if let Some(target) = fault.target()
-            && !fault.hits_all_at_once()
-        {
+        if let Some(target) = fault.nodes_hit_separately() {
             return incidents_by_role(target, cluster, period, loss, &length);
         }
 
@@ -84,7 +82,7 @@ fn nodes_hit_together(fault: &FaultConfig, cluster: Cluster) -> Vec<Range<u32>> 
         links.from.ranges()
     } else {
         // In a partition between groups, each group can lose the others.
-        std::iter::once(0..cluster.nodes()).collect()
+        all_nodes(cluster)
     }
 }
 

@@ -37,7 +37,7 @@ impl Fault for Join {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
         // Joins after the run are planned, too, because such a node is away all the time.
         let endless = FaultContext { end: Time::AFTER_ANY_RUN, ..*context };
-        let mut absences = self.timing.occurrences(&self.nodes, &endless);
+        let mut absences = self.timing.occurrences(Some(&self.nodes), &endless);
 
         // The fault is the absence from the start of the run until the join. A join at time zero is
         // moved to just after it, because otherwise the node would not announce that it joins.
@@ -45,7 +45,7 @@ impl Fault for Join {
             absence.end = Some(absence.start.max(Time::ZERO.just_after()));
             absence.start = Time::ZERO;
         }
-        fault_events(absences, &FaultEffect::NotJoined)
+        fault_events(absences, &FaultEffect::NotJoined, context)
     }
 
     fn expected_events(&self, cluster: &Cluster, _: Span) -> f64 {

@@ -6,11 +6,7 @@
 //! - `groups = ["n0..n4", "n5..n9"]` makes each group a side. Nodes in no group reach everybody.
 //! - `isolate = "n0..n4"` makes these nodes one side, and all others the second side.
 //! - `channel = "backup"` alone is short for isolating every node on that channel.
-//!
-//! So once a table is read, it has one of the two forms of [`Split`]. The table keeps its two
-//! keys, because it is also written back as TOML, and `split` tells which form it has.
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use hbsim_base::config::{
@@ -19,10 +15,10 @@ use hbsim_base::config::{
 use hbsim_base::units::{Span, Time};
 use serde::Serialize;
 
-use super::selector::example_of_groups;
-use super::timing::{Around, fault_events};
+use super::selector::{example_of_groups, selector_type};
 use super::{
     AffectedLinks, Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target,
+    all_nodes,
 };
 use crate::protocol::cluster::Region;
 use crate::protocol::{
@@ -57,23 +53,44 @@ hbsim_base::table! {
 #[serde(transparent)]
 struct Groups(Vec<Target>);
 
-/// How a partition divides the cluster.
-enum Split<'a> {
-    /// These nodes are cut off from all others.
-    Isolate(&'a Target),
-    /// These groups are cut off from each other.
-    Between(&'a [Target]),
-}
-
 impl Keyword for BlockedDirection {}
+
+impl Fault for Partition {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let (sides, nodes) = match &self.isolate {
+            // Without any side, the engine isolates the node that each occurrence names.
+            Some(isolated) if !self.timing.hits_together(isolated) => (Vec::new(), Some(isolated)),
+            // The side of the leader stays empty. The engine fills it when the fault starts.
+            _ => {
+                let sides = self.sides().iter().map(|side| side.fixed_set().to_vec());
+                (sides.collect(), self.sides().iter().find(|side| side.is_leader()))
+            }
+        };
+
+        let channel = self.channel.as_ref().map(|channel| channel.number);
+        let partition = NetworkPartition { sides, direction: self.direction, channel };
+        self.timing.plan(nodes, &FaultEffect::Partition(Arc::new(partition)), context)
+    }
+
+    /// An upper limit, which assumes that each node is isolated separately.
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        let nodes: f64 = self.sides().iter().map(|side| f64::from(side.size(cluster))).sum();
+        EVENTS_PER_OCCURRENCE * nodes * self.timing.expected_occurrences(duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.sides().iter().any(|side| side.includes_observer(cluster))
+    }
+}
 
 impl Partition {
     fn complete_and_check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        let group_count = self.groups().len();
-        if group_count == 0 {
+        if self.groups.is_none() {
             // If only a channel is named, every node is isolated on it.
             self.isolate.get_or_insert_with(Target::all_at_once);
         }
+
+        let group_count = self.sides().len();
         if self.direction != BlockedDirection::Both && group_count > 2 {
             let reason = format!(
                 "directions \"in\" and \"out\" need exactly two groups, but there are {group_count}"
@@ -94,31 +111,20 @@ impl Partition {
         }
     }
 
-    fn split(&self) -> Split<'_> {
-        match &self.isolate {
-            Some(isolated) => Split::Isolate(isolated),
-            None => Split::Between(self.groups()),
-        }
-    }
-
-    fn groups(&self) -> &[Target] {
-        self.groups.as_ref().map_or(&[], |Groups(groups)| groups)
-    }
-
     /// The sides that the scenario names: each group, or the isolated nodes.
-    fn targets(&self) -> impl Iterator<Item = &Target> {
-        match self.split() {
-            Split::Isolate(isolated) => std::slice::from_ref(isolated).iter(),
-            Split::Between(groups) => groups.iter(),
+    fn sides(&self) -> &[Target] {
+        match &self.groups {
+            Some(Groups(groups)) => groups,
+            None => self.isolate.as_slice(),
         }
     }
 
     /// The links on which the partition can block messages.
     pub(super) fn blocked_links(&self, cluster: Cluster) -> Vec<AffectedLinks> {
-        let mut sides = Vec::from_iter(self.targets().map(|side| side.candidates(cluster)));
-        if let Split::Isolate(_) = self.split() {
+        let mut sides = Vec::from_iter(self.sides().iter().map(|side| side.candidates(cluster)));
+        if self.isolate.is_some() {
             // The isolated nodes may be chosen at random, so any node can be on the other side.
-            sides.push(std::iter::once(0..cluster.nodes()).collect());
+            sides.push(all_nodes(cluster));
         }
 
         // Visit each pair of sides once. The direction is seen from the earlier side.
@@ -145,19 +151,18 @@ impl Partition {
             return false;
         }
 
-        let members_in = |side: &[Range<u32>]| -> u32 {
-            side.iter().map(|range| range.end.min(members).saturating_sub(range.start)).sum()
-        };
-        let sizes = Vec::from_iter(self.targets().filter_map(Target::fixed_set).map(members_in));
-        let largest = sizes.iter().copied().max().unwrap_or(0);
-        let others = members - sizes.iter().sum::<u32>();
+        let mut largest = 0;
+        let mut others = members;
+        for side in self.sides() {
+            let ranges = side.fixed_set().iter();
+            let size = ranges.map(|range| range.end.min(members).saturating_sub(range.start)).sum();
+            largest = u32::max(largest, size);
+            others -= size;
+        }
 
-        let most_connected = match self.split() {
-            // The nodes that are not isolated are a side of their own.
-            Split::Isolate(_) => largest.max(others),
-            // Nodes in no group reach every group.
-            Split::Between(_) => largest + others,
-        };
+        // With `isolate`, the other nodes are a side of their own. With `groups`, they reach all.
+        let most_connected =
+            if self.isolate.is_some() { largest.max(others) } else { largest + others };
         2 * most_connected <= members
     }
 
@@ -169,10 +174,7 @@ impl Partition {
         cluster: &Cluster,
         regions: &[Region],
     ) -> impl Iterator<Item = NodeId> {
-        let can_be_forgotten = match self.split() {
-            Split::Isolate(_) => false,
-            Split::Between(_) => !self.groups_are_regions(regions),
-        };
+        let can_be_forgotten = self.groups.is_some() && !self.groups_are_regions(regions);
         let observers = cluster.members..cluster.nodes();
         observers.filter(move |node| can_be_forgotten && !self.is_in_group(*node)).map(NodeId)
     }
@@ -188,18 +190,17 @@ impl Partition {
     }
 
     fn is_in_group(&self, node: u32) -> bool {
-        let mut ranges = self.groups().iter().filter_map(Target::fixed_set).flatten();
-        ranges.any(|range| range.contains(&node))
+        self.sides().iter().flat_map(Target::fixed_set).any(|range| range.contains(&node))
     }
 
     /// The value for `groups` with `others` added to the first group of named nodes.
     pub fn groups_with(&self, others: &[String]) -> String {
         // The leader must be alone in its group.
-        let first = self.targets().position(|group| !group.is_leader());
+        let first = self.sides().iter().position(|group| !group.is_leader());
 
         let mut groups = Vec::new();
-        for (number, group) in self.targets().enumerate() {
-            let mut names = group.names().to_vec();
+        for (number, group) in self.sides().iter().enumerate() {
+            let mut names = group.names.clone();
             if Some(number) == first {
                 names.extend_from_slice(others);
             }
@@ -213,11 +214,7 @@ impl Partition {
 impl FromValue<FaultReadContext<'_>> for Groups {
     fn value_type() -> ValueType {
         let group = <NodeSet as FromValue<FaultReadContext<'_>>>::value_type();
-        ValueType::AnyOf(vec![
-            group,
-            ValueType::Text { noun: "selector", pattern: Some("^leader$") },
-        ])
-        .list(2)
+        ValueType::AnyOf(vec![group, selector_type("^leader$")]).list(2)
     }
 
     fn from_value(
@@ -225,19 +222,20 @@ impl FromValue<FaultReadContext<'_>> for Groups {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<Groups> {
+        let help = format!("write groups = {}, or isolate = \"n0\"", example_of_groups(context));
         let ValueKind::List(items) = &value.kind else {
             let reason = format!("expected a list of groups, found {}", value.kind.describe());
-            return position.report_with_help(value, reason, help_for_groups(context));
+            return position.report_with_help(value, reason, help);
         };
         if items.len() < 2 {
             let reason = format!("expected at least two groups, found {}", items.len());
-            return position.report_with_help(value, reason, help_for_groups(context));
+            return position.report_with_help(value, reason, help);
         }
 
         // Reads all of them first, so that every error is reported.
         let read_group = |item: &Value| match &item.kind {
             ValueKind::Text(name) if name == "leader" => position.read(item, context),
-            _ => position.read(item, context).map(|set: NodeSet| set.as_target().clone()),
+            _ => position.read(item, context).map(|NodeSet(nodes)| nodes),
         };
         let read: Vec<_> = items.iter().map(read_group).collect();
         let groups: Vec<Target> = read.into_iter().collect::<Option<_>>()?;
@@ -245,8 +243,8 @@ impl FromValue<FaultReadContext<'_>> for Groups {
         for (number, group) in groups.iter().enumerate() {
             let mut earlier = groups[..number].iter();
             if let Some(other) = earlier.find(|other| other.overlaps(group) || *other == group) {
-                let other = other.joined_names();
-                let group = group.joined_names();
+                let other = other.names.join(", ");
+                let group = group.names.join(", ");
                 let reason = format!("`{other}` and `{group}` have a node in common");
                 let help = "put each node into one group, or use two [[faults]] tables; a region \
                     includes its monitors, and cluster.monitors_in places them";
@@ -254,49 +252,5 @@ impl FromValue<FaultReadContext<'_>> for Groups {
             }
         }
         Some(Groups(groups))
-    }
-}
-
-fn help_for_groups(context: &FaultReadContext<'_>) -> String {
-    format!("write groups = {}, or isolate = \"n0\"", example_of_groups(context))
-}
-
-impl Fault for Partition {
-    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let (sides, occurrences) = match self.split() {
-            Split::Isolate(isolated) => match self.timing.occurrences_around(isolated, context) {
-                // The set is one side, and the second side is implied.
-                Around::Set(set, occurrences) => (vec![set], occurrences),
-                // Without any side, the engine isolates the node that each occurrence names.
-                Around::EachNode(occurrences) => (Vec::new(), occurrences),
-            },
-            Split::Between(groups) => {
-                // The leader is only known when the fault starts. The engine then puts it on the
-                // side that has no nodes.
-                const PLACE_FOR_LEADER: &[Range<u32>] = &[];
-                let sides = groups
-                    .iter()
-                    .map(|group| group.fixed_set().unwrap_or(PLACE_FOR_LEADER).to_vec());
-                let occurrences = match groups.iter().find(|group| group.is_leader()) {
-                    Some(leader) => self.timing.occurrences(leader, context),
-                    None => self.timing.network_occurrences(context),
-                };
-                (sides.collect(), occurrences)
-            }
-        };
-
-        let channel = self.channel.as_ref().map(|channel| channel.number);
-        let partition = NetworkPartition { sides, direction: self.direction, channel };
-        fault_events(occurrences, &FaultEffect::Partition(Arc::new(partition)))
-    }
-
-    /// An upper limit, which assumes that each node is isolated separately.
-    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
-        let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
-        EVENTS_PER_OCCURRENCE * nodes * self.timing.expected_occurrences(duration)
-    }
-
-    fn affects_observers(&self, cluster: &Cluster) -> bool {
-        self.targets().any(|target| target.includes_observer(cluster))
     }
 }

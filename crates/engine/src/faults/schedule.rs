@@ -3,7 +3,6 @@
 use hbsim_base::config::{TableReader, required};
 use hbsim_base::units::{Span, Time};
 
-use super::timing::fault_events;
 use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, Target};
 use crate::protocol::{Cluster, FaultContext, FaultEffect, FaultEvent};
 
@@ -29,7 +28,7 @@ impl FaultSchedule {
         effect: &FaultEffect,
         context: &FaultContext,
     ) -> Vec<(Time, FaultEvent)> {
-        fault_events(self.timing.occurrences(&self.nodes, context), effect)
+        self.timing.plan(Some(&self.nodes), effect, context)
     }
 
     /// About how many events the plan has for a run of this duration.
@@ -42,11 +41,6 @@ impl FaultSchedule {
     /// When, and for how long.
     pub fn timing(&self) -> &FaultTiming {
         &self.timing
-    }
-
-    /// Whether it affects the leader, whichever node that is.
-    pub(crate) fn affects_leader(&self) -> bool {
-        self.nodes.is_leader()
     }
 
     /// Whether it affects a monitor or another non-member.

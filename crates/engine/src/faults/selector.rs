@@ -3,18 +3,6 @@
 //! A *selector* is a text such as `"n0..n9"`, `"random:5"` or `"leader"`. A [`Target`] can hold any
 //! selector. A [`NodeSet`] only holds a *fixed set*: named nodes that are affected together. Nodes
 //! are numbered with the *members* first, and then monitors and other observers.
-//!
-//! Five selectors sound alike:
-//!
-//! | selector      | nodes       | times          | [`Selection`]            |
-//! |---------------|-------------|----------------|--------------------------|
-//! | `"all"`       | members     | the same start | `Together`               |
-//! | `"each"`      | members     | their own      | `Each`                   |
-//! | `"everybody"` | of any role | their own      | `EveryNode`              |
-//! | `"switch"`    | of any role | the same       | `AllAtOnce`              |
-//! | `"hosts"`     | of any role | by host        | `EveryNode`, `AllAtOnce` |
-//!
-//! `"hosts"` is `AllAtOnce` if all nodes run on one machine, and otherwise `EveryNode`.
 
 mod parser;
 
@@ -23,7 +11,7 @@ use std::ops::Range;
 use hbsim_base::config::{FromValue, Value, ValuePosition, ValueType};
 use serde::{Serialize, Serializer};
 
-use super::{FaultReadContext, HasFaultContext};
+use super::{FaultReadContext, HasFaultContext, all_nodes};
 use crate::protocol::{Cluster, FaultContext, FaultTarget, NodeId, NodeRole, RandomPurpose};
 use parser::SelectorParser;
 pub(super) use parser::example_of_groups;
@@ -32,93 +20,38 @@ pub(super) use parser::example_of_groups;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Target {
     /// The selectors in the scenario.
-    names: Vec<String>,
+    pub(super) names: Vec<String>,
     selection: Selection,
 }
 
 /// How the affected nodes are chosen.
 #[derive(Clone, Debug, PartialEq)]
 enum Selection {
-    /// Nodes with these numbers, affected at the same time. The ranges are sorted and do not touch.
-    /// A huge range must not allocate an item for each node, because a scenario is read before its
-    /// need for memory is checked.
-    Together(Vec<Range<u32>>),
-    /// This many members, chosen anew each time. Each is affected at its own time.
+    /// `"all"`, `"n0..n9"` or `"region:eu"`: nodes that are affected at the same time. The ranges
+    /// are sorted and do not touch. A list of single nodes could be too large, because a scenario
+    /// is read before its need for memory is checked.
+    FixedSet(Vec<Range<u32>>),
+    /// `"random:5"`: this many members, chosen anew each time. Each is affected at its own time.
     Random(u32),
-    /// Every member, each at its own time.
+    /// `"each"`: every member, each at its own time.
     Each,
-    /// Every node of any role, each at its own time.
-    EveryNode,
-    /// All nodes of any role at the same times and for the same length, because they share a switch
-    /// or a host.
+    /// `"everybody"`, or `"hosts"` on several machines: nodes of all roles, each at its own time.
+    Everybody,
+    /// `"switch"`, or `"hosts"` on one machine: nodes of all roles, with the same starts and ends.
     AllAtOnce,
-    /// The node that leads at that time.
+    /// `"leader"`: the node that leads at that time.
     Leader,
 }
-
-/// A regular expression for any selector, in a syntax that every editor supports. Both patterns
-/// only go into the JSON schema. [`SelectorParser`] reads the input without them.
-const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals\
-    |leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|region:.+\
-    |([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
-/// A regular expression for selectors of a fixed set of nodes.
-const SET_PATTERN: &str = "^\\s*(all|monitors|coordinators|globals|\
-     region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
 
 /// A fixed set of nodes, which are affected at the same time.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(transparent)]
-pub struct NodeSet(Target);
-
-impl FromValue<FaultReadContext<'_>> for Target {
-    fn value_type() -> ValueType {
-        let selector = ValueType::Text { noun: "selector", pattern: Some(ANY_PATTERN) };
-        ValueType::AnyOf(vec![
-            selector,
-            ValueType::Text { noun: "selector", pattern: Some(SET_PATTERN) }.list(1),
-        ])
-    }
-
-    fn from_value(
-        value: &Value,
-        position: &ValuePosition<'_>,
-        context: &FaultReadContext<'_>,
-    ) -> Option<Target> {
-        let expected = "the affected nodes";
-        SelectorParser { value, position, context, expected, in_list: false }.target()
-    }
-}
-
-impl<C: HasFaultContext> FromValue<C> for NodeSet {
-    fn value_type() -> ValueType {
-        let selector = || ValueType::Text { noun: "selector", pattern: Some(SET_PATTERN) };
-        ValueType::AnyOf(vec![selector(), selector().list(1)])
-    }
-
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<NodeSet> {
-        let context = context.fault_context();
-        let expected = "a set of nodes";
-        let target =
-            SelectorParser { value, position, context, expected, in_list: false }.target()?;
-        if target.fixed_set().is_none() {
-            let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work \
-                for the nodes of a fault";
-            let reason = "a set of nodes can hold only names, ranges and regions";
-            return position.report_with_help(value, reason, help);
-        }
-        Some(NodeSet(target))
-    }
-}
+pub struct NodeSet(pub(super) Target);
 
 impl NodeSet {
     /// The nodes.
     pub fn ranges(&self) -> Vec<Range<u32>> {
-        self.0.fixed_set().unwrap_or_default().to_vec()
-    }
-
-    /// The same nodes as the target of a fault.
-    pub(super) fn as_target(&self) -> &Target {
-        &self.0
+        self.0.fixed_set().to_vec()
     }
 }
 
@@ -132,14 +65,10 @@ impl Target {
         Target { names: vec!["switch".to_owned()], selection: Selection::AllAtOnce }
     }
 
-    pub(super) fn member(member: NodeId) -> Target {
-        Target::node(member, format!("n{}", member.0))
-    }
-
     /// One node of any role.
     pub(super) fn node(NodeId(node): NodeId, name: String) -> Target {
         let nodes = std::iter::once(node..node + 1).collect();
-        Target { names: vec![name], selection: Selection::Together(nodes) }
+        Target { names: vec![name], selection: Selection::FixedSet(nodes) }
     }
 
     /// This many members, chosen anew each time.
@@ -149,11 +78,7 @@ impl Target {
 
     /// Whether it includes a monitor or another non-member.
     pub(super) fn includes_observer(&self, cluster: &Cluster) -> bool {
-        match &self.selection {
-            Selection::Together(ranges) => ranges.iter().any(|range| range.end > cluster.members),
-            Selection::EveryNode | Selection::AllAtOnce => cluster.non_members() > 0,
-            Selection::Random(_) | Selection::Each | Selection::Leader => false,
-        }
+        self.candidates(*cluster).iter().any(|range| range.end > cluster.members)
     }
 
     /// If all selectors are regions, such as `"region:eu"`, removes the monitors and other
@@ -162,7 +87,7 @@ impl Target {
     /// The ranges are merged, and do not tell which selector a node came from. A mixed list such
     /// as `["region:eu", "m0"]` therefore stays as it is, and the caller reports its monitor.
     pub(super) fn leave_out_observers_of_regions(&mut self, cluster: Cluster) {
-        if let Selection::Together(ranges) = &mut self.selection
+        if let Selection::FixedSet(ranges) = &mut self.selection
             && self.names.iter().all(|name| name.starts_with("region:"))
         {
             ranges.retain_mut(|range| {
@@ -180,70 +105,58 @@ impl Target {
         self.selection == Selection::Leader
     }
 
-    /// The nodes, if they are a fixed set that is affected at the same time.
-    pub(crate) fn fixed_set(&self) -> Option<&[Range<u32>]> {
-        match &self.selection {
-            Selection::Together(ranges) => Some(ranges),
-            _ => None,
-        }
+    pub(super) fn is_random(&self) -> bool {
+        matches!(self.selection, Selection::Random(_))
+    }
+
+    pub(super) fn is_fixed_set(&self) -> bool {
+        matches!(self.selection, Selection::FixedSet(_))
+    }
+
+    /// The nodes of a fixed set. Other selectors have none.
+    pub(super) fn fixed_set(&self) -> &[Range<u32>] {
+        if let Selection::FixedSet(ranges) = &self.selection { ranges } else { &[] }
     }
 
     /// All nodes that it can choose.
     pub(super) fn candidates(&self, cluster: Cluster) -> Vec<Range<u32>> {
-        if let Some(set) = self.fixed_set() {
-            return set.to_vec();
+        match &self.selection {
+            Selection::FixedSet(ranges) => ranges.clone(),
+            Selection::Everybody | Selection::AllAtOnce => all_nodes(cluster),
+            _ => vec![cluster.range(NodeRole::Member)],
         }
-        let end = if self.includes_observer(&cluster) { cluster.nodes() } else { cluster.members };
-        std::iter::once(0..end).collect()
     }
 
     /// Whether both are fixed sets with a node in common.
     pub(super) fn overlaps(&self, other: &Target) -> bool {
-        let first = self.fixed_set().unwrap_or_default();
-        let second = other.fixed_set().unwrap_or_default();
+        let first = self.fixed_set();
+        let second = other.fixed_set();
         first.iter().any(|a| second.iter().any(|b| a.start < b.end && b.start < a.end))
-    }
-
-    /// The selectors in the scenario.
-    pub(super) fn names(&self) -> &[String] {
-        &self.names
-    }
-
-    /// The selectors in the scenario, as one string.
-    pub(super) fn joined_names(&self) -> String {
-        self.names.join(", ")
     }
 
     /// The nodes that the occurrence with this number affects.
     pub(super) fn affected_by(&self, occurrence: u64, context: &FaultContext) -> Vec<FaultTarget> {
         let cluster = context.cluster;
         match &self.selection {
-            Selection::Together(ranges) => {
+            Selection::FixedSet(ranges) => {
                 ranges.iter().cloned().flatten().map(NodeId).map(FaultTarget::Node).collect()
             }
-            Selection::Random(count) => draw_members(*count, occurrence, context)
-                .into_iter()
-                .map(FaultTarget::Node)
-                .collect(),
+            Selection::Random(count) => draw_members(*count, occurrence, context),
             Selection::Each => cluster.all_members().map(FaultTarget::Node).collect(),
-            Selection::EveryNode | Selection::AllAtOnce => {
+            Selection::Everybody | Selection::AllAtOnce => {
                 (0..cluster.nodes()).map(NodeId).map(FaultTarget::Node).collect()
             }
             Selection::Leader => vec![FaultTarget::Leader],
         }
     }
 
-    pub(super) fn is_random(&self) -> bool {
-        matches!(self.selection, Selection::Random(_))
-    }
-
     /// How many nodes are affected each time.
     pub(super) fn size(&self, cluster: &Cluster) -> u32 {
         match &self.selection {
-            Selection::Together(ranges) => ranges.iter().map(|range| range.end - range.start).sum(),
+            Selection::FixedSet(ranges) => ranges.iter().map(|range| range.end - range.start).sum(),
             Selection::Random(count) => *count,
             Selection::Each => cluster.members,
-            Selection::EveryNode | Selection::AllAtOnce => cluster.nodes(),
+            Selection::Everybody | Selection::AllAtOnce => cluster.nodes(),
             Selection::Leader => 1,
         }
     }
@@ -296,14 +209,11 @@ fn role_named_by(selector: &str) -> NodeRole {
 
 /// The `count` members with the lowest random numbers. Each member has its own random stream, so a
 /// larger cluster changes the choice as little as possible.
-fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<NodeId> {
+fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<FaultTarget> {
     let source = context.random_streams.of(RandomPurpose::FaultTarget);
-    let entity = |node: NodeId| context.fault_index << 32 | u64::from(node.0);
-    let mut candidates: Vec<(u64, NodeId)> = context
-        .cluster
-        .all_members()
-        .map(|node| (source.at(entity(node), occurrence).bits(), node))
-        .collect();
+    let draw = |node| source.at(context.entity(FaultTarget::Node(node)), occurrence).bits();
+    let members = context.cluster.all_members();
+    let mut candidates = Vec::from_iter(members.map(|node| (draw(node), node)));
 
     let count = count as usize;
     if count < candidates.len() {
@@ -311,9 +221,8 @@ fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<Node
         candidates.truncate(count);
     }
 
-    let mut selection: Vec<NodeId> = candidates.into_iter().map(|(_, node)| node).collect();
-    selection.sort_unstable();
-    selection
+    candidates.sort_unstable_by_key(|(_, node)| *node);
+    candidates.into_iter().map(|(_, node)| FaultTarget::Node(node)).collect()
 }
 
 /// Merges overlapping and adjacent ranges.
@@ -327,6 +236,54 @@ fn merge_ranges(mut ranges: Vec<Range<u32>>) -> Vec<Range<u32>> {
         }
     }
     merged
+}
+
+/// A regular expression for any selector, in a syntax that every editor supports. Both patterns
+/// only go into the JSON schema. [`SelectorParser`] reads the input without them.
+const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals\
+    |leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|region:.+\
+    |([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
+/// A regular expression for selectors of a fixed set of nodes.
+const SET_PATTERN: &str = "^\\s*(all|monitors|coordinators|globals|\
+     region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
+
+pub(super) fn selector_type(pattern: &'static str) -> ValueType {
+    ValueType::Text { noun: "selector", pattern: Some(pattern) }
+}
+
+impl FromValue<FaultReadContext<'_>> for Target {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![selector_type(ANY_PATTERN), selector_type(SET_PATTERN).list(1)])
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Target> {
+        let expected = "the affected nodes";
+        SelectorParser { value, position, context, expected, in_list: false }.target()
+    }
+}
+
+impl<C: HasFaultContext> FromValue<C> for NodeSet {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![selector_type(SET_PATTERN), selector_type(SET_PATTERN).list(1)])
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<NodeSet> {
+        let context = context.fault_context();
+        let expected = "a set of nodes";
+        let target =
+            SelectorParser { value, position, context, expected, in_list: false }.target()?;
+        if !target.is_fixed_set() {
+            let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work \
+                for the nodes of a fault";
+            let reason = "a set of nodes can hold only names, ranges and regions";
+            return position.report_with_help(value, reason, help);
+        }
+        Some(NodeSet(target))
+    }
 }
 
 impl Serialize for Target {

@@ -3,7 +3,6 @@
 use hbsim_base::config::{TableReader, required};
 use hbsim_base::units::{Span, Time};
 
-use super::timing::fault_events;
 use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
@@ -27,7 +26,7 @@ impl Surge {
 impl Fault for Surge {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
         let effect = FaultEffect::Surge { factor: self.factor };
-        fault_events(self.timing.network_occurrences(context), &effect)
+        self.timing.plan(None, &effect, context)
     }
 
     fn expected_events(&self, _: &Cluster, duration: Span) -> f64 {

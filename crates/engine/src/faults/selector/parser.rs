@@ -1,7 +1,8 @@
 //! Parses selectors such as `"n0..n9"` or `"random:2%"`.
 //!
-//! The general help for a wrong selector takes its examples from the nodes of this scenario. The
-//! help for a wrong range or a wrong `random:` has fixed examples, which may not fit the cluster.
+//! The first half of this file parses, and the second half writes the help for errors. That help
+//! suggests only what the scenario accepts: `"n0..n2"` if it has three members, and `"monitors"`
+//! only if it has any.
 
 use std::ops::Range;
 
@@ -27,8 +28,7 @@ impl SelectorParser<'_, '_> {
     /// Parses a string or a list of strings.
     pub(super) fn target(&self) -> Option<Target> {
         let ValueKind::List(items) = &self.value.kind else {
-            let (name, selection) = self.selector()?;
-            return Some(Target { names: vec![name], selection });
+            return self.selector();
         };
         if items.is_empty() {
             let reason = format!("expected {}, found an empty list", self.expected);
@@ -40,30 +40,19 @@ impl SelectorParser<'_, '_> {
         let mut nodes = Vec::new();
         for value in items {
             let item = SelectorParser { value, in_list: true, ..*self };
-            if let Some((name, ranges)) = item.list_item() {
-                names.push(name);
-                nodes.extend(ranges);
+            if let Some(set) = item.selector() {
+                nodes.extend_from_slice(set.fixed_set());
+                names.extend(set.names);
             }
         }
         if names.len() < items.len() {
             return None;
         }
-        Some(Target { names, selection: Selection::Together(merge_ranges(nodes)) })
+        Some(Target { names, selection: Selection::FixedSet(merge_ranges(nodes)) })
     }
 
-    /// Parses an item of a list, which must be a fixed set. Returns its text, too.
-    fn list_item(&self) -> Option<(String, Vec<Range<u32>>)> {
-        let (text, selection) = self.selector()?;
-        let Selection::Together(ranges) = selection else {
-            let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, \
-                `hosts`, `switch` or `leader`";
-            return self.error("a list can hold only names, ranges and regions", help);
-        };
-        Some((text, ranges))
-    }
-
-    /// Parses a single selector. Returns its text, too.
-    fn selector(&self) -> Option<(String, Selection)> {
+    /// Parses a single selector.
+    fn selector(&self) -> Option<Target> {
         let text = match &self.value.kind {
             ValueKind::Text(text) if !text.trim().is_empty() => printable(text.trim()),
             other => {
@@ -72,12 +61,12 @@ impl SelectorParser<'_, '_> {
             }
         };
 
-        let nodes = |range: Range<u32>| Selection::Together(vec![range]);
+        let nodes = |range| Selection::FixedSet(vec![range]);
         let selection = match text.as_str() {
             "all" => nodes(self.context.cluster.range(NodeRole::Member)),
             "each" => Selection::Each,
             "hosts" if self.context.has_one_host => Selection::AllAtOnce,
-            "everybody" | "hosts" => Selection::EveryNode,
+            "everybody" | "hosts" => Selection::Everybody,
             "switch" => Selection::AllAtOnce,
             "monitors" => nodes(self.observers(&text, NodeRole::Monitor)?),
             "coordinators" => nodes(self.observers(&text, NodeRole::Coordinator)?),
@@ -92,7 +81,7 @@ impl SelectorParser<'_, '_> {
                 if let Some(share) = name.strip_prefix("random:") {
                     Selection::Random(self.random_count(share.trim())?)
                 } else if let Some(name) = name.strip_prefix("region:") {
-                    Selection::Together(self.region(name.trim())?)
+                    Selection::FixedSet(self.region(name.trim())?)
                 } else if let Some((first, last)) = name.split_once("..") {
                     nodes(self.range(name, first.trim(), last.trim())?)
                 } else {
@@ -101,7 +90,14 @@ impl SelectorParser<'_, '_> {
                 }
             }
         };
-        Some((text, selection))
+
+        let target = Target { names: vec![text], selection };
+        if self.in_list && !target.is_fixed_set() {
+            let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, \
+                `hosts`, `switch` or `leader`";
+            return self.error("a list can hold only names, ranges and regions", help);
+        }
+        Some(target)
     }
 
     /// Parses a range such as `n0..n9`, which includes both ends.
@@ -165,7 +161,7 @@ impl SelectorParser<'_, '_> {
         }
 
         let names: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
-        let help = if let Some(closest) = closest_match(name, names.iter().copied()) {
+        let help = if let Some(closest) = closest_match(name, names.clone()) {
             format!("did you mean \"region:{closest}\"?")
         } else if names.is_empty() {
             "name the regions: [cluster] regions = { eu = 200, us = 300 }".to_owned()
@@ -219,8 +215,7 @@ impl SelectorParser<'_, '_> {
     /// Parses the name of a coordinator, which contains its region and its number there: `c-eu-0`.
     fn coordinator(&self, name: &str, suffix: &str) -> Option<NodeId> {
         let Range { start, end } = self.observers("coordinators", NodeRole::Coordinator)?;
-        let names: Vec<&str> =
-            self.context.groups.iter().map(|(group, _)| group.as_str()).collect();
+        let names = Vec::from_iter(self.context.groups.iter().map(|(group, _)| group.as_str()));
         // There are no groups if `[cluster]` has an error.
         let per_region = (end - start).checked_div(names.len() as u32)?;
 
@@ -235,7 +230,7 @@ impl SelectorParser<'_, '_> {
         }
 
         if !names.contains(&region) {
-            region = closest_match(region, names.iter().copied()).unwrap_or(names[0]);
+            region = closest_match(region, names.clone()).unwrap_or(names[0]);
         }
         let last = per_region.saturating_sub(1);
         let help = format!("the last one of {region} is c-{region}-{last}");
@@ -282,16 +277,13 @@ impl SelectorParser<'_, '_> {
     }
 
     fn example(&self) -> String {
+        let member = self.example_member();
         match self.position.key() {
             "groups" => format!("write groups = {}", example_of_groups(self.context)),
             key if self.in_list => {
-                format!(
-                    "write {key} = [\"{}\", \"{}\"]",
-                    self.example_member(),
-                    self.example_members()
-                )
+                format!(r#"write {key} = ["{member}", "{}"]"#, self.example_members())
             }
-            key => format!("write {key} = \"{}\"", self.example_member()),
+            key => format!(r#"write {key} = "{member}""#),
         }
     }
 
@@ -313,34 +305,31 @@ impl SelectorParser<'_, '_> {
         let region = regions.and_then(|regions| regions.first()).map(|region| region.name.as_str());
 
         // Each selector, and whether this scenario accepts it here.
-        let selectors = [
-            (true, "all".to_owned()),
-            (allows_any, "each".to_owned()),
-            (allows_any && cluster.non_members() > 0, "everybody".to_owned()),
-            (allows_any, "hosts".to_owned()),
-            (allows_any, "switch".to_owned()),
-            (cluster.monitors > 0, "monitors".to_owned()),
-            (cluster.coordinators > 0, "coordinators".to_owned()),
-            (cluster.globals > 0, "globals".to_owned()),
-            (allows_any && has_leader, "leader".to_owned()),
-            (allows_any, format!("random:{}", cluster.members.min(5))),
+        let selectors: &[(bool, &str)] = &[
+            (true, "all"),
+            (allows_any, "each"),
+            (allows_any && cluster.non_members() > 0, "everybody"),
+            (allows_any, "hosts"),
+            (allows_any, "switch"),
+            (cluster.monitors > 0, "monitors"),
+            (cluster.coordinators > 0, "coordinators"),
+            (cluster.globals > 0, "globals"),
+            (allows_any && has_leader, "leader"),
+            (allows_any, &format!("random:{}", cluster.members.min(5))),
             // From 25 members on, 2 % round to at least one node.
-            (allows_any && cluster.members >= 25, "random:2%".to_owned()),
-            (region.is_some(), format!("region:{}", region.unwrap_or_default())),
-            (true, self.example_member()),
-            (true, self.example_members()),
-            (cluster.monitors > 0, "m0".to_owned()),
+            (allows_any && cluster.members >= 25, "random:2%"),
+            (region.is_some(), &format!("region:{}", region.unwrap_or_default())),
+            (true, &self.example_member()),
+            (true, &self.example_members()),
+            (cluster.monitors > 0, "m0"),
             (
                 cluster.coordinators > 0 && regions.is_some(),
-                format!("c-{}-0", region.unwrap_or("0")),
+                &format!("c-{}-0", region.unwrap_or("0")),
             ),
-            (cluster.globals > 0, "g0".to_owned()),
+            (cluster.globals > 0, "g0"),
         ];
-        selectors
-            .into_iter()
-            .filter(|(is_accepted, _)| *is_accepted)
-            .map(|(_, text)| text)
-            .collect()
+        let accepted = selectors.iter().filter(|(is_accepted, _)| *is_accepted);
+        accepted.map(|(_, text)| text.to_string()).collect()
     }
 
     fn example_member(&self) -> String {
