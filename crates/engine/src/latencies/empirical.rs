@@ -46,6 +46,36 @@ hbsim_base::table! {
     check Empirical::load;
 }
 
+impl DurationDistribution for Empirical {
+    fn draw(&self, stream: &mut Random) -> Span {
+        // The 64 random bits are a fraction of 2⁶⁴, and the index is that fraction of the count.
+        // All values are equally likely, up to a relative error of count / 2⁶⁴.
+        let index = (u128::from(stream.bits()) * self.durations.len() as u128) >> 64;
+        self.durations[index as usize]
+    }
+
+    fn cdf(&self, seconds: f64) -> f64 {
+        self.durations.partition_point(|duration| duration.seconds() <= seconds) as f64
+            / self.durations.len() as f64
+    }
+
+    fn quantile(&self, level: f64) -> f64 {
+        // Count the fewest values whose share reaches the level. The share is computed as in `cdf`,
+        // so that the two functions agree in spite of rounding.
+        let count = self.durations.len();
+        let mut count_up_to = ((level * count as f64) as usize).clamp(1, count);
+        if (count_up_to as f64 / (count as f64)) < level {
+            count_up_to = (count_up_to + 1).min(count);
+        }
+        self.durations[count_up_to - 1].seconds()
+    }
+
+    fn capped_mean(&self, limit: f64) -> f64 {
+        let sum: f64 = self.durations.iter().map(|duration| duration.seconds().min(limit)).sum();
+        sum / self.durations.len() as f64
+    }
+}
+
 /// The format of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -113,19 +143,13 @@ impl Empirical {
             Ok(text) => self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit),
             Err(error) => Err(error.into()),
         };
-        let mut values = match loaded {
-            Ok(values) => values,
-            Err(DurationFileError { key, reason, help }) => return table.report(key, reason, help),
-        };
-
-        if self.format == Format::Ping {
-            // Ping measures round trips, but a latency is one way.
-            for value in &mut values {
-                *value = Span::from_nanos(value.nanos() / 2);
+        match loaded {
+            Ok(mut values) => {
+                values.sort_unstable();
+                self.durations = values.into();
             }
+            Err(DurationFileError { key, reason, help }) => table.report(key, reason, help),
         }
-        values.sort_unstable();
-        self.durations = values.into();
     }
 
     fn check_keys(&self, table: &TableReader<'_>) {
@@ -171,19 +195,20 @@ impl Format {
         // Skip a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
         let durations = match (self, column) {
-            (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit),
-            (Format::Tsv, Some(column)) => rows::read_column(file, text, b'\t', column, unit),
+            (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit)?,
+            (Format::Tsv, Some(column)) => rows::read_column(file, text, b'\t', column, unit)?,
             (Format::Ping, _) => {
-                Ok(PingLog::read(file, text)?.round_trips().map(Span::from_seconds).collect())
+                // Ping measures round trips, but a latency is one way.
+                let half = |seconds| Span::from_nanos(Span::from_seconds(seconds).nanos() / 2);
+                PingLog::read(file, text)?.round_trips().map(half).collect()
             }
-            (Format::JvmGc, _) => Ok(PauseLog::read(file, text)?
-                .entries
-                .iter()
-                .map(|pause| Span::from_seconds(pause.length))
-                .collect()),
+            (Format::JvmGc, _) => {
+                let pauses = PauseLog::read(file, text)?.entries;
+                pauses.iter().map(|pause| Span::from_seconds(pause.length)).collect()
+            }
             // This is `Format::Lines`, because `check_keys` refuses a table without a column.
-            _ => rows::read_lines(file, text, unit),
-        }?;
+            _ => rows::read_lines(file, text, unit)?,
+        };
         if !durations.is_empty() {
             return Ok(durations);
         }
@@ -222,36 +247,6 @@ impl<C> FromValue<C> for Column {
                 )
             }
         }
-    }
-}
-
-impl DurationDistribution for Empirical {
-    fn draw(&self, stream: &mut Random) -> Span {
-        // The 64 random bits are a fraction of 2⁶⁴, and the index is that fraction of the count.
-        // All values are equally likely, up to a relative error of count / 2⁶⁴.
-        let index = (u128::from(stream.bits()) * self.durations.len() as u128) >> 64;
-        self.durations[index as usize]
-    }
-
-    fn cdf(&self, seconds: f64) -> f64 {
-        self.durations.partition_point(|duration| duration.seconds() <= seconds) as f64
-            / self.durations.len() as f64
-    }
-
-    fn quantile(&self, level: f64) -> f64 {
-        // Count the fewest values whose share reaches the level. The share is computed as in `cdf`,
-        // so that the two functions agree in spite of rounding.
-        let count = self.durations.len();
-        let mut count_up_to = ((level * count as f64) as usize).clamp(1, count);
-        if (count_up_to as f64 / (count as f64)) < level {
-            count_up_to = (count_up_to + 1).min(count);
-        }
-        self.durations[count_up_to - 1].seconds()
-    }
-
-    fn capped_mean(&self, limit: f64) -> f64 {
-        let sum: f64 = self.durations.iter().map(|duration| duration.seconds().min(limit)).sum();
-        sum / self.durations.len() as f64
     }
 }
 

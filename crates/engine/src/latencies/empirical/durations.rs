@@ -21,19 +21,15 @@ impl From<FileError> for DurationFileError {
 }
 
 impl DurationFileError {
-    /// An error of the file as a whole.
+    /// An error that refers to the key `file`.
     pub(super) fn file(reason: String, help: impl Into<String>) -> DurationFileError {
         DurationFileError { key: "file", reason, help: help.into() }
     }
 
-    /// An error in a line, counted from 1.
-    pub(super) fn line(
-        file: &str,
-        line: usize,
-        reason: &str,
-        help: impl Into<String>,
-    ) -> DurationFileError {
-        DurationFileError::file(format!("line {line} of {}: {reason}", file.escape_debug()), help)
+    /// The same error with its line, counted from 1.
+    pub(super) fn in_line(self, file: &str, line: usize) -> DurationFileError {
+        let reason = format!("line {line} of {}: {}", file.escape_debug(), self.reason);
+        DurationFileError { reason, ..self }
     }
 }
 
@@ -43,13 +39,13 @@ pub(super) fn quoted(text: &str) -> String {
     format!("`{quoted_text}`")
 }
 
-/// Parses a duration, or a number if `unit` is given. An error has a reason and a suggestion.
-/// `item` is `line` or `cell`, for error messages.
+/// Parses a duration, or a number if `unit` is given. Errors call the text an `item`, which is
+/// `line` or `cell`.
 pub(super) fn parse_duration(
     text: &str,
     unit: Option<Unit>,
     item: &str,
-) -> Result<Span, (String, String)> {
+) -> Result<Span, DurationFileError> {
     let quoted_text = quoted(text);
 
     match (text.parse::<f64>(), unit) {
@@ -59,11 +55,11 @@ pub(super) fn parse_duration(
                 return Ok(Span::from_seconds(seconds));
             }
             let help = "a duration is between 0 and ten years";
-            Err((format!("{quoted_text} is not a valid duration"), help.to_owned()))
+            Err(DurationFileError::file(format!("{quoted_text} is not a valid duration"), help))
         }
         (Ok(_), None) => {
             let help = "add the unit of all values: unit = \"ms\" (or ns, us, s)";
-            Err((format!("{quoted_text} is a number without a unit"), help.to_owned()))
+            Err(DurationFileError::file(format!("{quoted_text} is a number without a unit"), help))
         }
         (Err(_), None) => text.parse().map_err(|why| {
             let reason = match why {
@@ -73,7 +69,7 @@ pub(super) fn parse_duration(
             let help = format!(
                 "write one duration per {item}, such as 12.3ms; put # before headings and comments"
             );
-            (reason, help)
+            DurationFileError::file(reason, help)
         }),
         (Err(_), Some(_)) => {
             let help = if text.parse::<Span>().is_ok() {
@@ -83,7 +79,7 @@ pub(super) fn parse_duration(
                     "write one number per {item}, such as 12.3; put # before headings and comments"
                 )
             };
-            Err((format!("{quoted_text} is not a number"), help))
+            Err(DurationFileError::file(format!("{quoted_text} is not a number"), help))
         }
     }
 }

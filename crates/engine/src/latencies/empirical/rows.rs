@@ -20,8 +20,8 @@ pub(super) fn read_lines(
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let value = parse_duration(line, unit, "line")
-            .map_err(|(reason, help)| DurationFileError::line(file, index + 1, &reason, help))?;
+        let value =
+            parse_duration(line, unit, "line").map_err(|error| error.in_line(file, index + 1))?;
         durations.push(value);
     }
     Ok(durations)
@@ -35,98 +35,83 @@ pub(super) fn read_column(
     column: &Column,
     unit: Option<Unit>,
 ) -> Result<Vec<Span>, DurationFileError> {
-    let mut rows = ReaderBuilder::new()
+    let reader = ReaderBuilder::new()
         .delimiter(separator)
         .has_headers(false)
         .flexible(true)
         .comment(Some(b'#'))
         .trim(Trim::All)
         .from_reader(text.as_bytes());
-    let mut durations = Vec::new();
-
-    // The position of a named column is only known after the first row, which is the heading.
-    let mut position = match column {
-        Column::Numbered(number) => Some(*number as usize - 1),
-        Column::Named(_) => None,
-    };
-    let mut row = StringRecord::new();
+    let is_blank = |row: &StringRecord| row.len() == 1 && row[0].is_empty();
     // Reading cannot fail: the text is valid UTF-8 and in memory.
-    while rows.read_record(&mut row).unwrap_or(false) {
-        let is_blank_line = row.len() == 1 && row[0].is_empty();
-        if is_blank_line {
-            continue;
-        }
-        let Some(position) = position else {
-            position = Some(column_index(file, &row, column)?);
-            continue;
-        };
+    let mut rows = reader.into_records().map_while(Result::ok).filter(|row| !is_blank(row));
 
-        let cell = cell_of(&row, position).and_then(|cell| parse_duration(cell, unit, "cell"));
-        match cell {
+    let position = match column {
+        Column::Numbered(number) => *number as usize - 1,
+        Column::Named(name) => {
+            let Some(heading) = rows.next() else { return Ok(Vec::new()) };
+            find_column(file, &heading, name)?
+        }
+    };
+
+    let mut durations = Vec::new();
+    for row in rows {
+        match parse_cell(&row, position, unit) {
             Ok(value) => durations.push(value),
-            Err((reason, mut help)) => {
-                let may_be_heading = durations.is_empty()
-                    && matches!(column, Column::Numbered(_))
-                    && row.get(position).is_some();
-                if may_be_heading {
-                    help =
+            Err(mut error) => {
+                let is_first_row = durations.is_empty() && matches!(column, Column::Numbered(_));
+                if is_first_row && position < row.len() {
+                    error.help =
                         "if this line is a heading, write the name of the column: column = \"…\""
                             .to_owned();
                 }
-                return Err(DurationFileError::line(file, line_of(text, &row), &reason, help));
+                return Err(error.in_line(file, line_of(text, &row)));
             }
         }
     }
     Ok(durations)
 }
 
-/// The index of a column in `heading`. It is only called for a column with a name.
-fn column_index(
-    file: &str,
-    heading: &StringRecord,
-    column: &Column,
-) -> Result<usize, DurationFileError> {
-    let Column::Named(name) = column else { return Ok(0) };
-    let file_name = file.escape_debug();
-    let error =
-        |reason: String, help: String| Err(DurationFileError { key: "column", reason, help });
-    let mut positions = (0..heading.len()).filter(|&position| heading[position] == *name);
-    match (positions.next(), positions.next()) {
-        (Some(position), None) => Ok(position),
-        (Some(_), Some(_)) => {
+/// The position of the only column with this name.
+fn find_column(file: &str, heading: &StringRecord, name: &str) -> Result<usize, DurationFileError> {
+    let file = file.escape_debug();
+    let positions = Vec::from_iter((0..heading.len()).filter(|&column| heading[column] == *name));
+    let (reason, help) = match positions[..] {
+        [position] => return Ok(position),
+        [] => {
+            let listed = Vec::from_iter(heading.iter().take(20).map(quoted));
+            let mut help = format!("the columns are {}", listed.join(", "));
+            if let Some(closest) = closest_match(name, heading) {
+                help = format!("did you mean {}? {help}", quoted(closest));
+            }
+            (format!("{file} has no column {}", quoted(name)), help)
+        }
+        _ => {
             let help = "put # before the heading and write the number of the column: column = 3";
-            error(format!("{file_name} has more than one column {}", quoted(name)), help.to_owned())
+            (format!("{file} has more than one column {}", quoted(name)), help.to_owned())
         }
-        (None, _) => {
-            let listed: Vec<String> = heading.iter().take(20).map(quoted).collect();
-            let closest = closest_match(name, heading.iter());
-            let closest = closest
-                .map_or(String::new(), |closest| format!("did you mean {}? ", quoted(closest)));
-            let help = format!("{closest}the columns are {}", listed.join(", "));
-            error(format!("{file_name} has no column {}", quoted(name)), help)
-        }
-    }
+    };
+    Err(DurationFileError { key: "column", reason, help })
 }
 
-/// The cell at `position`; or what is wrong with it, and a suggestion.
-fn cell_of(row: &StringRecord, position: usize) -> Result<&str, (String, String)> {
+fn parse_cell(
+    row: &StringRecord,
+    position: usize,
+    unit: Option<Unit>,
+) -> Result<Span, DurationFileError> {
     let number = position + 1;
-    match row.get(position) {
-        Some("") => Err((
-            format!("column {number} is empty"),
-            "delete the line, or write a duration into it".to_owned(),
-        )),
-        Some(cell) => Ok(cell),
-        None => {
-            let cells = match row.len() {
-                1 => "1 cell".to_owned(),
-                count => format!("{count} cells"),
-            };
-            let help = "check the separator (comma for csv, tab for tsv) and the number of cells \
-                in each row";
-            Err((format!("there is no column {number} in a row of {cells}"), help.to_owned()))
-        }
+    let Some(cell) = row.get(position) else {
+        let cells = if row.len() == 1 { "cell" } else { "cells" };
+        let reason = format!("there is no column {number} in a row of {} {cells}", row.len());
+        let help = "check the separator (comma for csv, tab for tsv) and the number of cells in \
+            each row";
+        return Err(DurationFileError::file(reason, help));
+    };
+    if cell.is_empty() {
+        let help = "delete the line, or write a duration into it";
+        return Err(DurationFileError::file(format!("column {number} is empty"), help));
     }
+    parse_duration(cell, unit, "cell")
 }
 
 /// The line of `text` in which `row` starts, counted from 1. The position given by the CSV reader
