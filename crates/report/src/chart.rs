@@ -46,7 +46,7 @@ impl Chart {
 
     /// A file with the title, the legend and the drawing, in light colours on a white background.
     pub fn to_svg(&self) -> String {
-        svg::to_file(&[self])
+        svg::to_file(std::slice::from_ref(self))
     }
 
     /// The legend and the drawing as an element of a page that has the style sheet of reports, so
@@ -147,11 +147,6 @@ impl NumberAxis {
         let largest = positive.iter().copied().fold(0.0, f64::max);
         let near_zero = positive.iter().filter(|value| **value < NEARLY_ZERO * largest).count();
         NumberAxis { logarithmic: near_zero as f64 > MANY * positive.len() as f64, ..self }
-    }
-
-    /// Whether a value has a place on this axis.
-    pub(crate) fn can_show(&self, value: f64) -> bool {
-        value.is_finite() && (value > 0.0 || !self.logarithmic)
     }
 }
 

@@ -144,7 +144,7 @@ impl Report {
                 first.subtitle = format!("{old_title} {}", first.subtitle);
             }
         }
-        Some(svg::to_file(&Vec::from_iter(&charts)))
+        Some(svg::to_file(&charts))
     }
 
     /// The same report, in which each chart says what was simulated.

@@ -23,7 +23,7 @@ mod style;
 mod tests;
 
 use super::chart::{Chart, Drawing};
-use canvas::{Canvas, Destination, Text};
+use canvas::{Canvas, Text};
 
 /// A file is drawn this narrow, and enlarged as a whole. If it fills a slide, its text then has
 /// about 18 points. It still has room for two panels.
@@ -35,18 +35,14 @@ const CHART_DISTANCE: f64 = 24.0;
 
 /// A drawing with its legend, as an element of a page.
 pub(crate) fn to_page_element(drawing: &Drawing, width: f64, id: &str) -> String {
-    let mut canvas = Canvas::new(width.max(MIN_WIDTH), Destination::Page { id });
+    let mut canvas = Canvas::for_page(width.max(MIN_WIDTH), id);
     draw(&mut canvas, drawing);
-    canvas.finish()
+    canvas.into_page_element()
 }
 
 /// A file with these charts, one below the other.
-pub(crate) fn to_file(charts: &[&Chart]) -> String {
-    let summaries = Vec::from_iter(charts.iter().map(|chart| chart.summary.as_str()));
-    let title = charts.first().map_or("", |chart| &chart.title);
-    let destination = Destination::File { title, description: &summaries.join(" ") };
-
-    let mut canvas = Canvas::new(FILE_WIDTH, destination);
+pub(crate) fn to_file(charts: &[Chart]) -> String {
+    let mut canvas = Canvas::for_file(FILE_WIDTH);
     for (number, chart) in charts.iter().enumerate() {
         if number > 0 {
             canvas.advance(CHART_DISTANCE);
@@ -57,10 +53,13 @@ pub(crate) fn to_file(charts: &[&Chart]) -> String {
         }
         draw(&mut canvas, &chart.drawing);
     }
-    canvas.finish()
+
+    let summaries = Vec::from_iter(charts.iter().map(|chart| chart.summary.as_str()));
+    let title = charts.first().map_or("", |chart| &chart.title);
+    canvas.into_file(title, &summaries.join(" "))
 }
 
-fn draw(canvas: &mut Canvas<'_>, drawing: &Drawing) {
+fn draw(canvas: &mut Canvas, drawing: &Drawing) {
     // Each kind of chart returns `None` if it has no data to draw.
     let drawn = match drawing {
         Drawing::Curves { x, y, curves, vertical_lines } => {

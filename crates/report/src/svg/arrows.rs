@@ -51,12 +51,7 @@ pub(super) fn legend_entries(lanes: &[Lane]) -> Vec<(Sample<'static>, &'static s
 }
 
 /// Draws all messages, then the labels that have room. `lane_middles` has the `y` of each lane.
-pub(super) fn draw(
-    canvas: &mut Canvas<'_>,
-    scale: Scale<'_>,
-    lanes: &[Lane],
-    lane_middles: &[f64],
-) {
+pub(super) fn draw(canvas: &mut Canvas, scale: Scale, lanes: &[Lane], lane_middles: &[f64]) {
     let mut placed = Vec::new();
     for (lane, &from) in lanes.iter().zip(lane_middles) {
         for message in &lane.messages {
@@ -84,15 +79,16 @@ pub(super) fn draw(
     let mut labels: Vec<Point> = Vec::new();
     for arrow in &placed {
         let [x, y] = arrow.label_position();
+        let [across, down] = arrow.direction;
         // The flatter an arrow is, the more horizontal room its label needs.
-        let min_distance = LABEL.size / arrow.direction[1].abs();
+        let min_distance = LABEL.size / down.abs();
         let overlaps = |&[other_x, other_y]: &Point| {
             (other_x - x).abs() < min_distance && (other_y - y).abs() < LANE_DISTANCE
         };
         if x > scale.from && !labels.iter().any(overlaps) {
             labels.push([x, y]);
             let label = shorten(&arrow.message.label, LANE_DISTANCE, LABEL);
-            canvas.turned_text([x, y], arrow.label_degrees(), &label, LABEL);
+            canvas.turned_text([x, y], libm::atan2(down, across).to_degrees(), &label, LABEL);
         }
         canvas
             .tooltip(Rect::around([x, y], 2.0 * LABEL_OFFSET, LANE_DISTANCE), &arrow.message.note);
@@ -113,14 +109,14 @@ struct PlacedArrow<'a> {
 
 impl<'a> PlacedArrow<'a> {
     /// `from` and `to` are the `y` of the lanes of the sender and the receiver.
-    fn new(message: &'a Arrow, scale: Scale<'_>, from: f64, to: f64) -> Self {
+    fn new(message: &'a Arrow, scale: Scale, from: f64, to: f64) -> Self {
         // 1 for an arrow that points down, and -1 for one that points up.
         let down = (to - from).signum();
         let gap = if message.fate == Fate::Received { CLEARANCE } else { SHORTFALL };
         let mut start = [scale.pixel(message.sent), from + down * CLEARANCE];
         let end = [scale.pixel(message.until), to - down * gap];
         // A message that was sent before the chart begins comes in from the side.
-        if message.sent < scale.domain.low {
+        if message.sent < scale.low {
             start[1] += down * SHORTFALL;
         }
 
@@ -139,7 +135,7 @@ impl<'a> PlacedArrow<'a> {
             && self.end[0] - request.start[0] < REPLY_OFFSET
     }
 
-    fn draw(&self, canvas: &mut Canvas<'_>) {
+    fn draw(&self, canvas: &mut Canvas) {
         let Group { colour, symbol, .. } = look_of(self.message.fate);
         if self.message.fate == Fate::Received {
             canvas.line(&[self.start, self.end], Stroke::solid(colour, 1.0));
@@ -165,9 +161,5 @@ impl<'a> PlacedArrow<'a> {
         // `side` is to the right as seen along the arrow, so it flips for an arrow that points up.
         let side = if self.is_beside_request { -down.signum() } else { down.signum() };
         self.offset_from(self.start, LANE_DISTANCE / 2.0 / down.abs(), side * LABEL_OFFSET)
-    }
-
-    fn label_degrees(&self) -> f64 {
-        libm::atan2(self.direction[1], self.direction[0]).to_degrees()
     }
 }

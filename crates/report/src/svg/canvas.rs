@@ -1,5 +1,7 @@
-//! Writes SVG elements. Every text is escaped here. No other file knows the syntax, except that
-//! `style.rs` has the path data of its patterns.
+//! Writes SVG elements, and escapes every text.
+//!
+//! A chart reserves a strip of the picture with [`Canvas::advance`], and draws texts, lines and
+//! areas into it. In the end, the picture becomes an element of an HTML page, or a file of its own.
 
 use std::f64::consts::TAU;
 
@@ -11,6 +13,8 @@ use crate::{SVG_SIGNATURE, escaped};
 pub(super) type Point = [f64; 2];
 
 const FONTS: &str = "system-ui, 'Segoe UI', Roboto, Helvetica, Arial, sans-serif";
+/// The background of a file, because a slide or a paper is pure white.
+const WHITE: &str = "#fff";
 /// The white border of a file.
 const FILE_MARGIN: f64 = 12.0;
 /// A file asks to be shown this many times as large as it is drawn.
@@ -20,17 +24,8 @@ const LINE_HEIGHT: f64 = 1.45;
 /// How far the baseline lies below the middle of a text, relative to the size of its font.
 const BASELINE_OFFSET: f64 = 0.35;
 
-/// Where the picture will be shown.
-pub(super) enum Destination<'a> {
-    /// Inside an HTML page, whose CSS variables give the colours. `id` keeps the patterns of this
-    /// chart apart from those of other charts.
-    Page { id: &'a str },
-    /// A file of its own. Programs for slides know no CSS variables, so colours are written out.
-    File { title: &'a str, description: &'a str },
-}
-
 /// A rectangle in pixels.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct Rect {
     pub left: f64,
     pub top: f64,
@@ -87,8 +82,12 @@ impl Text {
 }
 
 /// A picture of fixed width that grows downwards.
-pub(super) struct Canvas<'a> {
-    destination: Destination<'a>,
+#[derive(Default)]
+pub(super) struct Canvas {
+    /// Whether the picture becomes a file, instead of an element of a page.
+    pub is_file: bool,
+    /// The start of the ids of its patterns, which keeps them apart from those of other charts.
+    id: String,
     pub width: f64,
     /// Where the free space begins, which is also the height that is used so far.
     pub top: f64,
@@ -97,15 +96,13 @@ pub(super) struct Canvas<'a> {
     patterns: Vec<Fill>,
 }
 
-impl<'a> Canvas<'a> {
-    pub(super) fn new(width: f64, destination: Destination<'a>) -> Canvas<'a> {
-        let margin = if let Destination::File { .. } = destination { FILE_MARGIN } else { 0.0 };
-        let width = width - 2.0 * margin;
-        Canvas { destination, width, top: 0.0, elements: String::new(), patterns: Vec::new() }
+impl Canvas {
+    pub(super) fn for_page(width: f64, id: &str) -> Canvas {
+        Canvas { id: escaped(id), width, ..Canvas::default() }
     }
 
-    pub(super) fn is_file(&self) -> bool {
-        matches!(self.destination, Destination::File { .. })
+    pub(super) fn for_file(width: f64) -> Canvas {
+        Canvas { is_file: true, ..Canvas::for_page(width - 2.0 * FILE_MARGIN, "pattern") }
     }
 
     /// Reserves this much of the height, and returns where it begins.
@@ -218,14 +215,31 @@ impl<'a> Canvas<'a> {
         self.elements += &format!(r#"<path d="{path}" class="tip"><title>{text}</title></path>"#);
     }
 
-    /// The whole `<svg>` element, with all that was drawn.
-    pub(super) fn finish(self) -> String {
+    pub(super) fn into_page_element(self) -> String {
+        self.finish(r#"<svg class="plot" aria-hidden="true""#, "")
+    }
+
+    /// Unlike an element of a page, a file needs its own title and background.
+    pub(super) fn into_file(self, title: &str, description: &str) -> String {
+        let start = format!(r#"{SVG_SIGNATURE} xmlns="http://www.w3.org/2000/svg" role="img""#);
+        let background = format!(
+            "<title>{}</title><desc>{}</desc><style>.tip{{pointer-events:all}}</style>\
+             <rect x=\"-{FILE_MARGIN}\" y=\"-{FILE_MARGIN}\" width=\"100%\" \
+             height=\"100%\" fill=\"{WHITE}\"/>",
+            escaped(title),
+            escaped(description),
+        );
+        self.finish(&start, &background)
+    }
+
+    /// Completes the `<svg>` element that begins with `start`.
+    fn finish(self, start: &str, background: &str) -> String {
         // Each pattern is a tile in the colour of its fill, with lines in that of the paper.
         let mut definitions = String::new();
         for (number, fill) in self.patterns.iter().enumerate() {
             let colour = self.colour_value(fill.colour);
             let paper = self.colour_value(PAPER);
-            let id = self.pattern_id(number);
+            let id = format!("{}-{number}", self.id);
             let lines = fill.pattern.unwrap_or_default();
             definitions += &format!(
                 "<pattern id=\"{id}\" width=\"8\" height=\"8\" patternUnits=\"userSpaceOnUse\">\
@@ -234,25 +248,7 @@ impl<'a> Canvas<'a> {
             );
         }
 
-        // Unlike an element of a page, a file needs its own margin, title and background.
-        let mut margin = 0.0;
-        let mut zoom = 1.0;
-        let mut start = r#"<svg class="plot" aria-hidden="true""#.to_owned();
-        let mut background = String::new();
-        if let Destination::File { title, description } = self.destination {
-            margin = FILE_MARGIN;
-            zoom = FILE_ZOOM;
-            start = format!(r#"{SVG_SIGNATURE} xmlns="http://www.w3.org/2000/svg" role="img""#);
-            background = format!(
-                "<title>{}</title><desc>{}</desc><style>.tip{{pointer-events:all}}</style>\
-                 <rect x=\"-{FILE_MARGIN}\" y=\"-{FILE_MARGIN}\" width=\"100%\" \
-                 height=\"100%\" fill=\"{}\"/>",
-                escaped(title),
-                escaped(description),
-                self.colour_value(PAPER),
-            );
-        }
-
+        let (margin, zoom) = if self.is_file { (FILE_MARGIN, FILE_ZOOM) } else { (0.0, 1.0) };
         let width = (self.width + 2.0 * margin).ceil();
         let height = (self.top + 2.0 * margin).ceil();
         let corner = pixels(-margin);
@@ -268,37 +264,30 @@ impl<'a> Canvas<'a> {
         )
     }
 
-    /// A colour as the value of an attribute.
+    /// A colour as the value of an attribute. A page has CSS variables, so that it can be light or
+    /// dark. Programs for slides know no variables, so a file has the colours written out.
     fn colour_value(&self, colour: Colour) -> String {
-        match self.destination {
-            Destination::Page { .. } => format!("var(--{})", colour.0),
-            // A slide or a paper is pure white.
-            Destination::File { .. } if colour == PAPER => "#fff".to_owned(),
-            Destination::File { .. } => colour.light_value().to_owned(),
+        if !self.is_file {
+            format!("var(--{})", colour.0)
+        } else if colour == PAPER {
+            WHITE.to_owned()
+        } else {
+            colour.light_value().to_owned()
         }
     }
 
     /// The attributes for a fill. A new pattern is remembered, so that `finish` can define it.
     fn fill_attributes(&mut self, fill: Fill) -> String {
-        let mut paint = self.colour_value(fill.colour);
-        if fill.pattern.is_some() {
-            let earlier = self.patterns.iter().position(|other| *other == fill);
-            let number = earlier.unwrap_or(self.patterns.len());
-            if earlier.is_none() {
-                self.patterns.push(fill);
-            }
-            paint = format!("url(#{})", self.pattern_id(number));
+        if fill.pattern.is_some() && !self.patterns.contains(&fill) {
+            self.patterns.push(fill);
         }
+        let paint = match self.patterns.iter().position(|other| *other == fill) {
+            Some(number) => format!("url(#{}-{number})", self.id),
+            None => self.colour_value(fill.colour),
+        };
         match fill.opacity {
             1.0 => format!(r#" fill="{paint}""#),
             opacity => format!(r#" fill="{paint}" fill-opacity="{opacity:.2}""#),
-        }
-    }
-
-    fn pattern_id(&self, number: usize) -> String {
-        match self.destination {
-            Destination::Page { id } => format!("{}-{number}", escaped(id)),
-            Destination::File { .. } => format!("pattern-{number}"),
         }
     }
 }

@@ -13,35 +13,13 @@ use hbsim_base::units::sort_by_number;
 use super::canvas::{Canvas, Point, Rect, Text};
 use super::frame::{Frame, GAP, name_below, panels};
 use super::labels::{FreeSpace, shorten};
-use super::legend;
-use super::legend::Sample;
-use super::scale::{Domain, format_value};
+use super::legend::{self, Sample};
+use super::scale::Scale;
 use super::style::{Colour, Fill, Group, LineKind, Stroke, distinct};
 use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
 
-/// Up to this many points, each point of a curve without steps has a symbol.
-const MAX_SYMBOLS: usize = 16;
-/// Other curves without labels have at most this many symbols, which only tell the curves apart.
-const FEW_SYMBOLS: usize = 6;
-/// On a curve without marks, at most this many points have a tooltip.
-const MAX_TOOLTIPS: usize = 40;
-/// A curve has at most this many labels: of n marks, one in every ceil(n / 12) has its label.
-const MAX_LABELS: usize = 12;
 /// With more points in a panel, the lines of their intervals would hide them.
 const MAX_INTERVALS: usize = 60;
-/// The diameter of the area in which a point shows its tooltip.
-const POINTER_REACH: f64 = 18.0;
-const MAX_LABEL_WIDTH: f64 = 200.0;
-/// Lines are sampled at this distance. It is so short that no label fits between two samples.
-const SAMPLE_DISTANCE: f64 = 6.0;
-/// A line gets its name only where all others are this far away.
-const MIN_ROOM_FOR_NAME: f64 = 24.0;
-/// So many places along a line are tried for its name. More would only take longer.
-const PLACES_FOR_NAME: usize = 40;
-/// The widths of lines, in pixels.
-const USUAL_LINE: f64 = 2.4;
-const THICKEST_LINE: f64 = 3.8;
-const THINNEST_LINE: f64 = 1.4;
 /// The opacity of all confidence bands together, and the most that a single band has.
 const TOTAL_BAND_OPACITY: f64 = 0.5;
 const MAX_BAND_OPACITY: f64 = 0.16;
@@ -58,55 +36,56 @@ struct StyledCurve<'a> {
 
 /// Draws the legend and all panels. `None` if the axes can show none of the points.
 pub(super) fn draw(
-    canvas: &mut Canvas<'_>,
-    x: &NumberAxis,
-    y: &NumberAxis,
+    canvas: &mut Canvas,
+    x_axis: &NumberAxis,
+    y_axis: &NumberAxis,
     curves: &[Curve],
     lines: &[VerticalLine],
 ) -> Option<()> {
     let groups = Group::all(curves.iter().map(|curve| curve.name.as_str()));
+    let x = Scale::of(x_axis);
+    let y = Scale::of(y_axis);
     let curves = Vec::from_iter(curves.iter().map(|curve| StyledCurve::new(curve, &groups, x, y)));
-    let [x_domain, y_domain] = domains(&curves, x, y, lines)?;
+    let [x, y] = fit_scales(&curves, x, y, lines)?;
 
-    draw_legend(canvas, &curves, groups.len());
-    canvas.paragraph(&y.label, Text::MUTED);
-    panels(canvas, curves.iter().map(|one| one.curve.panel.as_str()), |canvas, panel| {
-        let frame = Frame::draw(canvas, panel, x_domain, y_domain, lines);
-        let in_panel = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == panel.title));
-        let has_intervals =
-            in_panel.iter().map(|one| one.marks.len()).sum::<usize>() <= MAX_INTERVALS;
+    draw_legend(canvas, &curves, &groups);
+    canvas.paragraph(&y_axis.label, Text::MUTED);
+    panels(canvas, curves.iter().map(|one| one.curve.panel.as_str()), |canvas, panel, title| {
+        let frame = &Frame::draw(canvas, panel, x, y, lines);
+        let in_panel = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == title));
+        let mark_count: usize = in_panel.iter().map(|one| one.marks.len()).sum();
 
         // Bands add up where they overlap, and all lines must lie on top of them.
         let opacity = (TOTAL_BAND_OPACITY / groups.len() as f64).min(MAX_BAND_OPACITY);
         for one in &in_panel {
-            one.draw_band(canvas, &frame, opacity);
+            one.draw_band(canvas, frame, opacity);
         }
         frame.draw_lines(canvas, lines);
         for one in &in_panel {
-            if has_intervals {
-                one.draw_intervals(canvas, &frame);
+            if mark_count <= MAX_INTERVALS {
+                one.draw_intervals(canvas, frame);
             }
-            one.draw_line(canvas, &frame);
+            one.draw_line(canvas, frame);
         }
         for one in &in_panel {
-            one.draw_points(canvas, &frame, groups.len() > 1);
+            one.draw_points(canvas, frame, groups.len());
         }
-        draw_labels(canvas, &frame, &in_panel);
+        draw_labels(canvas, frame, &in_panel);
         for one in &in_panel {
-            one.add_tooltips(canvas, &frame);
+            one.add_tooltips(canvas, frame);
         }
     });
-    name_below(canvas, &x.label);
+    name_below(canvas, &x_axis.label);
     Some(())
 }
 
-/// The ranges of the two axes, which all panels share. `None` if there is nothing to draw.
-fn domains<'a>(
+/// Fits the two scales to the curves of all panels. `None` if there is nothing to draw.
+fn fit_scales(
     curves: &[StyledCurve<'_>],
-    x: &'a NumberAxis,
-    y: &'a NumberAxis,
+    x: Scale,
+    y: Scale,
     lines: &[VerticalLine],
-) -> Option<[Domain<'a>; 2]> {
+) -> Option<[Scale; 2]> {
     /// The horizontal axis begins at zero if its lowest value is below this share of the highest.
     const NEAR_ZERO: f64 = 0.3;
     /// The free room at both ends of an axis, as a share of its length.
@@ -117,31 +96,31 @@ fn domains<'a>(
     let marks = curves.iter().flat_map(|one| &one.marks);
     let bands = curves.iter().flat_map(|one| &one.curve.band);
 
-    let mut x_domain = Domain::of(x, points.clone().map(|[x, _]| *x))?;
+    let mut x = x.covering(points.clone().map(|[x, _]| *x))?;
     for line in lines {
-        x_domain = x_domain.including(line.at);
+        x = x.including(line.at);
     }
     let x_interval_ends = marks.clone().filter_map(|mark| mark.x_range).flatten();
-    let x_domain = x_domain.with_intervals(x_interval_ends).with_zero_within(NEAR_ZERO);
+    let x = x.with_intervals(x_interval_ends).with_zero_within(NEAR_ZERO);
 
     let heights = points.map(|[_, y]| *y);
     let band_ranges = bands.map(|&[_, low, high]| [low, high]);
     let y_interval_ends = marks.filter_map(|mark| mark.y_range).chain(band_ranges).flatten();
-    let y_domain =
-        Domain::of(y, heights.clone())?.with_intervals(y_interval_ends).starting_at_zero(heights);
+    let y = y.covering(heights.clone())?.with_intervals(y_interval_ends).starting_at_zero(heights);
 
-    Some([x_domain.padded(X_PADDING), y_domain.padded(Y_PADDING)])
+    Some([x.padded(X_PADDING), y.padded(Y_PADDING)])
 }
 
 /// Lists each group once if there are several, and says what the rings around points mean.
-fn draw_legend(canvas: &mut Canvas<'_>, curves: &[StyledCurve<'_>], group_count: usize) {
-    let mut entries: Vec<(Sample<'_>, &str)> = Vec::new();
-    for StyledCurve { group, .. } in curves {
-        if group_count > 1 && entries.iter().all(|(_, name)| *name != group.name) {
-            let has_line =
-                |one: &StyledCurve<'_>| one.group.name == group.name && one.points.len() > 1;
-            let sample = if curves.iter().any(has_line) { Sample::Line } else { Sample::Point };
-            entries.push((sample(*group), group.name));
+fn draw_legend(canvas: &mut Canvas, curves: &[StyledCurve<'_>], groups: &[Group<'_>]) {
+    let mut entries = Vec::new();
+    if groups.len() > 1 {
+        for &Group { name, .. } in groups {
+            let in_group = Vec::from_iter(curves.iter().filter(|one| one.group.name == name));
+            let has_line = in_group.iter().any(|one| one.points.len() > 1);
+            // A curve can choose another colour than its group would have.
+            let look = in_group[0].group;
+            entries.push((if has_line { Sample::Line(look) } else { Sample::Point(look) }, name));
         }
     }
 
@@ -154,12 +133,12 @@ fn draw_legend(canvas: &mut Canvas<'_>, curves: &[StyledCurve<'_>], group_count:
 }
 
 impl<'a> StyledCurve<'a> {
-    fn new(
-        curve: &'a Curve,
-        groups: &[Group<'a>],
-        x: &NumberAxis,
-        y: &NumberAxis,
-    ) -> StyledCurve<'a> {
+    fn new(curve: &'a Curve, groups: &[Group<'a>], x: Scale, y: Scale) -> Self {
+        /// The widths of lines, in pixels.
+        const USUAL_LINE: f64 = 2.4;
+        const THICKEST_LINE: f64 = 3.8;
+        const THINNEST_LINE: f64 = 1.4;
+
         let position = Group::position(groups, &curve.name);
         let mut group = groups[position];
         let chosen = Colour::named(&curve.colour);
@@ -181,9 +160,9 @@ impl<'a> StyledCurve<'a> {
     }
 
     /// The corners of the line through some points.
-    fn corners(&self, frame: &Frame<'_>, points: impl Iterator<Item = [f64; 2]>) -> Vec<Point> {
+    fn corners(&self, frame: &Frame, points: &[[f64; 2]]) -> Vec<Point> {
         let mut corners: Vec<Point> = Vec::new();
-        for [x, y] in points.map(|point| frame.pixel(point)) {
+        for [x, y] in points.iter().map(|point| frame.pixel(*point)) {
             if self.curve.stepped
                 && let Some(&[_, level]) = corners.last()
             {
@@ -200,17 +179,25 @@ impl<'a> StyledCurve<'a> {
         corners
     }
 
-    fn draw_band(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, opacity: f64) {
-        let band = self.curve.band.iter().filter(|[x, ..]| frame.x.domain.axis.can_show(*x));
+    fn draw_band(&self, canvas: &mut Canvas, frame: &Frame, opacity: f64) {
+        let mut upper = Vec::new();
+        let mut lower = Vec::new();
+        for &[x, low, high] in &self.curve.band {
+            if frame.x.can_show(x) {
+                upper.push([x, high]);
+                lower.push([x, low]);
+            }
+        }
+
         // The outline runs forwards along the upper edge, and back along the lower one.
-        let mut outline = self.corners(frame, band.clone().map(|[x, _, high]| [*x, *high]));
-        outline.extend(self.corners(frame, band.map(|[x, low, _]| [*x, *low])).iter().rev());
+        let mut outline = self.corners(frame, &upper);
+        outline.extend(self.corners(frame, &lower).iter().rev());
         if outline.len() > 2 {
             canvas.area(&outline, Fill::faint(self.group.colour, opacity));
         }
     }
 
-    fn draw_intervals(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>) {
+    fn draw_intervals(&self, canvas: &mut Canvas, frame: &Frame) {
         let mut intervals = Vec::new();
         for mark in &self.marks {
             if let Some(ends) = mark.x_range {
@@ -224,31 +211,35 @@ impl<'a> StyledCurve<'a> {
         canvas.lines(intervals, Stroke { colour, width: 1.2, kind: LineKind::Faint });
     }
 
-    fn draw_line(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>) {
+    fn draw_line(&self, canvas: &mut Canvas, frame: &Frame) {
         let colour = self.group.colour;
 
         // The slope towards the zero of a logarithmic axis means nothing, so that line is dashed.
-        let is_logarithmic_zero = |[_, y]: &[f64; 2]| !frame.y.domain.axis.can_show(*y);
+        let is_logarithmic_zero = |[_, y]: &[f64; 2]| !frame.y.can_show(*y);
         let to_zero = self.points.windows(2).filter(|ends| ends.iter().any(is_logarithmic_zero));
         let to_zero = to_zero.map(|ends| [frame.pixel(ends[0]), frame.pixel(ends[1])]);
         canvas.lines(to_zero, Stroke::dashed(colour, 1.2));
 
         // Between such zeros, the line is solid.
         let parts = self.points.split(is_logarithmic_zero);
-        let mut parts = Vec::from_iter(parts.map(|part| self.corners(frame, part.iter().copied())));
+        let mut parts = Vec::from_iter(parts.map(|part| self.corners(frame, part)));
         parts.retain(|corners| corners.len() > 1);
         canvas.lines(parts, Stroke::solid(colour, self.width));
     }
 
-    fn draw_points(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, is_one_of_several: bool) {
+    fn draw_points(&self, canvas: &mut Canvas, frame: &Frame, group_count: usize) {
+        /// Up to this many points, each point of a curve without steps has a symbol.
+        const MAX_SYMBOLS: usize = 16;
+        /// Other curves without labels only have enough symbols to tell them apart.
+        const FEW_SYMBOLS: usize = 6;
+
         let Group { symbol, colour, .. } = self.group;
         let radius = 2.2 + 0.7 * self.width;
         let count = self.points.len();
         let has_labels = self.marks.iter().any(|mark| !mark.label.is_empty());
         let is_short_line = count <= MAX_SYMBOLS && !self.curve.stepped;
         let has_all_symbols = has_labels || count == 1 || is_short_line;
-        // A few symbols are enough to tell one curve from the others.
-        if has_all_symbols || is_one_of_several {
+        if has_all_symbols || group_count > 1 {
             let step = if has_all_symbols { 1 } else { count.div_ceil(FEW_SYMBOLS).max(1) };
             for point in self.points.iter().skip(step / 2).step_by(step) {
                 canvas.symbol(frame.pixel(*point), symbol, radius, colour);
@@ -260,23 +251,31 @@ impl<'a> StyledCurve<'a> {
         }
     }
 
-    fn add_tooltips(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>) {
+    fn add_tooltips(&self, canvas: &mut Canvas, frame: &Frame) {
+        /// On a curve without marks, at most this many points have a tooltip.
+        const MAX_TOOLTIPS: usize = 40;
+        /// The diameter of the area in which a point shows its tooltip.
+        const POINTER_REACH: f64 = 18.0;
+
         let reach = |point| Rect::around(frame.pixel(point), POINTER_REACH, POINTER_REACH);
         for mark in &self.marks {
             canvas.tooltip(reach([mark.x, mark.y]), &mark.tooltip);
         }
         if self.marks.is_empty() {
             for &point in thinned(&self.points, MAX_TOOLTIPS) {
-                let x = format_value(frame.x.domain.axis, point[0]);
-                let y = format_value(frame.y.domain.axis, point[1]);
+                let x = frame.x.format(point[0]);
+                let y = frame.y.format(point[1]);
                 canvas.tooltip(reach(point), &format!("{}\n{x}: {y}", self.group.name));
             }
         }
     }
 
     /// Pixels at short distances along its line. Labels must not cover them.
-    fn samples(&self, frame: &Frame<'_>) -> Vec<Point> {
-        let corners = self.corners(frame, self.points.iter().copied());
+    fn samples(&self, frame: &Frame) -> Vec<Point> {
+        /// This is so short that no label fits between two samples.
+        const SAMPLE_DISTANCE: f64 = 6.0;
+
+        let corners = self.corners(frame, &self.points);
         let mut samples = Vec::from_iter(corners.first().copied());
         for ends in corners.windows(2) {
             let count = (distance(ends[0], ends[1]) / SAMPLE_DISTANCE).ceil();
@@ -292,7 +291,15 @@ impl<'a> StyledCurve<'a> {
 }
 
 /// Writes the labels of the points, or else the name of each line beside it.
-fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurve<'_>]) {
+fn draw_labels(canvas: &mut Canvas, frame: &Frame, curves: &[&StyledCurve<'_>]) {
+    /// A curve with more marks only labels every second or third.
+    const MAX_LABELS: usize = 12;
+    const MAX_LABEL_WIDTH: f64 = 200.0;
+    /// A line gets its name only where all others are this far away.
+    const MIN_ROOM_FOR_NAME: f64 = 24.0;
+    /// So many places along a line are tried for its name. More would only take longer.
+    const PLACES_FOR_NAME: usize = 40;
+
     let samples = Vec::from_iter(curves.iter().map(|one| one.samples(frame)));
     let all_samples = samples.concat();
     let area = Rect {
@@ -331,9 +338,11 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&StyledCurv
 
     for (number, one) in curves.iter().enumerate() {
         // A name beside two lines would mislead, so it goes where the others are farthest away.
-        let others = [&samples[..number], &samples[number + 1..]].concat().concat();
+        let mut others = samples.clone();
+        let own = others.remove(number);
+        let others = others.concat();
         let mut places = Vec::new();
-        for &at in thinned(&samples[number], PLACES_FOR_NAME) {
+        for &at in thinned(&own, PLACES_FOR_NAME) {
             let room = others.iter().map(|other| distance(at, *other)).fold(f64::MAX, f64::min);
             if room >= MIN_ROOM_FOR_NAME {
                 places.push((at, room));

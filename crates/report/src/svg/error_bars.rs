@@ -5,9 +5,8 @@ use hbsim_base::units::round_with;
 use super::canvas::{Anchor, Canvas, Rect, Text};
 use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below, panels};
 use super::labels::{shorten, widest};
-use super::legend;
-use super::legend::Sample;
-use super::scale::{Domain, Scale, format_value};
+use super::legend::{self, Sample};
+use super::scale::Scale;
 use super::style::{Fill, Group, Stroke};
 use crate::chart::{ErrorBar, NumberAxis};
 
@@ -17,11 +16,11 @@ const THICKNESS: f64 = 16.0;
 /// Names that need more of the width stand above their bars.
 const MAX_SHARE_OF_NAMES: f64 = 0.35;
 
-pub(super) fn draw(canvas: &mut Canvas<'_>, axis: &NumberAxis, bars: &[ErrorBar]) -> Option<()> {
+pub(super) fn draw(canvas: &mut Canvas, axis: &NumberAxis, bars: &[ErrorBar]) -> Option<()> {
     let values = bars.iter().map(|bar| bar.value);
     let ends = bars.iter().flat_map(|bar| [bar.low, bar.high]).flatten();
-    let domain = Domain::of(axis, values.clone())?.with_intervals(ends);
-    let domain = domain.starting_at_zero(values).padded(0.06);
+    let scale = Scale::of(axis).covering(values.clone())?.with_intervals(ends);
+    let scale = scale.starting_at_zero(values).padded(0.06);
 
     let groups = Group::all(bars.iter().map(|bar| bar.group.as_str()));
     let mut entries = Vec::new();
@@ -31,36 +30,31 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, axis: &NumberAxis, bars: &[ErrorBar]
     }
     legend::draw(canvas, &entries);
 
-    panels(canvas, bars.iter().map(|bar| bar.panel.as_str()), |canvas, panel| {
-        let panel_bars = Vec::from_iter(bars.iter().filter(|bar| bar.panel == panel.title));
-        draw_panel(canvas, panel, domain, &panel_bars, &groups);
+    panels(canvas, bars.iter().map(|bar| bar.panel.as_str()), |canvas, panel, title| {
+        let panel_bars = Vec::from_iter(bars.iter().filter(|bar| bar.panel == title));
+        draw_panel(canvas, panel, scale, &panel_bars, &groups);
     });
     name_below(canvas, &axis.label);
     Some(())
 }
 
 fn draw_panel(
-    canvas: &mut Canvas<'_>,
-    panel: Panel<'_>,
-    domain: Domain<'_>,
+    canvas: &mut Canvas,
+    panel: Panel,
+    scale: Scale,
     bars: &[&ErrorBar],
     groups: &[Group<'_>],
 ) {
-    let Panel { left, right, .. } = panel;
-    let value_texts = Vec::from_iter(
-        bars.iter().map(|bar| format_value(domain.axis, round_with(bar.value, 3, f64::round))),
-    );
+    let Panel { left, right } = panel;
+    let value_texts =
+        Vec::from_iter(bars.iter().map(|bar| scale.format(round_with(bar.value, 3, f64::round))));
 
     // The names stand to the left of the bars or above them, and the values to their right.
     let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
     let has_names_above = names_width > MAX_SHARE_OF_NAMES * (right - left);
     let indent = if has_names_above { GAP } else { names_width };
     let step = if has_names_above { STEP + ROW_HEIGHT } else { STEP };
-    let scale = Scale {
-        domain,
-        from: left + indent,
-        to: right - widest(&value_texts, Text::MUTED) - 2.0 * GAP,
-    };
+    let scale = scale.between(left + indent, right - widest(&value_texts, Text::MUTED) - 2.0 * GAP);
 
     let top = canvas.advance(bars.len() as f64 * step);
     horizontal_axis(canvas, scale, panel, top);
@@ -80,20 +74,18 @@ fn draw_panel(
         if let Some(low) = bar.low
             && let Some(high) = bar.high
         {
-            let low = format_value(domain.axis, low);
-            let high = format_value(domain.axis, high);
-            tooltip += &format!("\n95 %: {low} to {high}");
+            tooltip += &format!("\n95 %: {} to {}", scale.format(low), scale.format(high));
         }
         canvas.tooltip(Rect { left, top: bottom - step, right, bottom }, &tooltip);
     }
 }
 
-fn draw_bar(canvas: &mut Canvas<'_>, scale: Scale<'_>, y: f64, bar: &ErrorBar, group: Group<'_>) {
+fn draw_bar(canvas: &mut Canvas, scale: Scale, y: f64, bar: &ErrorBar, group: Group<'_>) {
     let at = |value| [scale.pixel(value), y];
     let colour = group.colour;
 
     // A logarithmic axis has no zero at which a bar could start.
-    if !scale.domain.axis.logarithmic {
+    if !scale.logarithmic {
         let left = scale.pixel(0.0);
         let right = scale.pixel(bar.value);
         let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, THICKNESS) };

@@ -16,7 +16,7 @@ use hbsim_base::units::sort_by_number;
 
 use super::canvas::{Anchor, Canvas, Point, Rect, Text};
 use super::labels::{shorten, widest, width_of};
-use super::scale::{Domain, Scale, Tick, format_value};
+use super::scale::{Scale, Tick};
 use super::style::{Fill, GRID, INK, Stroke, distinct};
 use crate::chart::VerticalLine;
 
@@ -44,17 +44,22 @@ const SHADE: Fill = Fill::faint(INK, 0.12);
 
 /// The horizontal extent of a panel.
 #[derive(Clone, Copy)]
-pub(super) struct Panel<'a> {
-    pub title: &'a str,
+pub(super) struct Panel {
     pub left: f64,
     pub right: f64,
 }
 
+impl Panel {
+    pub(super) fn whole(canvas: &Canvas) -> Panel {
+        Panel { left: 0.0, right: canvas.width }
+    }
+}
+
 /// Calls `draw` for each of the different titles. Panels fill the rows from left to right.
 pub(super) fn panels<'a>(
-    canvas: &mut Canvas<'_>,
+    canvas: &mut Canvas,
     titles: impl Iterator<Item = &'a str>,
-    mut draw: impl FnMut(&mut Canvas<'_>, Panel<'a>),
+    mut draw: impl FnMut(&mut Canvas, Panel, &str),
 ) {
     let titles = distinct(titles);
     // Rows of equal length put panels with the same value of a key below each other.
@@ -75,7 +80,7 @@ pub(super) fn panels<'a>(
                 let title = shorten(title, width - GAP, Text::BOLD);
                 canvas.text(middle, &title, Text::BOLD.at(Anchor::Middle));
             }
-            draw(canvas, Panel { title, left, right: left + width });
+            draw(canvas, Panel { left, right: left + width }, title);
             bottom = bottom.max(canvas.top);
         }
         canvas.top = bottom;
@@ -84,21 +89,14 @@ pub(super) fn panels<'a>(
 
 /// Draws the ticks of a horizontal axis below all that is drawn so far, and its grid from `top`
 /// down to them.
-pub(super) fn horizontal_axis(
-    canvas: &mut Canvas<'_>,
-    scale: Scale<'_>,
-    panel: Panel<'_>,
-    top: f64,
-) {
-    let bottom = canvas.advance(ROW_HEIGHT + GAP / 2.0);
+pub(super) fn horizontal_axis(canvas: &mut Canvas, scale: Scale, panel: Panel, top: f64) {
+    let bottom = canvas.advance(ROW_HEIGHT + GAP / 2.0) + GAP / 2.0;
+
     // Long texts, such as "2 min 30 s", need fewer ticks.
     let texts = scale.ticks(X_TICK_DISTANCE).into_iter().map(|tick| tick.text);
     let distance = X_TICK_DISTANCE.max(widest(texts, Text::MUTED) + 2.0 * GAP);
     let ticks = scale.ticks(distance.max((scale.to - scale.from) / MOST_TICKS));
-    canvas.lines(
-        ticks.iter().map(|tick| [[tick.pixel, top], [tick.pixel, bottom + GAP / 2.0]]),
-        GRID_LINE,
-    );
+    canvas.lines(ticks.iter().map(|tick| [[tick.pixel, top], [tick.pixel, bottom]]), GRID_LINE);
 
     // A text that would touch the one before it is left out.
     let mut used_until = f64::MIN;
@@ -107,37 +105,33 @@ pub(super) fn horizontal_axis(
         let half = width_of(&text, Text::MUTED) / 2.0;
         let x = pixel.max(panel.left + half).min(panel.right - half);
         if x - half >= used_until {
-            canvas.text(
-                [x, bottom + GAP / 2.0 + ROW_HEIGHT / 2.0],
-                &text,
-                Text::MUTED.at(Anchor::Middle),
-            );
+            canvas.text([x, bottom + ROW_HEIGHT / 2.0], &text, Text::MUTED.at(Anchor::Middle));
             used_until = x + half + GAP / 2.0;
         }
     }
 }
 
 /// Writes the name of a horizontal axis below the chart.
-pub(super) fn name_below(canvas: &mut Canvas<'_>, name: &str) {
+pub(super) fn name_below(canvas: &mut Canvas, name: &str) {
     canvas.paragraph(name, Text::MUTED.at(Anchor::Middle));
 }
 
 /// The area between two axes of numbers.
-pub(super) struct Frame<'a> {
-    pub x: Scale<'a>,
-    pub y: Scale<'a>,
+pub(super) struct Frame {
+    pub x: Scale,
+    pub y: Scale,
 }
 
-impl<'a> Frame<'a> {
+impl Frame {
     /// Draws both axes with their grid, and the labels of these vertical lines above them.
     pub(super) fn draw(
-        canvas: &mut Canvas<'_>,
-        panel: Panel<'_>,
-        x_domain: Domain<'a>,
-        y_domain: Domain<'a>,
+        canvas: &mut Canvas,
+        panel: Panel,
+        x: Scale,
+        y: Scale,
         lines: &[VerticalLine],
-    ) -> Frame<'a> {
-        let height = if canvas.is_file() {
+    ) -> Frame {
+        let height = if canvas.is_file {
             HEIGHT_ON_SLIDE
         } else if panel.right - panel.left < 2.0 * MIN_PANEL_WIDTH {
             NARROW_HEIGHT
@@ -147,13 +141,13 @@ impl<'a> Frame<'a> {
 
         // The ticks of the vertical axis decide where the frame begins on the left. Its top is
         // only known later, because it depends on the labels above the frame.
-        let ticks = Scale { domain: y_domain, from: height, to: 0.0 }.ticks(Y_TICK_DISTANCE);
+        let ticks = y.between(height, 0.0).ticks(Y_TICK_DISTANCE);
         let left = panel.left + widest(ticks.iter().map(|tick| &tick.text), Text::MUTED) + GAP;
-        let x = Scale { domain: x_domain, from: left, to: panel.right - 2.0 * GAP };
+        let x = x.between(left, panel.right - 2.0 * GAP);
 
         label_lines(canvas, x, lines);
         let top = canvas.advance(height + GAP) + GAP;
-        let y = Scale { domain: y_domain, from: top + height, to: top };
+        let y = y.between(top + height, top);
 
         for line in lines {
             if let Some(until) = line.until {
@@ -174,8 +168,8 @@ impl<'a> Frame<'a> {
     }
 
     /// Draws the vertical lines. This is a separate step, so that they can lie on top of the marks.
-    pub(super) fn draw_lines(&self, canvas: &mut Canvas<'_>, lines: &[VerticalLine]) {
-        let shown = lines.iter().filter(|line| self.x.domain.axis.can_show(line.at));
+    pub(super) fn draw_lines(&self, canvas: &mut Canvas, lines: &[VerticalLine]) {
+        let shown = lines.iter().filter(|line| self.x.can_show(line.at));
         let pixels = shown.map(|line| self.x.pixel(line.at));
         canvas.lines(pixels.map(|x| [[x, self.y.to], [x, self.y.from]]), VERTICAL_LINE);
     }
@@ -186,10 +180,9 @@ impl<'a> Frame<'a> {
 }
 
 /// Writes the labels of vertical lines in as many rows as they need.
-fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
-    let axis = x.domain.axis;
+fn label_lines(canvas: &mut Canvas, x: Scale, lines: &[VerticalLine]) {
     let mut lines = Vec::from_iter(lines);
-    lines.retain(|line| axis.can_show(line.at) && !line.label.is_empty());
+    lines.retain(|line| x.can_show(line.at) && !line.label.is_empty());
     sort_by_number(&mut lines, |line| line.at);
 
     // For each row, the pixel at which its last label ends.
@@ -201,8 +194,13 @@ fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
         let room = (x.to - pixel).max(pixel - x.from).min(MAX_LABEL_WIDTH);
         let text = shorten(&line.label, room, Text::LABEL);
         let width = width_of(&text, Text::LABEL) + GAP / 2.0;
-        let fits_on_right = pixel + width <= x.to + GAP;
-        let left = if fits_on_right { pixel } else { pixel - width };
+
+        // The label stands to the right of its line, or to the left if it would leave the frame.
+        let (left, text_x, anchor) = if pixel + width <= x.to + GAP {
+            (pixel, pixel + GAP / 2.0, Anchor::Start)
+        } else {
+            (pixel - width, pixel - GAP / 2.0, Anchor::End)
+        };
         let right = left + width;
 
         // The label goes into the first row that has room, or else into a new one.
@@ -213,15 +211,10 @@ fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
                 Some(end) => *end = right,
                 None => row_ends.push(right),
             }
-            let middle = top + ROW_HEIGHT / 2.0;
-            if fits_on_right {
-                labels.push(([pixel + GAP / 2.0, middle], text, Anchor::Start));
-            } else {
-                labels.push(([pixel - GAP / 2.0, middle], text, Anchor::End));
-            }
+            labels.push(([text_x, top + ROW_HEIGHT / 2.0], text, anchor));
         }
 
-        let tooltip = format!("{}\n{}", line.label, format_value(axis, line.at));
+        let tooltip = format!("{}\n{}", line.label, x.format(line.at));
         canvas.tooltip(Rect { left, top, right, bottom: top + ROW_HEIGHT }, &tooltip);
         line_tops.push([pixel, top + GAP / 2.0]);
     }

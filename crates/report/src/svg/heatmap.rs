@@ -3,9 +3,8 @@
 use super::canvas::{Anchor, Canvas, Rect, Text};
 use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below};
 use super::labels::{shorten, widest, width_of};
-use super::legend;
-use super::legend::Sample;
-use super::scale::{Domain, Scale};
+use super::legend::{self, Sample};
+use super::scale::Scale;
 use super::style::{Colour, Fill, INK, RISING};
 use crate::chart::{CategoryAxis, HeatmapCell, NumberAxis};
 
@@ -23,7 +22,7 @@ const LEGEND_WIDTH: f64 = 360.0;
 const LEGEND_STEPS: u32 = 18;
 
 pub(super) fn draw(
-    canvas: &mut Canvas<'_>,
+    canvas: &mut Canvas,
     x: &CategoryAxis,
     y: &CategoryAxis,
     colour: &NumberAxis,
@@ -34,9 +33,10 @@ pub(super) fn draw(
     }
 
     let values = cells.iter().map(|cell| cell.value);
-    let domain = Domain::of(colour, values).map(|domain| domain.padded(0.0));
-    if let Some(domain) = domain {
-        draw_scale(canvas, domain);
+    let scale = Scale::of(colour).covering(values).map(|scale| scale.padded(0.0));
+    if let Some(scale) = scale {
+        canvas.paragraph(&colour.label, Text::PLAIN);
+        draw_scale(canvas, scale);
     }
     if cells.iter().any(|cell| cell.value == 0.0) {
         legend::draw(canvas, &[(Sample::area(HATCHED), "none observed")]);
@@ -53,8 +53,8 @@ pub(super) fn draw(
 
     for cell in cells {
         let rect = Rect::around(centre(cell.column, cell.row), cell_width - 1.0, cell_height - 1.0);
-        let text_colour = match domain {
-            Some(domain) if cell.value != 0.0 => draw_heat(canvas, rect, domain.share(cell.value)),
+        let text_colour = match scale {
+            Some(scale) if cell.value != 0.0 => draw_heat(canvas, rect, scale.share(cell.value)),
             _ => {
                 canvas.rect(rect, HATCHED);
                 INK
@@ -91,7 +91,7 @@ pub(super) fn draw(
 }
 
 /// Fills a rectangle with the colour for a share of the scale. Returns the colour for a text on it.
-fn draw_heat(canvas: &mut Canvas<'_>, rect: Rect, share: f64) -> Colour {
+fn draw_heat(canvas: &mut Canvas, rect: Rect, share: f64) -> Colour {
     // Two neighbouring colours are mixed by painting the second one partly transparent over the
     // first. A calculated mixture could not follow the page between its light and dark styles.
     let lower = if share < 0.5 { 0 } else { 1 };
@@ -108,8 +108,7 @@ fn draw_heat(canvas: &mut Canvas<'_>, rect: Rect, share: f64) -> Colour {
     }
 }
 
-fn draw_scale(canvas: &mut Canvas<'_>, domain: Domain<'_>) {
-    canvas.paragraph(&domain.axis.label, Text::PLAIN);
+fn draw_scale(canvas: &mut Canvas, scale: Scale) {
     let width = LEGEND_WIDTH.min(canvas.width);
     let top = canvas.advance(Text::PLAIN.size);
     let step = width / f64::from(LEGEND_STEPS);
@@ -118,6 +117,5 @@ fn draw_scale(canvas: &mut Canvas<'_>, domain: Domain<'_>) {
             Rect { left: number * step, top, right: (number + 1.0) * step, bottom: canvas.top };
         draw_heat(canvas, rect, (number + 0.5) / f64::from(LEGEND_STEPS));
     }
-    let panel = Panel { title: "", left: 0.0, right: canvas.width };
-    horizontal_axis(canvas, Scale { domain, from: 0.0, to: width }, panel, canvas.top);
+    horizontal_axis(canvas, scale.between(0.0, width), Panel::whole(canvas), canvas.top);
 }

@@ -78,7 +78,7 @@ impl FreeSpace {
     /// of the points along the lines. Returns false if there is no such place.
     pub(super) fn place(
         &mut self,
-        canvas: &mut Canvas<'_>,
+        canvas: &mut Canvas,
         at: Point,
         text: &str,
         style: Text,

@@ -16,7 +16,7 @@ use super::canvas::{Anchor, Canvas, Rect, Text};
 use super::frame::{GAP, Panel, horizontal_axis, name_below};
 use super::labels::{shorten, widest, width_of};
 use super::legend::Sample;
-use super::scale::{Domain, Scale, format_duration};
+use super::scale::{Scale, format_duration};
 use super::style::{
     Colour, DIAMOND, DOTS, FALLING, Fill, HORIZONTAL, MUTED, RISING, VERTICAL, distinct,
 };
@@ -83,7 +83,7 @@ impl Look {
     }
 
     /// Draws a bar whose middle is at the height `y`, and returns its rectangle.
-    fn draw(self, canvas: &mut Canvas<'_>, scale: Scale<'_>, period: [f64; 2], y: f64) -> Rect {
+    fn draw(self, canvas: &mut Canvas, scale: Scale, period: [f64; 2], y: f64) -> Rect {
         let [left, right] = period.map(|end| scale.pixel(end));
         let right = right.max(left + MIN_BAR_WIDTH);
         let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, self.height) };
@@ -94,7 +94,7 @@ impl Look {
 
 /// Draws what happens within the time `window`. `None` if there is nothing to draw.
 pub(super) fn draw(
-    canvas: &mut Canvas<'_>,
+    canvas: &mut Canvas,
     axis: &NumberAxis,
     lanes: &[Lane],
     window: Range<f64>,
@@ -115,8 +115,8 @@ pub(super) fn draw(
 
     let names_width = widest(lanes.iter().map(|lane| &lane.name), Text::PLAIN);
     let left = names_width.min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
-    let domain = Domain { axis, low: window.start, high: window.end, zero_gap: 0.0 };
-    let scale = Scale { domain, from: left, to: canvas.width - 2.0 * GAP };
+    let scale = Scale { low: window.start, high: window.end, ..Scale::of(axis) };
+    let scale = scale.between(left, canvas.width - 2.0 * GAP);
 
     // The grid must be drawn first to lie behind the lanes, but it needs their total height. So
     // this pass only reserves the room of each lane.
@@ -138,7 +138,7 @@ pub(super) fn draw(
         let observer_rows = observers_of(lane).len() as f64 * OBSERVER_ROW;
         lane_tops.push(canvas.advance(NODE_ROW + observer_rows + GAP_BELOW_LANE));
     }
-    horizontal_axis(canvas, scale, Panel { title: "", left: 0.0, right: canvas.width }, grid_top);
+    horizontal_axis(canvas, scale, Panel::whole(canvas), grid_top);
 
     let middles = Vec::from_iter(lane_tops.iter().map(|top| top + NODE_ROW / 2.0));
     arrows::draw(canvas, scale, &lanes, &middles);
@@ -166,7 +166,7 @@ fn observers_of(lane: &Lane) -> Vec<&str> {
 }
 
 /// Lists each kind of arrow and bar that occurs, once.
-fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
+fn draw_legend(canvas: &mut Canvas, lanes: &[Lane]) {
     const SAMPLE_WIDTH: f64 = 18.0;
     const MAX_SAMPLE_HEIGHT: f64 = 12.0;
 
@@ -174,9 +174,8 @@ fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
     if lanes.iter().any(|lane| !lane.heartbeats.is_empty()) {
         looks.push(HEARTBEAT);
     }
-    for state in lanes.iter().flat_map(|lane| &lane.states) {
-        looks.push(Look::of_condition(state.condition));
-    }
+    let states = lanes.iter().flat_map(|lane| &lane.states);
+    looks.extend(distinct(states.map(|state| Look::of_condition(state.condition))));
     for look in [SUSPECTED, DEAD, FALSE_POSITIVE] {
         let mut opinions = lanes.iter().flat_map(|lane| &lane.opinions);
         if opinions.any(|opinion| Look::of_opinion(opinion) == look) {
@@ -186,21 +185,18 @@ fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
 
     let mut entries = arrows::legend_entries(lanes);
     for look in looks {
-        let Look { name, fill, height } = look;
-        if entries.iter().all(|(_, listed)| *listed != name) {
-            let width = if look == HEARTBEAT { MIN_BAR_WIDTH } else { SAMPLE_WIDTH };
-            entries
-                .push((Sample::Bar { fill, width, height: height.min(MAX_SAMPLE_HEIGHT) }, name));
-        }
+        let width = if look == HEARTBEAT { MIN_BAR_WIDTH } else { SAMPLE_WIDTH };
+        let height = look.height.min(MAX_SAMPLE_HEIGHT);
+        entries.push((Sample::Bar { fill: look.fill, width, height }, look.name));
     }
     legend::draw(canvas, &entries);
 }
 
 /// Draws the row of a node at the height `y`: its name, heartbeats, faults and expired timeout.
-fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
+fn draw_node(canvas: &mut Canvas, scale: Scale, lane: &Lane, y: f64) {
     let name = shorten(&lane.name, scale.from - GAP, Text::PLAIN);
     canvas.text([scale.from - GAP, y], &name, Text::PLAIN.at(Anchor::End));
-    UP.draw(canvas, scale, [scale.domain.low, scale.domain.high], y);
+    UP.draw(canvas, scale, [scale.low, scale.high], y);
     for at in &lane.heartbeats {
         HEARTBEAT.draw(canvas, scale, [*at; 2], y);
     }
@@ -221,7 +217,7 @@ fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
 }
 
 /// Draws the row of one observer at the height `y`.
-fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observer: &str, y: f64) {
+fn draw_opinions(canvas: &mut Canvas, scale: Scale, lane: &Lane, observer: &str, y: f64) {
     let mut first_bar_left = scale.to;
     for opinion in lane.opinions.iter().filter(|opinion| opinion.observer == observer) {
         let look = Look::of_opinion(opinion);
@@ -238,11 +234,8 @@ fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observe
     // The name stands before the first bar, or on it if there is no room.
     let name =
         format!("by {}", shorten(observer, MAX_SHARE_OF_NAMES * canvas.width, OBSERVER_NAME));
-    canvas.text(
-        [(first_bar_left - GAP).max(width_of(&name, OBSERVER_NAME)), y],
-        &name,
-        OBSERVER_NAME,
-    );
+    let right = (first_bar_left - GAP).max(width_of(&name, OBSERVER_NAME));
+    canvas.text([right, y], &name, OBSERVER_NAME);
 }
 
 /// A bar, made large enough to point at.

@@ -26,7 +26,7 @@ impl Sample<'_> {
         Sample::Bar { fill, width: 18.0, height: 12.0 }
     }
 
-    fn draw(self, canvas: &mut Canvas<'_>, at @ [x, y]: Point) {
+    fn draw(self, canvas: &mut Canvas, at @ [x, y]: Point) {
         match self {
             Sample::Line(group) => {
                 let ends = [-0.5, 0.5].map(|side| [x + side * SAMPLE_WIDTH, y]);
@@ -43,7 +43,7 @@ impl Sample<'_> {
 }
 
 /// Draws the entries from left to right, in as many rows as they need.
-pub(super) fn draw(canvas: &mut Canvas<'_>, entries: &[(Sample<'_>, &str)]) {
+pub(super) fn draw(canvas: &mut Canvas, entries: &[(Sample<'_>, &str)]) {
     // Starting beyond the right edge makes the first entry open a row.
     let mut left = f64::INFINITY;
     let mut middle = 0.0;

@@ -1,8 +1,12 @@
 //! Which values an axis shows, where each of them lies, and which get a tick.
 //!
-//! A [`Domain`] is a range of values, and a [`Scale`] maps it to pixels. For example, if the domain
-//! from 1 to 100 is logarithmic, 10 lies at a *share* of 0.5 of its length. On a scale from pixel
-//! 40 to 240, that is pixel 140.
+//! A [`Scale`] maps a range of values to a range of pixels. For example, a logarithmic scale of the
+//! values from 1 to 100 between the pixels 40 and 240 puts the value 10 at pixel 140. A chart first
+//! fits the scale to its data, and then says where it lies:
+//!
+//! ```text
+//! Scale::of(axis).covering(values)?.padded(0.05).between(40.0, 240.0)
+//! ```
 //!
 //! A logarithmic axis has no zero, but results often are zero. Such an axis then shows zero at its
 //! very start, and the other values after a *zero gap*.
@@ -46,71 +50,58 @@ const ZERO_GAP: f64 = 0.1;
 /// Errors of rounding up to this share must not cost an axis its last tick.
 const ROUNDING: f64 = 1e-9;
 
-/// The values that an axis shows.
-#[derive(Clone, Copy)]
-pub(super) struct Domain<'a> {
-    pub axis: &'a NumberAxis,
+/// The values that an axis shows, and where they lie.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Scale {
+    pub unit: AxisUnit,
+    pub logarithmic: bool,
+    /// The values at the two ends.
     pub low: f64,
     pub high: f64,
+    /// The pixels of the low and the high end.
+    pub from: f64,
+    pub to: f64,
     /// The share of a logarithmic axis that lies between zero and `low`, if it has a zero.
     pub zero_gap: f64,
 }
 
-/// A value with the unit of its axis.
-pub(super) fn format_value(axis: &NumberAxis, value: f64) -> String {
-    match (axis.unit, value.abs()) {
-        (AxisUnit::Share, _) => format!("{} %", format_number(value * 100.0)),
-        (_, 0.0) => "0".to_owned(),
-        (AxisUnit::Seconds, _) => format_duration(value),
-        (AxisUnit::Number, 1e6..1e9) => format!("{} million", format_number(value / 1e6)),
-        (AxisUnit::Number, 1e9..1e12) => format!("{} billion", format_number(value / 1e9)),
-        (AxisUnit::Number, _) => format_number(value).replace(".00e", "e"),
+/// A labelled position on an axis.
+pub(super) struct Tick {
+    pub pixel: f64,
+    pub text: String,
+}
+
+impl Scale {
+    /// A scale for this axis that has no length yet.
+    pub(super) fn of(axis: &NumberAxis) -> Self {
+        Scale { unit: axis.unit, logarithmic: axis.logarithmic, ..Scale::default() }
     }
-}
 
-/// A duration as a clock would show it: `250 ms`, `12.6 s`, `25 min 10 s`, `2 h`.
-pub(super) fn format_duration(seconds: f64) -> String {
-    // Above a minute, seconds that would be shown as `60 s` are a further minute. Seconds are shown
-    // with four digits.
-    let rounds_to_minute = seconds > MINUTE && seconds % MINUTE >= 59.995;
-    let seconds = if rounds_to_minute { seconds.ceil() } else { seconds };
-
-    let (unit, name) = match seconds {
-        _ if seconds >= 2.0 * DAY => (DAY, "d"),
-        _ if seconds >= HOUR => (HOUR, "h"),
-        _ if seconds >= MINUTE => (MINUTE, "min"),
-        _ => return format_seconds(seconds).replace("us", "µs"),
-    };
-    let whole = (seconds / unit).floor();
-    let rest = ((seconds - whole * unit) * 1000.0).round() / 1000.0;
-    let start = format!("{} {name}", format_number(whole));
-    if rest > 0.0 { format!("{start} {}", format_duration(rest)) } else { start }
-}
-
-impl<'a> Domain<'a> {
     /// From the lowest to the highest of these values. `None` if none of them can be shown.
-    pub(super) fn of(axis: &'a NumberAxis, values: impl IntoIterator<Item = f64>) -> Option<Self> {
-        let mut values = values.into_iter().filter(|value| axis.can_show(*value));
-        let first = values.next()?;
-        Some(
-            values.fold(Domain { axis, low: first, high: first, zero_gap: 0.0 }, Domain::including),
-        )
+    pub(super) fn covering(self, mut values: impl Iterator<Item = f64>) -> Option<Self> {
+        let first = values.find(|value| self.can_show(*value))?;
+        Some(values.fold(Scale { low: first, high: first, ..self }, Scale::including))
+    }
+
+    /// Puts the low and the high end at these pixels.
+    pub(super) fn between(self, from: f64, to: f64) -> Self {
+        Scale { from, to, ..self }
     }
 
     pub(super) fn including(self, value: f64) -> Self {
-        if !self.axis.can_show(value) {
+        if !self.can_show(value) {
             return self;
         }
-        Domain { low: self.low.min(value), high: self.high.max(value), ..self }
+        Scale { low: self.low.min(value), high: self.high.max(value), ..self }
     }
 
     /// Makes room for the ends of intervals, but only for as much of them as leaves the values
     /// readable.
-    pub(super) fn with_intervals(self, ends: impl IntoIterator<Item = f64>) -> Self {
+    pub(super) fn with_intervals(self, ends: impl Iterator<Item = f64>) -> Self {
         let reach = INTERVAL_REACH * self.low.abs().max(self.high.abs());
-        let mut domain = self;
-        for end in ends.into_iter().filter(|end| self.axis.can_show(*end)) {
-            let shown = if self.axis.logarithmic {
+        let mut scale = self;
+        for end in ends.filter(|end| self.can_show(*end)) {
+            let shown = if self.logarithmic {
                 end.clamp(self.low / LOGARITHMIC_REACH, self.high * LOGARITHMIC_REACH)
             } else if reach == 0.0 {
                 // If all values are zero, there is nothing to flatten.
@@ -118,15 +109,15 @@ impl<'a> Domain<'a> {
             } else {
                 end.clamp(self.low - reach, self.high + reach)
             };
-            domain = domain.including(shown);
+            scale = scale.including(shown);
         }
-        domain
+        scale
     }
 
     /// Begins at zero. A logarithmic axis only does if zero is among these values.
     pub(super) fn starting_at_zero(self, mut values: impl Iterator<Item = f64>) -> Self {
-        if self.axis.logarithmic && values.any(|value| value == 0.0) {
-            return Domain { zero_gap: ZERO_GAP, ..self };
+        if self.logarithmic && values.any(|value| value == 0.0) {
+            return Scale { zero_gap: ZERO_GAP, ..self };
         }
         self.including(0.0)
     }
@@ -139,10 +130,10 @@ impl<'a> Domain<'a> {
     /// Adds this share of its length at both ends. A linear axis does not grow beyond zero or
     /// 100 %, whereas a logarithmic one has no such limits.
     pub(super) fn padded(self, share: f64) -> Self {
-        let Domain { axis, low, high, .. } = self;
-        if axis.logarithmic {
+        let Scale { low, high, .. } = self;
+        if self.logarithmic {
             let factor = if low < high { libm::pow(high / low, share) } else { 2.0 };
-            return Domain { low: low / factor, high: high * factor, ..self };
+            return Scale { low: low / factor, high: high * factor, ..self };
         }
 
         // An axis needs a length even if all values are equal.
@@ -153,14 +144,23 @@ impl<'a> Domain<'a> {
         };
 
         let floor = if low >= 0.0 { 0.0 } else { f64::MIN };
-        let ceiling = if axis.unit == AxisUnit::Share && high <= 1.0 { 1.0 } else { f64::MAX };
-        Domain { low: (low - padding).max(floor), high: (high + padding).min(ceiling), ..self }
+        let ceiling = if self.unit == AxisUnit::Share && high <= 1.0 { 1.0 } else { f64::MAX };
+        Scale { low: (low - padding).max(floor), high: (high + padding).min(ceiling), ..self }
+    }
+
+    /// Whether a value can have a place on this kind of axis.
+    pub(super) fn can_show(self, value: f64) -> bool {
+        value.is_finite() && (value > 0.0 || !self.logarithmic)
+    }
+
+    pub(super) fn pixel(self, value: f64) -> f64 {
+        self.from + self.share(value) * (self.to - self.from)
     }
 
     /// Where a value lies, from 0 at the low end to 1 at the high end. What lies beyond an end is
     /// drawn at that end.
     pub(super) fn share(self, value: f64) -> f64 {
-        let place = |value| if self.axis.logarithmic { libm::log(value) } else { value };
+        let place = |value| if self.logarithmic { libm::log(value) } else { value };
         let low = place(self.low);
         let high = place(self.high);
         let share =
@@ -169,9 +169,38 @@ impl<'a> Domain<'a> {
         if value > 0.0 { self.zero_gap + (1.0 - self.zero_gap) * share } else { share }
     }
 
+    /// A value with its unit.
+    pub(super) fn format(self, value: f64) -> String {
+        match (self.unit, value.abs()) {
+            (AxisUnit::Share, _) => format!("{} %", format_number(value * 100.0)),
+            (_, 0.0) => "0".to_owned(),
+            (AxisUnit::Seconds, _) => format_duration(value),
+            (_, 1e6..1e9) => format!("{} million", format_number(value / 1e6)),
+            (_, 1e9..1e12) => format!("{} billion", format_number(value / 1e9)),
+            _ => format_number(value).replace(".00e", "e"),
+        }
+    }
+
+    /// Ticks that are at least about `distance` pixels apart.
+    pub(super) fn ticks(self, distance: f64) -> Vec<Tick> {
+        let max_steps = (((self.to - self.from).abs() / distance) as usize).max(2);
+        let mut values = self.round_values(max_steps);
+        if self.zero_gap > 0.0 {
+            values.insert(0, 0.0);
+        }
+
+        let mut ticks = Vec::new();
+        for value in values {
+            ticks.push(Tick { pixel: self.pixel(value), text: self.format(value) });
+        }
+        // On a very short axis, neighbours differ only in digits that are not shown.
+        ticks.dedup_by(|one, other| one.text == other.text);
+        ticks
+    }
+
     /// Round values, with at most about `max_steps` steps between them.
-    pub(super) fn ticks(self, max_steps: usize) -> Vec<f64> {
-        if !self.axis.logarithmic {
+    fn round_values(self, max_steps: usize) -> Vec<f64> {
+        if !self.logarithmic {
             return self.linear_ticks(max_steps);
         }
 
@@ -197,7 +226,7 @@ impl<'a> Domain<'a> {
     /// The multiples of a round step.
     fn linear_ticks(self, max_steps: usize) -> Vec<f64> {
         let min_step = (self.high - self.low) / max_steps as f64 * (1.0 - ROUNDING);
-        let step = if self.axis.unit == AxisUnit::Seconds && min_step > 1.0 {
+        let step = if self.unit == AxisUnit::Seconds && min_step > 1.0 {
             let round = ROUND_DURATIONS.into_iter().find(|step| *step >= min_step);
             round.unwrap_or_else(|| DAY * next_round_number(min_step / DAY))
         } else {
@@ -218,7 +247,7 @@ impl<'a> Domain<'a> {
         for power in first..=last + 1 {
             ticks.extend(factors.iter().map(|factor| factor * libm::exp10(power.into())));
         }
-        if self.axis.unit == AxisUnit::Seconds {
+        if self.unit == AxisUnit::Seconds {
             ticks.retain(|tick| *tick < 1.0);
             ticks.extend(ROUND_DURATIONS.into_iter().step_by(duration_stride));
         }
@@ -241,37 +270,20 @@ fn next_round_number(value: f64) -> f64 {
         .unwrap_or(10.0 * power)
 }
 
-/// A labelled position on an axis.
-pub(super) struct Tick {
-    pub pixel: f64,
-    pub text: String,
-}
+/// A duration as a clock would show it: `250 ms`, `12.6 s`, `25 min 10 s`, `2 h`.
+pub(super) fn format_duration(seconds: f64) -> String {
+    // Seconds are rounded to four digits, so 119.999 s must become `2 min`, not `1 min 60 s`.
+    let rounds_to_minute = seconds > MINUTE && seconds % MINUTE >= 59.995;
+    let seconds = if rounds_to_minute { seconds.ceil() } else { seconds };
 
-/// A domain that lies between two pixels.
-#[derive(Clone, Copy)]
-pub(super) struct Scale<'a> {
-    pub domain: Domain<'a>,
-    /// The pixels of the low and the high end.
-    pub from: f64,
-    pub to: f64,
-}
-
-impl Scale<'_> {
-    pub(super) fn pixel(self, value: f64) -> f64 {
-        self.from + self.domain.share(value) * (self.to - self.from)
-    }
-
-    /// Ticks that are at least about `distance` pixels apart.
-    pub(super) fn ticks(self, distance: f64) -> Vec<Tick> {
-        let max_steps = (((self.to - self.from).abs() / distance) as usize).max(2);
-        let tick =
-            |value| Tick { pixel: self.pixel(value), text: format_value(self.domain.axis, value) };
-        let mut ticks = Vec::from_iter(self.domain.ticks(max_steps).into_iter().map(tick));
-        if self.domain.zero_gap > 0.0 {
-            ticks.insert(0, tick(0.0));
-        }
-        // On a very short axis, neighbours differ only in digits that are not shown.
-        ticks.dedup_by(|one, other| one.text == other.text);
-        ticks
-    }
+    let (unit, name) = match seconds {
+        _ if seconds >= 2.0 * DAY => (DAY, "d"),
+        HOUR.. => (HOUR, "h"),
+        MINUTE.. => (MINUTE, "min"),
+        _ => return format_seconds(seconds).replace("us", "µs"),
+    };
+    let whole = (seconds / unit).floor();
+    let rest = ((seconds - whole * unit) * 1000.0).round() / 1000.0;
+    let start = format!("{} {name}", format_number(whole));
+    if rest > 0.0 { format!("{start} {}", format_duration(rest)) } else { start }
 }

@@ -99,12 +99,12 @@ impl<'a> Group<'a> {
     }
 }
 
-/// The different texts, in the order in which they first occur.
-pub(super) fn distinct<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+/// The different items, in the order in which they first occur.
+pub(super) fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
     let mut found = Vec::new();
-    for text in texts {
-        if !found.contains(&text) {
-            found.push(text);
+    for item in items {
+        if !found.contains(&item) {
+            found.push(item);
         }
     }
     found
