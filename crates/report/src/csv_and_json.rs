@@ -99,15 +99,27 @@ impl DataTable {
         format: DataFormat,
         to: impl Write + 'a,
     ) -> io::Result<DataWriter<'a>> {
+        let mut to: Box<dyn Write> = Box::new(to);
         let DataFormat::Csv { all_columns } = format else {
-            return DataWriter::json(self.names(), to);
+            write!(to, "[")?;
+            return Ok(DataWriter(Encoder::Json { columns: self.names(), has_rows: false, to }));
         };
-        let kept = self.columns.iter().map(|column| match column.presence {
-            Presence::Always => true,
-            Presence::WithValue => column.has_value,
-            Presence::OnRequest => column.has_value && all_columns,
-        });
-        DataWriter::csv(&self.names(), kept.collect(), to)
+
+        let mut heading = Vec::new();
+        let mut kept = Vec::new();
+        for column in &self.columns {
+            heading.push(column_name(&column.name));
+            kept.push(match column.presence {
+                Presence::Always => true,
+                Presence::WithValue => column.has_value,
+                Presence::OnRequest => column.has_value && all_columns,
+            });
+        }
+
+        let to = Box::new(csv::Writer::from_writer(to));
+        let mut writer = DataWriter(Encoder::Csv { kept, to });
+        writer.add(&heading)?;
+        Ok(writer)
     }
 
     /// The names of all columns.
@@ -127,26 +139,19 @@ impl Serialize for DataTable {
 pub struct DataWriter<'a>(Encoder<'a>);
 
 enum Encoder<'a> {
-    Csv { kept: Vec<bool>, to: Box<csv::Writer<Box<dyn Write + 'a>>> },
-    Json { columns: Vec<String>, has_rows: bool, to: Box<dyn Write + 'a> },
+    /// `kept` says for each column whether it is written.
+    Csv {
+        kept: Vec<bool>,
+        to: Box<csv::Writer<Box<dyn Write + 'a>>>,
+    },
+    Json {
+        columns: Vec<String>,
+        has_rows: bool,
+        to: Box<dyn Write + 'a>,
+    },
 }
 
-impl<'a> DataWriter<'a> {
-    /// Begins a CSV table. `kept` says for each column whether it is written.
-    fn csv(columns: &[String], kept: Vec<bool>, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
-        let to: Box<dyn Write> = Box::new(to);
-        let mut writer =
-            DataWriter(Encoder::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
-        writer.add(&columns.iter().map(|name| column_name(name)).collect::<Vec<_>>())?;
-        Ok(writer)
-    }
-
-    /// Begins a JSON array of objects.
-    fn json(columns: Vec<String>, mut to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
-        write!(to, "[")?;
-        Ok(DataWriter(Encoder::Json { columns, has_rows: false, to: Box::new(to) }))
-    }
-
+impl DataWriter<'_> {
     /// Writes a row.
     pub fn add(&mut self, cells: &[String]) -> io::Result<()> {
         match &mut self.0 {

@@ -5,7 +5,7 @@
 
 use super::chart::Chart;
 use super::table::split_at_point;
-use super::text::words;
+use super::text::{length, words};
 use super::{Block, HTML_SIGNATURE, Report, ReportTable, STYLE_SHEET, escaped};
 
 /// A page runs no script, and neither loads nor sends anything.
@@ -99,10 +99,12 @@ fn write_header(out: &mut String, report: &Report) {
 
 /// Prevents line breaks between a number and its unit.
 fn with_attached_units(text: &str) -> String {
-    let line = |line| {
-        words(line).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ")
-    };
-    text.lines().map(line).collect::<Vec<_>>().join("\n")
+    let mut lines = Vec::new();
+    for line in text.lines() {
+        let words = Vec::from_iter(words(line).iter().map(|word| word.replace(' ', "\u{a0}")));
+        lines.push(words.join(" "));
+    }
+    lines.join("\n")
 }
 
 /// Writes a block. The ids in a chart are made from `number`, so it must differ for each chart.
@@ -212,7 +214,7 @@ fn fraction_width(table: &ReportTable, position: usize) -> usize {
         return 0;
     }
     let fractions = table.rows.iter().map(|row| split_at_point(&row[position]).1);
-    fractions.map(|fraction| fraction.chars().count()).max().unwrap_or(0)
+    fractions.map(length).max().unwrap_or(0)
 }
 
 fn write_paragraph(out: &mut String, class: &str, text: &str) {

@@ -16,21 +16,12 @@
 //! can have an *interval* in parentheses. The *fraction* of a value is all from its decimal point
 //! on. `overload` is a *note*. This table has two *parts*, and the second needs only the first key,
 //! because its values do not depend on the other.
-//!
-//! Cells and the names of columns are plain texts, which the layout reads by these conventions:
-//!
-//! | text                   | means                                | is read by           |
-//! |------------------------|--------------------------------------|----------------------|
-//! | `#` before a name      | the column has numbers               | [`ReportTable::new`] |
-//! | ` (a–b)` after a value | an interval, if it has an en dash    | [`split_interval`]   |
-//! | ` kB` after the digits | the unit                             | [`unit_of`]          |
-//! | `: met`, `: not met`   | at the end of a value, it is a grade | [`style_of`]         |
 
 use anstyle::Style;
 use serde::Serialize;
 
 use super::screen::{BAD, FAINT, GOOD, NAME, PLAIN, STRONG, Screen};
-use super::text::wrap_text;
+use super::text::{length, wrap_text};
 use super::{MET, MISSED, NOT_SHOWN};
 
 /// Between two columns.
@@ -57,7 +48,7 @@ pub struct ReportTable {
 }
 
 /// A column of a table.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Default)]
 pub struct TableColumn {
     /// The heading. It can have several lines.
     pub name: String,
@@ -71,52 +62,21 @@ pub struct TableColumn {
     pub(crate) has_notes: bool,
 }
 
-/// The layout of a column in text. For a column of numbers with a long heading:
-///
-/// ```text
-/// mean detection time
-///    6.25 s (6.1–6.4)
-///   11.3 s  (11–11.6)
-///     ├───┤            fraction_width
-/// ├───────┤            value_end
-/// ├─────────────────┤  width
-/// ```
-struct TextColumn<'a> {
-    /// Its position in the table.
-    position: usize,
-    column: &'a TableColumn,
-    heading: Vec<String>,
-    width: usize,
-    /// Numbers end here, and their intervals follow.
-    value_end: usize,
-    /// The room for the decimal point of a value and what follows it, or 0 without alignment.
-    fraction_width: usize,
-}
-
-/// What one part of a table shows. It avoids repeating what several rows have in common.
-struct PartLayout<'a> {
-    /// The key columns of the part, and then its other columns.
-    columns: Vec<&'a TextColumn<'a>>,
-    rows: Vec<&'a Vec<String>>,
-    /// The positions of the columns whose value is only written when the first key changes.
-    written_once: Vec<usize>,
+impl TableColumn {
+    fn new(name: &str) -> TableColumn {
+        TableColumn {
+            name: name.strip_prefix('#').unwrap_or(name).to_owned(),
+            is_numeric: name.starts_with('#'),
+            ..TableColumn::default()
+        }
+    }
 }
 
 impl ReportTable {
     /// A table with these columns. A leading `#` in a name marks a column of numbers.
     pub fn new(columns: &[impl AsRef<str>], rows: Vec<Vec<String>>) -> ReportTable {
-        let column = |name: &str| TableColumn {
-            name: name.strip_prefix('#').unwrap_or(name).to_owned(),
-            is_numeric: name.starts_with('#'),
-            starts_part: false,
-            omits_repeats: false,
-            has_notes: false,
-        };
-        ReportTable {
-            columns: columns.iter().map(|name| column(name.as_ref())).collect(),
-            rows,
-            ..ReportTable::default()
-        }
+        let columns = columns.iter().map(|name| TableColumn::new(name.as_ref())).collect();
+        ReportTable { columns, rows, ..ReportTable::default() }
     }
 
     /// Adds a column with a cell for each row, unless all are empty.
@@ -125,7 +85,7 @@ impl ReportTable {
         if cells.iter().all(String::is_empty) {
             return;
         }
-        self.columns.extend(ReportTable::new(&[name], Vec::new()).columns);
+        self.columns.push(TableColumn::new(name));
         for (row, cell) in self.rows.iter_mut().zip(cells) {
             row.push(cell);
         }
@@ -181,96 +141,6 @@ impl ReportTable {
         ReportTable { key_columns: 1, ..ReportTable::new(&names, rows) }
     }
 
-    /// The table with aligned columns.
-    pub(crate) fn to_text(&self, screen: Screen) -> String {
-        let positions =
-            (0..self.columns.len()).filter(|position| !self.columns[*position].has_notes);
-        let columns = Vec::from_iter(positions.map(|position| self.measure(position)));
-        let (keys, others) = columns.split_at(self.key_columns);
-
-        // Without keys, the rows of a second table could not be told apart.
-        let can_continue = !keys.is_empty() || self.rows.len() == 1;
-        let room =
-            if can_continue { screen.width.saturating_sub(width_of(keys)) } else { usize::MAX };
-
-        let mut texts = Vec::new();
-        for part in split_into_parts(others, room) {
-            let is_first_part = texts.is_empty();
-            let layout = self.lay_out_part(keys, part, is_first_part);
-            texts.push(self.part_text(&layout, is_first_part, screen));
-        }
-        texts.join("\n")
-    }
-
-    /// Decides what one part shows: `keys`, and the columns of `part` that fit beside them.
-    fn lay_out_part<'a>(
-        &'a self,
-        keys: &'a [TextColumn<'a>],
-        part: &'a [TextColumn<'a>],
-        is_first_part: bool,
-    ) -> PartLayout<'a> {
-        // Later parts leave out the rows whose values are all in other parts.
-        let mut rows = Vec::from_iter(&self.rows);
-        if !is_first_part {
-            rows.retain(|row| {
-                let has_value_here = part.iter().any(|column| !row[column.position].is_empty());
-                has_value_here || self.only_continues_name(row)
-            });
-        }
-
-        // Find the columns that depend only on the first key, like `traffic` in the example at the
-        // top of this file.
-        let has_several_keys = keys.len() > 1;
-        let mut written_once = Vec::new();
-        for &TextColumn { position, column, .. } in part {
-            if has_several_keys
-                && column.omits_repeats
-                && depends_only_on_first_key(&rows, position)
-            {
-                written_once.push(position);
-            }
-        }
-
-        // If a later part has only such columns, it needs no other keys, and only one row for each
-        // value of the first key. Then nothing is repeated.
-        if !is_first_part && written_once.len() == part.len() {
-            rows.dedup_by_key(|row| &row[0]);
-            let columns = keys[..1].iter().chain(part).collect();
-            return PartLayout { columns, rows, written_once };
-        }
-
-        // The first key is not repeated either, unless it is empty in some row because it does not
-        // apply. That row would look as if it had the value of the row above.
-        if has_several_keys && rows.iter().all(|row| !row[0].is_empty()) {
-            written_once.push(keys[0].position);
-        }
-        PartLayout { columns: keys.iter().chain(part).collect(), rows, written_once }
-    }
-
-    /// Whether a row has nothing but keys. [`ReportTable::transposed`] makes such a row for the end
-    /// of a long name, if the values beside that name have no intervals.
-    fn only_continues_name(&self, row: &[String]) -> bool {
-        row[self.key_columns..].iter().all(String::is_empty)
-    }
-
-    /// The heading and the rows of one part. Only the first part has the notes.
-    fn part_text(&self, layout: &PartLayout<'_>, is_first_part: bool, screen: Screen) -> String {
-        let PartLayout { columns, rows, written_once } = layout;
-        let mut text = screen.paint(STRONG, &heading_text(columns));
-        for (number, row) in rows.iter().enumerate() {
-            let mut cells = row.to_vec();
-            let repeats_first_key = number > 0 && rows[number - 1][0] == row[0];
-            if repeats_first_key {
-                for &position in written_once {
-                    cells[position].clear();
-                }
-            }
-            let note = if is_first_part { self.note_of(row) } else { "" };
-            text += &self.row_text(&cells, columns, note, screen);
-        }
-        text
-    }
-
     /// Whether the decimal points of a column are aligned. That needs results in a single unit,
     /// because otherwise 314 B would look larger than 1.6 kB.
     pub(crate) fn aligns_points(&self, position: usize) -> bool {
@@ -282,40 +152,101 @@ impl ReportTable {
         is_result && self.columns[position].is_numeric && units.len() == 1
     }
 
-    /// Finds the widths that the heading and all cells of a column need.
-    fn measure(&self, position: usize) -> TextColumn<'_> {
-        let column = &self.columns[position];
-        let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
-        let fractions = values.map(|value| length(split_at_point(value).1));
-        let fraction_width =
-            if self.aligns_points(position) { fractions.max().unwrap_or(0) } else { 0 };
+    /// The table with aligned columns, in as many parts as the screen needs.
+    pub(crate) fn to_text(&self, screen: Screen) -> String {
+        let mut columns = Vec::new();
+        for (position, column) in self.columns.iter().enumerate() {
+            if !column.has_notes {
+                columns.push(TextColumn::new(self, position));
+            }
+        }
+        let (keys, mut rest) = columns.split_at(self.key_columns);
+        let room = screen.width.saturating_sub(width_of(keys));
 
-        let mut value_width = 0;
-        let mut interval_width = 0;
-        for cell in self.rows.iter().map(|row| row[position].as_str()) {
-            let (value, interval) =
-                if column.is_numeric { split_interval(cell) } else { (cell, "") };
-            value_width = value_width.max(length(&padded(value, fraction_width)));
-            interval_width = interval_width.max(length(interval));
+        let mut parts = Vec::new();
+        loop {
+            let (part, later) = rest.split_at(self.columns_in_next_part(rest, room));
+            let is_first_part = parts.is_empty();
+            parts.push(self.part_text(keys, part, is_first_part, screen));
+            if later.is_empty() {
+                return parts.join("\n");
+            }
+            rest = later;
+        }
+    }
+
+    /// How many of these columns go into a part that has `room` beside its keys.
+    fn columns_in_next_part(&self, columns: &[TextColumn], room: usize) -> usize {
+        let fits = |count: &usize| width_of(&columns[..*count]).saturating_sub(GAP.len()) <= room;
+        // Without keys, the rows of a second part could not be told apart.
+        let can_continue = self.key_columns > 0 || self.rows.len() == 1;
+        let all = columns.len();
+        if fits(&all) || all == 1 || !can_continue {
+            return all;
         }
 
-        let cell_width = value_width + interval_width;
-        let heading = heading_lines(&column.name, cell_width.max(HEADING_WIDTH));
-        let width = heading.iter().map(|line| length(line)).fold(cell_width, usize::max);
-        TextColumn {
-            position,
-            column,
-            heading,
-            width,
-            value_end: width - interval_width,
-            fraction_width,
+        // Take as many columns as fit, but at least one. Then go back to the last column before
+        // which the table prefers to be divided, if there is one.
+        let most = (1..all).rfind(fits).unwrap_or(1);
+        (1..=most).rfind(|count| self.columns[columns[*count].position].starts_part).unwrap_or(most)
+    }
+
+    /// The heading and the rows of one part: the `keys`, and the columns of `part` beside them.
+    fn part_text(
+        &self,
+        mut keys: &[TextColumn],
+        part: &[TextColumn],
+        is_first_part: bool,
+        screen: Screen,
+    ) -> String {
+        // Later parts leave out the rows whose values are all in other parts. A row without any
+        // value stays, because it continues a long name in a transposed table.
+        let mut rows = Vec::from_iter(&self.rows);
+        if !is_first_part {
+            rows.retain(|row| {
+                let has_value_here = part.iter().any(|column| !row[column.position].is_empty());
+                has_value_here || row[self.key_columns..].iter().all(String::is_empty)
+            });
         }
+
+        // With several keys, some columns are only written when the first key changes.
+        let mut written_once = Vec::new();
+        if keys.len() > 1 {
+            for &TextColumn { position, .. } in part {
+                if self.columns[position].omits_repeats && follows_first_key(&rows, position) {
+                    written_once.push(position);
+                }
+            }
+            if !is_first_part && written_once.len() == part.len() {
+                // The other keys make no difference here, as for `traffic` at the top of this file.
+                keys = &keys[..1];
+                rows.dedup_by_key(|row| &row[0]);
+            } else if rows.iter().all(|row| !row[0].is_empty()) {
+                // The first key is not repeated either, unless an empty one would look the same.
+                written_once.push(keys[0].position);
+            }
+        }
+
+        let columns = Vec::from_iter(keys.iter().chain(part));
+        let mut text = screen.paint(STRONG, &heading_text(&columns));
+        for (number, row) in rows.iter().enumerate() {
+            let mut cells = row.to_vec();
+            let repeats_first_key = number > 0 && rows[number - 1][0] == row[0];
+            if repeats_first_key {
+                for &position in &written_once {
+                    cells[position].clear();
+                }
+            }
+            let note = if is_first_part { self.note_of(row) } else { "" };
+            text += &self.row_text(&cells, &columns, note, screen);
+        }
+        text
     }
 
     fn row_text(
         &self,
         row: &[String],
-        columns: &[&TextColumn<'_>],
+        columns: &[&TextColumn],
         note: &str,
         screen: Screen,
     ) -> String {
@@ -330,7 +261,7 @@ impl ReportTable {
             if self.ends_in_sentences && column.position + 1 == self.columns.len() {
                 text += &hanging_text(cell, PLAIN, indent, screen);
             } else {
-                text += &self.cell_text(cell, column, screen);
+                text += &column.cell_text(cell, screen);
                 text += GAP;
             }
             indent += column.width + GAP.len();
@@ -345,16 +276,77 @@ impl ReportTable {
         text += &hanging_text(note, BAD, indent, screen);
         format!("{}\n", text.trim_end())
     }
+}
 
-    /// A cell with the spaces that fill its column.
-    fn cell_text(&self, cell: &str, column: &TextColumn<'_>, screen: Screen) -> String {
+/// The layout of a column in text. For a column of numbers with a long heading:
+///
+/// ```text
+/// mean detection time
+///    6.25 s (6.1–6.4)
+///   11.3 s  (11–11.6)
+///     ├───┤            fraction_width
+/// ├───────┤            value_end
+/// ├─────────────────┤  width
+/// ```
+struct TextColumn {
+    /// Its position in the table.
+    position: usize,
+    is_key: bool,
+    is_numeric: bool,
+    /// The lines of its heading.
+    heading: Vec<String>,
+    width: usize,
+    /// Numbers end here, and their intervals follow.
+    value_end: usize,
+    /// The room for the decimal point of a value and what follows it, or 0 without alignment.
+    fraction_width: usize,
+}
+
+impl TextColumn {
+    /// Finds the widths that the heading and all cells of a column need.
+    fn new(table: &ReportTable, position: usize) -> TextColumn {
+        let TableColumn { ref name, is_numeric, .. } = table.columns[position];
+        let cells = table.rows.iter().map(|row| row[position].as_str());
+
+        let mut fraction_width = 0;
+        if table.aligns_points(position) {
+            for (value, _) in cells.clone().map(split_interval) {
+                let (_, fraction) = split_at_point(value);
+                fraction_width = fraction_width.max(length(fraction));
+            }
+        }
+
+        let mut value_width = 0;
+        let mut interval_width = 0;
+        for cell in cells {
+            let (value, interval) = if is_numeric { split_interval(cell) } else { (cell, "") };
+            value_width = value_width.max(length(&padded(value, fraction_width)));
+            interval_width = interval_width.max(length(interval));
+        }
+
+        let cell_width = value_width + interval_width;
+        let heading = heading_lines(name, cell_width.max(HEADING_WIDTH));
+        let width = heading.iter().map(|line| length(line)).fold(cell_width, usize::max);
+        let value_end = width - interval_width;
+        let is_key = position < table.key_columns;
+        TextColumn { position, is_key, is_numeric, heading, width, value_end, fraction_width }
+    }
+
+    /// A cell with the spaces that fill the column. Its colour shows whether a goal is met.
+    fn cell_text(&self, cell: &str, screen: Screen) -> String {
         let (value, interval) = split_interval(cell);
-        let is_key = column.position < self.key_columns;
-        let style = style_of(value, is_key);
+        let style = match value {
+            MET => GOOD,
+            MISSED | NOT_SHOWN => BAD,
+            _ if self.is_key => NAME,
+            _ if value.ends_with(": not met") => BAD,
+            _ if value.ends_with(": met") => GOOD,
+            _ => PLAIN,
+        };
 
-        let value = &padded(value, column.fraction_width);
-        let before = if column.column.is_numeric { column.value_end - length(value) } else { 0 };
-        let after = column.width - before - length(value) - length(interval);
+        let value = &padded(value, self.fraction_width);
+        let before = if self.is_numeric { self.value_end - length(value) } else { 0 };
+        let after = self.width - before - length(value) - length(interval);
         let value = screen.paint(style, value);
         let interval = screen.paint(FAINT, interval);
         format!("{:before$}{value}{interval}{:after$}", "", "")
@@ -362,7 +354,7 @@ impl ReportTable {
 }
 
 /// Whether neighbouring rows with the same first key always agree in this column.
-fn depends_only_on_first_key(rows: &[&Vec<String>], position: usize) -> bool {
+fn follows_first_key(rows: &[&Vec<String>], position: usize) -> bool {
     let mut neighbours = rows.iter().zip(rows.iter().skip(1));
     neighbours.all(|(row, next)| row[0] != next[0] || row[position] == next[position])
 }
@@ -375,17 +367,16 @@ fn hanging_text(sentence: &str, style: Style, indent: usize, screen: Screen) -> 
 }
 
 /// The headings of all columns. Those with fewer lines than others begin further down.
-fn heading_text(columns: &[&TextColumn<'_>]) -> String {
+fn heading_text(columns: &[&TextColumn]) -> String {
     let height = columns.iter().map(|column| column.heading.len()).max().unwrap_or(0);
     let mut text = String::new();
     for from_below in (0..height).rev() {
         let mut line = String::new();
-        for TextColumn { column, heading, width, value_end, .. } in columns {
+        for TextColumn { is_numeric, heading, width, value_end, .. } in columns {
             let name = heading.iter().nth_back(from_below).map_or("", String::as_str);
             // Headings of numbers are aligned to the right. If intervals follow the numbers, the
             // heading would then stand above the intervals, so it is aligned to the left.
-            let ends_with_values = column.is_numeric && value_end == width;
-            if ends_with_values {
+            if *is_numeric && value_end == width {
                 line += &format!("{name:>width$}{GAP}");
             } else {
                 line += &format!("{name:<width$}{GAP}");
@@ -412,28 +403,8 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Divides columns into parts that are at most `room` wide, unless a single column is wider.
-fn split_into_parts<'a, 'b>(
-    columns: &'a [TextColumn<'b>],
-    room: usize,
-) -> Vec<&'a [TextColumn<'b>]> {
-    let fits = |columns: &[TextColumn<'_>]| width_of(columns).saturating_sub(GAP.len()) <= room;
-    let mut parts = Vec::new();
-    let mut rest = columns;
-    while !fits(rest) && rest.len() > 1 {
-        // Take as many columns as fit, but at least one. Then go back to the last column before
-        // which the table prefers to be divided, if there is one.
-        let most = (1..rest.len()).rfind(|count| fits(&rest[..*count])).unwrap_or(1);
-        let count = (1..=most).rfind(|count| rest[*count].column.starts_part).unwrap_or(most);
-        parts.push(&rest[..count]);
-        rest = &rest[count..];
-    }
-    parts.push(rest);
-    parts
-}
-
 /// The width of these columns, including the gap after each.
-fn width_of(columns: &[TextColumn<'_>]) -> usize {
+fn width_of(columns: &[TextColumn]) -> usize {
     columns.iter().map(|column| column.width + GAP.len()).sum()
 }
 
@@ -451,18 +422,6 @@ fn unit_of(value: &str) -> Option<&str> {
     Some(value.trim_start_matches(|c: char| c.is_ascii_digit() || ".,".contains(c)))
 }
 
-/// The colour of a value, which shows whether a goal is met.
-fn style_of(value: &str, is_key: bool) -> Style {
-    match value {
-        MET => GOOD,
-        MISSED | NOT_SHOWN => BAD,
-        _ if is_key => NAME,
-        _ if value.ends_with(": not met") => BAD,
-        _ if value.ends_with(": met") => GOOD,
-        _ => PLAIN,
-    }
-}
-
 /// Splits a value before its decimal point: `1,200` and `.5 s`. A word such as `never` counts as a
 /// whole number.
 pub(crate) fn split_at_point(value: &str) -> (&str, &str) {
@@ -473,8 +432,4 @@ pub(crate) fn split_at_point(value: &str) -> (&str, &str) {
 fn padded(value: &str, fraction_width: usize) -> String {
     let (whole, fraction) = split_at_point(value);
     format!("{whole}{fraction:fraction_width$}")
-}
-
-fn length(text: &str) -> usize {
-    text.chars().count()
 }

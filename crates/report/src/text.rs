@@ -16,7 +16,7 @@ pub(crate) fn to_text(report: &Report, all: bool, screen: Screen) -> String {
             let blocks =
                 Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
             if blocks.iter().any(|block| !block.is_empty()) {
-                let underline = "-".repeat(section.title.chars().count().min(WIDTH));
+                let underline = "-".repeat(length(&section.title).min(WIDTH));
                 parts.push(screen.paint(STRONG, &(wrapped(&section.title) + &wrapped(&underline))));
                 parts.extend(blocks);
             }
@@ -56,12 +56,12 @@ fn block_text(block: &Block, screen: Screen) -> String {
 
 /// Names and values in two columns. A very long name has a line of its own.
 fn facts_text(facts: &[(String, String)], screen: Screen) -> String {
-    let lengths = facts.iter().map(|(name, _)| name.chars().count());
+    let lengths = facts.iter().map(|(name, _)| length(name));
     let width = lengths.filter(|length| *length <= WIDTH / 2).max().unwrap_or(0);
     let mut text = String::new();
     for (name, value) in facts {
         let mut name = name.as_str();
-        if name.chars().count() > width {
+        if length(name) > width {
             text += &screen.paint(NAME, &wrapped(name));
             name = "";
         }
@@ -78,7 +78,7 @@ fn sentence_lines(text: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
     for sentence in text.split_inclusive(". ") {
         match lines.last_mut() {
-            Some(line) if line.chars().count() + sentence.trim_end().chars().count() <= WIDTH => {
+            Some(line) if length(line) + length(sentence.trim_end()) <= WIDTH => {
                 line.push_str(sentence)
             }
             _ => lines.push(sentence.to_owned()),
@@ -87,20 +87,17 @@ fn sentence_lines(text: &str) -> String {
     lines.iter().map(|line| wrapped(line)).collect()
 }
 
-fn wrapped(text: &str) -> String {
+pub(crate) fn wrapped(text: &str) -> String {
     wrap_text(text, WIDTH).into_iter().map(|line| line + "\n").collect()
 }
 
 /// Adds a text in lines of at most 80 characters. The first one starts with `margin`, the others
 /// with as many spaces.
-pub fn push_wrapped(page: &mut String, margin: &str, text: &str) {
-    let indent = margin.chars().count();
-    let mut margin = margin.to_owned();
+pub fn push_wrapped(page: &mut String, mut margin: &str, text: &str) {
+    let indent = length(margin);
     for line in wrap_text(text, WIDTH - indent) {
-        page.push_str(&margin);
-        page.push_str(&line);
-        page.push('\n');
-        margin = " ".repeat(indent);
+        *page += &format!("{margin:indent$}{line}\n");
+        margin = "";
     }
 }
 
@@ -109,7 +106,7 @@ pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in words(text).iter().flat_map(|word| split_word(word, width)) {
         match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= width => {
+            Some(line) if length(line) + 1 + length(&word) <= width => {
                 line.push(' ');
                 line.push_str(&word);
             }
@@ -140,6 +137,11 @@ pub(crate) fn words(text: &str) -> Vec<String> {
 fn split_word(word: &str, width: usize) -> Vec<String> {
     let letters: Vec<char> = word.chars().collect();
     letters.chunks(width).map(String::from_iter).collect()
+}
+
+/// The number of characters.
+pub(crate) fn length(text: &str) -> usize {
+    text.chars().count()
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use hbsim_base::units::{TimeRange, short_duration, short_number};
 
 use super::chart::{AxisUnit, Chart, Drawing, ErrorBar, Lane, NodeCondition, StackedBar};
 use super::screen::{STRONG, Screen};
-use super::text::push_wrapped;
+use super::text::{length, wrapped};
 
 /// Bars from empty to full.
 const BARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
@@ -35,9 +35,7 @@ pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
         _ => None,
     };
     let Some(picture) = picture else { return String::new() };
-    let mut text = String::new();
-    push_wrapped(&mut text, "", &chart.title);
-    screen.paint(STRONG, &text) + &picture
+    screen.paint(STRONG, &wrapped(&chart.title)) + &picture
 }
 
 /// The bar for a share of the height of a line. Only a share of zero or less looks empty, and only
@@ -50,8 +48,8 @@ fn bar(share: f64) -> char {
 
 /// Lines with a name each, above a time axis.
 fn above_axis(mut lines: Vec<(String, String)>, label: &str, range: TimeRange) -> String {
-    let margin = lines.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
-    let width = lines.first().map_or(0, |(_, line)| line.chars().count());
+    let margin = lines.iter().map(|(name, _)| length(name)).max().unwrap_or(0);
+    let width = lines.first().map_or(0, |(_, line)| length(line));
     let from = short_duration(range.from);
     let until = short_duration(range.until);
     let between = width.saturating_sub(from.len() + until.len() + 2);
@@ -99,7 +97,7 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
 
 /// A line for each share, with its name and its percentage.
 fn labelled_bars(bars: &[ErrorBar]) -> String {
-    let margin = bars.iter().map(|bar| bar.name.chars().count()).max().unwrap_or(0);
+    let margin = bars.iter().map(|bar| length(&bar.name)).max().unwrap_or(0);
     let mut text = String::new();
     for ErrorBar { name, value, .. } in bars {
         let bar = "█".repeat((value * FULL_BAR as f64).ceil() as usize);
@@ -138,18 +136,22 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
 
     let states = lane.states.iter().filter(|state| state.from < until && state.until > from);
     let conditions = Vec::from_iter(states.map(|state| state.condition));
-    // A leader is always shown as one. Otherwise all keys are equal, so `max_by_key` returns the
-    // last condition.
-    match conditions.iter().max_by_key(|condition| **condition == NodeCondition::Leader) {
-        Some(NodeCondition::Crashed) => ('x', "crashed"),
-        Some(NodeCondition::Paused) => ('p', "paused"),
-        Some(NodeCondition::Partitioned) => ('/', "partitioned"),
-        Some(NodeCondition::Away) => ('_', "away"),
-        Some(NodeCondition::Degraded) => ('~', "degraded"),
-        Some(NodeCondition::Leader) if conditions.contains(&NodeCondition::Partitioned) => {
-            ('!', "partitioned leader")
+    let condition = match conditions.last() {
+        None => return ('·', "up"),
+        Some(_) if conditions.contains(&NodeCondition::Leader) => NodeCondition::Leader,
+        Some(last) => *last,
+    };
+
+    let symbol = match condition {
+        NodeCondition::Crashed => 'x',
+        NodeCondition::Paused => 'p',
+        NodeCondition::Partitioned => '/',
+        NodeCondition::Away => '_',
+        NodeCondition::Degraded => '~',
+        NodeCondition::Leader if conditions.contains(&NodeCondition::Partitioned) => {
+            return ('!', "partitioned leader");
         }
-        Some(NodeCondition::Leader) => ('L', "leader"),
-        None => ('·', "up"),
-    }
+        NodeCondition::Leader => 'L',
+    };
+    (symbol, condition.name())
 }
