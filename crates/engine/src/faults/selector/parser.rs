@@ -2,7 +2,7 @@
 //!
 //! The first half of this file parses, and the second half writes the help for errors. That help
 //! suggests only what the scenario accepts: `"n0..n2"` if it has three members, and `"monitors"`
-//! only if it has any.
+//! only if it has any. The help for a wrong range or a wrong `random:` has fixed examples.
 
 use std::ops::Range;
 
