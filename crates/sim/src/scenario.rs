@@ -43,8 +43,7 @@ mod warnings;
 use std::path::Path;
 
 use hbsim_base::config::{
-    AddedKind, Document, FileLoader, InputFile, Table, TableDeclaration, TableReader, ValueKind,
-    keys_of, read_document,
+    AddedKind, Document, FileLoader, InputFile, TableDeclaration, ValueKind, read_document,
 };
 use hbsim_base::error::{Diagnostics, Error, ErrorKind, printable};
 use hbsim_base::units::{Span, precise_number};
@@ -54,7 +53,6 @@ use hbsim_engine::detectors::{
     SteadyHeartbeats,
 };
 use hbsim_engine::faults::{FaultConfig, NoFault};
-use hbsim_engine::monitoring::VerdictPolicy;
 use hbsim_engine::network::{
     HEADER_BYTES, MAX_DATAGRAM_BYTES, Transport, exceeds_datagram, packet_count,
 };
@@ -84,7 +82,7 @@ pub(crate) use short_names::with_kind;
 pub use short_names::{full_path, main_key, set_key};
 pub use time_scale::{TimeScale, Timeout};
 pub use timeout_keys::SearchKey;
-use top_level::Description;
+use top_level::{Description, VerdictConfig};
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]
@@ -179,32 +177,6 @@ pub struct Scenario {
     pub left_out: Vec<String>,
 }
 
-hbsim_base::table! {
-    /// When a suspected node is declared dead, and when it is trusted again.
-    #[derive(Copy)]
-    pub struct VerdictConfig(has_detector: bool) {
-        /// `None` if the topology detects failures itself.
-        #[serde(flatten)]
-        pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>()
-            => has_detector.then_some(policy),
-    }
-    check VerdictConfig::check;
-}
-
-impl VerdictConfig {
-    fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
-        if *has_detector {
-            return;
-        }
-        let keys = <VerdictPolicy as Table>::declaration().keys;
-        for key in keys.into_iter().map(|key| key.name).filter(|key| table.has(key)) {
-            let reason =
-                format!("`{key}` has no effect: the topology has its own failure detector");
-            table.report_unused(key, reason, "delete it");
-        }
-    }
-}
-
 impl Load for Scenario {
     fn empty_backlogs(&self) -> Box<dyn Backlogs> {
         let clients = self.clients.expect("only a scenario with clients has a load");
@@ -232,7 +204,7 @@ impl Scenario {
         let document = &*formulas::resolve(parameters::resolve(original)?)?;
         let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
-            top_level::read_scenario(table, document, &loader)
+            reading::read_scenario(table, document, &loader)
         });
 
         match scenario {

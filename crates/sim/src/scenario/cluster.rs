@@ -64,7 +64,7 @@ hbsim_base::table! {
         pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
 
         /// The members that share their coordinators. Only a hierarchy has any.
-        // `top_level.rs` copies them from the topology, after `Protocol::read`.
+        // `read_scenario` copies them from the topology.
         #[serde(skip)]
         pub groups: Vec<(String, Range<u32>)> => Vec::new(),
     }

@@ -1,24 +1,14 @@
 //! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system
 //! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
 //!
-//! [`full_path`] tries these meanings in order, and takes the first that exists:
+//! [`full_path`] finds the path for such a name:
 //!
-//! 1. The exact name of a setting of the real system, or a key of the user's own protocol.
-//! 2. One of the [`MAIN_KEYS`], such as `interval`.
-//! 3. A key of a fault that is named by its kind: `pause.for` may be `faults.1.for`.
-//! 4. A key at the top of the file, such as `seed`.
-//! 5. A key in any table of the scenario or, for a real system, another spelling of a setting.
-//! 6. A key of another kind of topology or detector, such as `fanout`.
-//!
-//! | step | key             | in a scenario with     | stands for            |
-//! |------|-----------------|------------------------|-----------------------|
-//! | 1    | `periodSeconds` | that parameter         | itself                |
-//! | 2    | `latency.p99`   |                        | `network.latency.p99` |
-//! | 3    | `pause.for`     | a crash, then a pause  | `faults.1.for`        |
-//! | 3    | `pause.for`     | two pauses with `for`  | an error: ambiguous   |
-//! | 4    | `seed`          |                        | itself                |
-//! | 5    | `monitors`      | a centralized topology | `topology.monitors`   |
-//! | 6    | `fanout`        | a centralized topology | `topology.fanout`     |
+//! | name            | in a scenario with     | stands for            |
+//! |-----------------|------------------------|-----------------------|
+//! | `latency.p99`   |                        | `network.latency.p99` |
+//! | `monitors`      | a centralized topology | `topology.monitors`   |
+//! | `pause.for`     | a crash, then a pause  | `faults.1.for`        |
+//! | `pause.for`     | two pauses with `for`  | an error: ambiguous   |
 
 use hbsim_base::config::{Document, Value, ValueKind};
 use hbsim_base::error::{SourceLocation, printable};
@@ -76,57 +66,42 @@ pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
     }
 }
 
-/// A key, divided at its first dot: `latency` and `p99`. Only its first word can be a short name.
-#[derive(Clone, Copy)]
-struct ShortKey<'a> {
-    first: &'a str,
-    rest: Option<&'a str>,
-}
-
-impl ShortKey<'_> {
-    /// The whole path, if the first word stands for `path`.
-    fn expanded(self, path: &str) -> String {
-        match self.rest {
-            Some(rest) => format!("{path}.{rest}"),
-            None => path.to_owned(),
-        }
-    }
-}
-
-/// The paths that a key can mean, from the first step that finds any. The steps are those at the
-/// top of this file.
+/// The paths that a key can mean. The first of six steps that finds any decides.
 fn candidates(document: &Document, key: &str) -> Result<Vec<String>, String> {
     let settings = settings_of_system(document.root());
     let is_real_system = !settings.is_empty();
-    let short = match key.split_once('.') {
-        Some((first, rest)) => ShortKey { first, rest: Some(rest) },
-        None => ShortKey { first: key, rest: None },
-    };
+    // Only the first word can be a short name. `latency.p99` is split into `latency` and `.p99`.
+    let (name, rest) = key.split_at(key.find('.').unwrap_or(key.len()));
 
-    // 1. An exact name.
+    // 1. The exact name of a setting of the real system, or a key of the user's own protocol.
     if settings.iter().any(|setting| setting.name == key) {
         return Ok(vec![key.to_owned()]);
     }
-    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&short.first)) {
+    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&name)) {
         return Ok(vec![format!("topology.{key}")]);
     }
 
-    // 2. A main key.
-    if let Some(path) = main_key(short.first) {
-        return match advice_to_use_own_name(short.first, path, document) {
+    // 2. A main key, such as `interval`.
+    if let Some(path) = main_key(name) {
+        return match advice_to_use_own_name(name, path, document) {
             Some(help) => Err(help),
-            None => Ok(vec![short.expanded(path)]),
+            None => Ok(vec![format!("{path}{rest}")]),
         };
     }
 
-    // 3. A key of a fault.
-    let paths = in_named_faults(document, short);
-    if !paths.is_empty() {
-        return Ok(paths);
+    // 3. A key of a fault that is named without its number: `pause.for` or `faults.for`.
+    if let Some(key_of_fault) = key.split('.').nth(1) {
+        let mut faults = tables_of(document);
+        faults.retain(|table| table.is_fault() && (name == "faults" || table.kind() == Some(name)));
+        prefer_faults_that_write(key_of_fault, &mut faults);
+        faults.retain(|fault| fault.accepts(key_of_fault));
+        if !faults.is_empty() {
+            return Ok(faults.into_iter().map(|fault| fault.path + rest).collect());
+        }
     }
 
-    // 4. A key at the top of the file.
-    if declares("", None, short.first) {
+    // 4. A key at the top of the file, such as `seed`.
+    if declares("", None, name) {
         return Ok(vec![key.to_owned()]);
     }
 
@@ -135,18 +110,19 @@ fn candidates(document: &Document, key: &str) -> Result<Vec<String>, String> {
     let paths = if is_real_system {
         other_spellings(&settings, key)
     } else {
-        in_tables(document, short.first).iter().map(|path| short.expanded(path)).collect()
+        in_tables(document, name).iter().map(|path| format!("{path}{rest}")).collect()
     };
     if !paths.is_empty() {
         return Ok(paths);
     }
 
-    // 6. A key of a kind that another option may set. That is not tried for a real system with a
-    // detector: there, an unknown name stays, and a later error lists the system's settings.
+    // 6. A key of another kind of topology or detector, such as `fanout`, because another option
+    // may set that kind. But for a real system with a detector, an error that lists the settings of
+    // the system helps more.
     if is_real_system && document.at("detector").is_some() {
         return Ok(Vec::new());
     }
-    Ok(in_other_kinds(document, short.first).map(|table| format!("{table}.{key}")).collect())
+    Ok(in_other_kinds(document, name).map(|table| format!("{table}.{key}")).collect())
 }
 
 /// A path for a list of choices. A path in a fault is followed by its kind: `faults.1.for (pause)`.
@@ -179,20 +155,6 @@ fn advice_to_use_own_name(name: &str, path: &str, document: &Document) -> Option
         return Some(advice.to_owned());
     }
     None
-}
-
-/// The paths for `pause.for` or `faults.for`, which name faults without their numbers.
-fn in_named_faults(document: &Document, key: ShortKey<'_>) -> Vec<String> {
-    // The name of the key in the fault: `for` in `pause.for.median`.
-    let Some(name) = key.rest.and_then(|rest| rest.split('.').next()) else { return Vec::new() };
-
-    let mut faults = tables_of(document);
-    faults.retain(|table| {
-        table.is_fault() && (key.first == "faults" || table.kind() == Some(key.first))
-    });
-    prefer_faults_that_write(name, &mut faults);
-    faults.retain(|fault| fault.accepts(name));
-    faults.iter().map(|fault| key.expanded(&fault.path)).collect()
 }
 
 /// Removes the faults that do not write this key, unless no table would be left. All faults accept
@@ -360,14 +322,15 @@ fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
     abbreviated.map(|setting| setting.name.to_owned()).collect()
 }
 
-fn items_at<'a>(table: &'a Value, key: &str) -> std::slice::Iter<'a, Value> {
+/// The items of the list at `key`; none if there is no such list.
+pub(super) fn items_at<'a>(table: &'a Value, key: &str) -> std::slice::Iter<'a, Value> {
     match table.get(&[key.to_owned()]).map(|list| &list.kind) {
         Some(ValueKind::List(items)) => items.iter(),
         _ => [].iter(),
     }
 }
 
-fn text_at<'a>(table: &'a Value, key: &str) -> Option<&'a str> {
+pub(super) fn text_at<'a>(table: &'a Value, key: &str) -> Option<&'a str> {
     match &table.get(&[key.to_owned()])?.kind {
         ValueKind::Text(text) => Some(text),
         _ => None,

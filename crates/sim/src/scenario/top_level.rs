@@ -1,58 +1,52 @@
-//! The top level of a scenario file: the keys that are in no table, and the list of all tables.
+//! The top level of a scenario file: the keys that are in no table, the small table `[verdict]`,
+//! and the list of all tables.
 //!
-//! [`declaration`] describes them for the schema and the manual, and [`read_scenario`] reads them.
+//! [`declaration`] describes them for the schema and the manual, and `reading.rs` reads them.
 //! A new table must be added to both.
 
-use std::path::Path;
-
 use hbsim_base::config::{
-    DefaultValue, Document, FileLoader, FromValue, Table, TableDeclaration, TableReader, Value,
-    ValuePosition, ValueType, default, optional,
+    DefaultValue, FromValue, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
+    default, keys_of, optional,
 };
-use hbsim_base::error::printable;
 use hbsim_base::units::Span;
-use hbsim_engine::clients::{Actions, Clients, ClientsReadContext};
-use hbsim_engine::detectors::{DetectorConfig, HeartbeatTiming};
-use hbsim_engine::faults::{FaultConfig, FaultReadContext};
+use hbsim_engine::clients::{Actions, Clients};
+use hbsim_engine::detectors::DetectorConfig;
+use hbsim_engine::faults::FaultConfig;
+use hbsim_engine::monitoring::VerdictPolicy;
 use hbsim_engine::topologies::TopologyConfig;
 use serde::Serialize;
 
-use super::reading::{Detection, Protocol, World};
-use super::{
-    ClusterConfig, Conditions, Expectation, NetworkConfig, NotSimulated, Parameter, Rule, Scenario,
-    VerdictConfig, parameters,
-};
+use super::{ClusterConfig, Conditions, Expectation, NetworkConfig, NotSimulated, Parameter, Rule};
 
 hbsim_base::table! {
     /// The keys of a scenario that are not in a table.
-    struct ScenarioKeys(file_name: String) {
+    pub(super) struct ScenarioKeys(file_name: String) {
         /// The name in tables and reports.
-        name: String = optional::<ScenarioName>().or("name of the file")
+        pub name: String = optional::<ScenarioName>().or("name of the file")
             => name.map_or_else(|| file_name.clone(), |name| name.0),
         /// The question that the scenario answers.
-        about: Description = default(Description::default()),
+        pub about: Description = default(Description::default()),
         /// What to look for in the result.
-        notice: Description = default(Description::default()),
+        pub notice: Description = default(Description::default()),
         /// What to change next.
-        r#try: Description = default(Description::default()),
+        pub r#try: Description = default(Description::default()),
         /// What the preset of a real system is based on, such as `"measured against etcd 3.4.23"`.
-        evidence: Description = default(Description::default()),
+        pub evidence: Description = default(Description::default()),
         /// The seed of all random numbers. The same seed gives the same result on every machine.
-        seed: u64 = default(1),
+        pub seed: u64 = default(1),
         /// The simulated time of each run.
-        duration: Span = default(Span::from_secs(600)).above(0),
+        pub duration: Span = default(Span::from_secs(600)).above(0),
         /// The time at the start of each run that is not measured.
-        warmup: Span = default(Span::ZERO),
+        pub warmup: Span = default(Span::ZERO),
         /// The number of independent runs. More give narrower 95 % intervals; 10 to 1000 are usual.
-        replications: u32 = default(1).between(1, 1_000_000),
+        pub replications: u32 = default(1).between(1, 1_000_000),
     }
     check ScenarioKeys::check;
 }
 
 impl ScenarioKeys {
     fn check(&mut self, table: &TableReader<'_>, _: &String) {
-        let warmup = self.warmup;
-        let duration = self.duration;
+        let ScenarioKeys { warmup, duration, .. } = self;
         if warmup >= duration {
             let reason = format!("warmup ({warmup}) must be shorter than duration ({duration})");
             table.report("warmup", reason, "shorten warmup, or increase duration");
@@ -60,159 +54,77 @@ impl ScenarioKeys {
     }
 }
 
+hbsim_base::table! {
+    /// When a suspected node is declared dead, and when it is trusted again.
+    #[derive(Copy)]
+    pub struct VerdictConfig(has_detector: bool) {
+        /// `None` if the topology detects failures itself.
+        #[serde(flatten)]
+        pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>()
+            => has_detector.then_some(policy),
+    }
+    check VerdictConfig::check;
+}
+
+impl VerdictConfig {
+    fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
+        if *has_detector {
+            return;
+        }
+        let keys = <VerdictPolicy as Table>::declaration().keys;
+        for key in keys.into_iter().map(|key| key.name).filter(|key| table.has(key)) {
+            let reason =
+                format!("`{key}` has no effect: the topology has its own failure detector");
+            table.report_unused(key, reason, "delete it");
+        }
+    }
+}
+
 /// All keys of a scenario.
 pub(super) fn declaration() -> TableDeclaration {
-    let list = |declaration| ValueType::Table(declaration).list(0);
-    let required = DefaultValue::Required;
-    let none = DefaultValue::None;
-    let without_detector = "required, except for topologies that detect failures themselves";
-    ScenarioKeys::declaration()
-        .with_key(
-            "cluster",
-            "The nodes.",
-            <ClusterConfig as FromValue>::value_type(),
-            required.clone(),
-        )
-        .with_key(
+    let table = ValueType::Table;
+    let list = |declaration| table(declaration).list(0);
+    let tables = [
+        ("cluster", "The nodes.", <ClusterConfig as FromValue>::value_type()),
+        (
             "topology",
             "Who sends messages to whom, and who watches whom.",
-            ValueType::Table(TopologyConfig::table),
-            required,
-        )
-        .with_key(
-            "detector",
-            "How long a node may be silent.",
-            <DetectorConfig as FromValue<HeartbeatTiming>>::value_type(),
-            DefaultValue::Computed(without_detector),
-        )
-        .with_key(
+            table(TopologyConfig::table),
+        ),
+        ("detector", "How long a node may be silent.", DetectorConfig::value_type()),
+        (
             "verdict",
             "When a suspected node is declared dead, and when it is trusted again.",
-            <VerdictConfig as FromValue<bool>>::value_type(),
-            none.clone(),
-        )
-        .with_key(
-            "actions",
-            "What happens after a verdict.",
-            <Actions as FromValue>::value_type(),
-            none.clone(),
-        )
-        .with_key(
-            "clients",
-            "Requests to the nodes.",
-            <Clients as FromValue<ClientsReadContext>>::value_type(),
-            none.clone(),
-        )
-        .with_key(
-            "conditions",
-            "How the network and the processes behave.",
-            Conditions::name_or_table(),
-            none.clone(),
-        )
-        .with_key(
-            "network",
-            "Latency and packet loss.",
-            ValueType::Table(NetworkConfig::table),
-            none.clone(),
-        )
-        .with_key(
-            "faults",
-            "What goes wrong.",
-            list(<FaultConfig as Table<FaultReadContext<'_>>>::declaration),
-            none.clone(),
-        )
-        .with_key(
-            "expect",
-            "Goals for the result.",
-            list(<Expectation as Table>::declaration),
-            none.clone(),
-        )
-        .with_key(
-            "parameters",
-            "The settings of a real system.",
-            list(<Parameter as Table>::declaration),
-            none.clone(),
-        )
-        .with_key(
-            "rules",
-            "Limits for these settings.",
-            list(<Rule as Table>::declaration),
-            none.clone(),
-        )
-        .with_key(
+            VerdictConfig::value_type(),
+        ),
+        ("actions", "What happens after a verdict.", <Actions as FromValue>::value_type()),
+        ("clients", "Requests to the nodes.", Clients::value_type()),
+        ("conditions", "How the network and the processes behave.", Conditions::name_or_table()),
+        ("network", "Latency and packet loss.", table(NetworkConfig::table)),
+        ("faults", "What goes wrong.", list(FaultConfig::declaration)),
+        ("expect", "Goals for the result.", list(<Expectation as Table>::declaration)),
+        ("parameters", "The settings of a real system.", list(<Parameter as Table>::declaration)),
+        ("rules", "Limits for these settings.", list(<Rule as Table>::declaration)),
+        (
             "not_simulated",
             "What the scenario leaves out of that system.",
             list(<NotSimulated as Table>::declaration),
-            none.clone(),
-        )
-        .with_key("sweep", "Values to try.", ValueType::Settings, none)
-}
+        ),
+        ("sweep", "Values to try.", ValueType::Settings),
+    ];
 
-/// Reads all tables. If one is invalid, the others are still read, to find all errors at once.
-pub(super) fn read_scenario(
-    table: &mut TableReader<'_>,
-    document: &Document,
-    loader: &FileLoader,
-) -> Option<Scenario> {
-    let stem =
-        Path::new(&document.file().name).file_stem().map(|stem| printable(&stem.to_string_lossy()));
-    let keys = ScenarioKeys::read(table, &stem.unwrap_or_default());
-    let duration = keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration);
-
-    // The protocol comes first, because faults and links can name the nodes that it adds.
-    let mut members =
-        table.required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
-    let protocol = Protocol::read(table, document, members.as_ref());
-    // Faults can also name the groups of a hierarchy.
-    if let Some(members) = &mut members
-        && let Some(TopologyConfig::Hierarchical(hierarchy)) = &protocol.topology
-    {
-        members.groups.clone_from(&hierarchy.named_groups);
+    let mut declaration = ScenarioKeys::declaration();
+    for (name, about, value_type) in tables {
+        let default = match name {
+            "cluster" | "topology" => DefaultValue::Required,
+            "detector" => DefaultValue::Computed(
+                "required, except for topologies that detect failures themselves",
+            ),
+            _ => DefaultValue::None,
+        };
+        declaration = declaration.with_key(name, about, value_type, default);
     }
-    let world = World::read(table, members.as_ref(), &protocol, duration, loader);
-
-    let expectations = table.tables("expect", |table| Expectation::read(table, &()));
-    let (parameters, rules) = parameters::read_tables(table, document);
-    let not_simulated = NotSimulated::read_all(table);
-    // `[sweep]` is removed before a scenario is read. Asking for it here makes it a known key,
-    // which can be suggested for a misspelled one.
-    table.entry("sweep");
-
-    let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
-        keys?;
-    let (detector, protocol_timeout) = match protocol.detection? {
-        Detection::ByDetector(detector) => (detector, None),
-        Detection::ByTopology { timeout } => (DetectorConfig::disabled(), timeout),
-    };
-    Some(Scenario {
-        name,
-        about: about.0,
-        notice: notice.0,
-        suggestion: r#try.0,
-        evidence: evidence.0,
-        seed,
-        duration,
-        warmup,
-        replications,
-        members: members?,
-        topology: protocol.topology?,
-        detector,
-        protocol_timeout,
-        verdict: protocol.verdict?,
-        actions: world.actions,
-        clients: world.clients,
-        network: world.network?,
-        conditions: world.conditions,
-        faults: world.faults,
-        empty_faults: world.empty_faults,
-        expectations,
-        parameters,
-        rules,
-        not_simulated,
-        files: Vec::new(),
-        side_effects: document.notes.clone(),
-        left_out: document.left_out.clone(),
-    })
+    declaration
 }
 
 /// A text of limited length, without control characters.
