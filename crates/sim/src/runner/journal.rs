@@ -29,7 +29,7 @@ use crate::scenario::Scenario;
 /// The version of the file format: blocks, header and records.
 const FORMAT: u32 = 21;
 /// A block starts with the length and the checksum of its content, of four bytes each.
-const BLOCK_PREFIX_BYTES: u64 = 8;
+const BLOCK_PREFIX_BYTES: usize = 8;
 /// The seed for the checksum of the header. That checksum is then the seed for all further blocks.
 const HEADER_SEED: u32 = 0;
 /// A file starts with this text and the version.
@@ -47,14 +47,6 @@ pub struct RunId {
 
 /// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are
 /// kept in memory.
-///
-/// | made by                         | storage         | may be added to | has foreign runs     |
-/// |---------------------------------|-----------------|-----------------|----------------------|
-/// | [`Journal::in_memory`]          | memory          | yes             | after an import      |
-/// | [`Journal::open_unless_locked`] | a new file      | yes             | after an import      |
-/// | [`Journal::open_unless_locked`] | an earlier file | yes             | yes                  |
-/// | [`Journal::read`]               | an earlier file | no              | yes                  |
-/// | [`Journal::reader`]             | shared          | no              | as its original does |
 pub struct Journal {
     storage: Arc<Mutex<dyn Storage>>,
     /// The file; `None` for a journal in memory.
@@ -101,12 +93,20 @@ pub trait JournalHeader: Serialize + DeserializeOwned {
 impl Journal {
     /// A journal for results that are not kept.
     pub fn in_memory() -> Journal {
+        Journal::without_runs(Cursor::new(Vec::new()), None, HEADER_SEED)
+    }
+
+    fn without_runs(
+        storage: impl Storage + 'static,
+        path: Option<&Path>,
+        checksum_seed: u32,
+    ) -> Journal {
         Journal {
-            storage: Arc::new(Mutex::new(Cursor::new(Vec::new()))),
-            path: None,
+            storage: Arc::new(Mutex::new(storage)),
+            path: path.map(PathBuf::from),
             runs: Arc::default(),
             end: 0,
-            checksum_seed: 0,
+            checksum_seed,
             lost_bytes: 0,
             deletes_if_empty: false,
             has_foreign_runs: false,
@@ -124,41 +124,34 @@ impl Journal {
         let failed = |error| files::file_error("write", path, &error);
         let (header, seed) = encode_header(experiment, shard)?;
 
-        let mut existing = Vec::new();
-        (&file).take(header.len() as u64).read_to_end(&mut existing).map_err(failed)?;
+        let existing = read_up_to(&mut file, header.len()).map_err(failed)?;
         // A file lacks its header if it is new, or if a process was killed while it wrote that.
         let lacks_header = existing.len() < header.len() && header.starts_with(&existing);
         if lacks_header {
             file.rewind().map_err(failed)?;
             file.write_all(&header).map_err(failed)?;
-            return Ok(Some(Journal {
-                storage: Arc::new(Mutex::new(file)),
-                path: Some(path.to_path_buf()),
-                runs: Arc::default(),
-                end: header.len() as u64,
-                checksum_seed: seed,
-                lost_bytes: 0,
-                deletes_if_empty: true,
-                has_foreign_runs: false,
-            }));
+            let mut journal = Journal::without_runs(file, Some(path), seed);
+            journal.end = header.len() as u64;
+            journal.deletes_if_empty = true;
+            return Ok(Some(journal));
         }
 
         // Continue the file. `scan` takes it, so a second handle is needed to shorten it below.
         let handle = file.try_clone().map_err(failed)?;
-        let StoredJournal { experiment: stored_experiment, shard: stored_shard, mut journal } =
-            Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
-        let mismatch = match experiment.difference(&stored_experiment) {
-            Some(difference) => Some(format!("belongs to another experiment: {difference}")),
-            None if stored_shard != shard => Some(format!("is part {stored_shard}, not {shard}")),
-            None => None,
+        let stored = Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
+        let refuse = |reason| {
+            Err(Error::invalid(format!("cannot resume {}, because it {reason}", shown(path)))
+                .with_help("use another folder, or delete the file to start again"))
         };
-        if let Some(mismatch) = mismatch {
-            let text = format!("cannot resume {}, because it {mismatch}", shown(path));
-            return Err(Error::invalid(text)
-                .with_help("use another folder, or delete the file to start again"));
+        if let Some(difference) = experiment.difference(&stored.experiment) {
+            return refuse(format!("belongs to another experiment: {difference}"));
+        }
+        if stored.shard != shard {
+            return refuse(format!("is part {}, not {shard}", stored.shard));
         }
 
         // Cut off what is incomplete or damaged, so that new runs follow the last good one.
+        let mut journal = stored.journal;
         handle.set_len(journal.end).map_err(failed)?;
         // Only now is it certain that the file belongs to this experiment.
         journal.deletes_if_empty = true;
@@ -182,8 +175,7 @@ impl Journal {
 
         // The first line names the format.
         let expected = first_line();
-        let mut line = Vec::new();
-        (&mut reader).take(expected.len() as u64).read_to_end(&mut line).map_err(failed)?;
+        let line = read_up_to(&mut reader, expected.len()).map_err(failed)?;
         if line != expected.as_bytes() {
             // The file may end in the middle of the right line.
             if expected.as_bytes().starts_with(&line) {
@@ -199,9 +191,7 @@ impl Journal {
         }
 
         // The first block is the header.
-        let Some((content, checksum_seed)) =
-            read_block(&mut reader, HEADER_SEED).map_err(failed)?
-        else {
+        let Some(content) = read_block(&mut reader, HEADER_SEED).map_err(failed)? else {
             let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
             return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
         };
@@ -209,25 +199,20 @@ impl Journal {
             postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
 
         // Each further block is a run. Nothing after a damaged block is used.
+        let checksum_seed = checksum_of(&content, HEADER_SEED);
         let mut end = line.len() as u64 + block_length(&content);
         let mut runs = BTreeMap::new();
-        while let Some((content, _)) = read_block(&mut reader, checksum_seed).map_err(failed)? {
+        while let Some(content) = read_block(&mut reader, checksum_seed).map_err(failed)? {
             let Ok((id, _)) = postcard::take_from_bytes::<RunId>(&content) else { break };
             runs.insert(id, end);
             end += block_length(&content);
         }
-        drop(reader);
 
-        let journal = Journal {
-            storage: Arc::new(Mutex::new(file)),
-            path: Some(path.to_path_buf()),
-            runs: Arc::new(Mutex::new(runs)),
-            end,
-            checksum_seed,
-            lost_bytes: length.saturating_sub(end),
-            deletes_if_empty: false,
-            has_foreign_runs: true,
-        };
+        let mut journal = Journal::without_runs(file, Some(path), checksum_seed);
+        *lock(&journal.runs) = runs;
+        journal.end = end;
+        journal.lost_bytes = length.saturating_sub(end);
+        journal.has_foreign_runs = true;
         Ok(Some(StoredJournal { experiment, shard, journal }))
     }
 
@@ -271,8 +256,7 @@ impl Journal {
 
     /// Adds a finished run, or another result that takes long to simulate.
     pub fn add(&mut self, id: RunId, record: &impl Serialize) -> Result<(), Error> {
-        let content = postcard::to_stdvec(&(id, record))
-            .map_err(|error| io::Error::other(error.to_string()))?;
+        let content = postcard::to_stdvec(&(id, record)).map_err(io::Error::other)?;
         self.add_content(id, &content)
     }
 
@@ -316,18 +300,19 @@ impl Journal {
         Ok(postcard::from_bytes::<(RunId, T)>(&self.content(id)?).ok().map(|(_, result)| result))
     }
 
-    /// Reads the content of the block of a run. The caller must know that the journal contains it.
-    fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
-        // A missing run is looked for at `end`. That fails like a damaged block, except in a
-        // reader, whose `end` may by now be the start of another run.
-        let position = lock(&self.runs).get(&id).copied().unwrap_or(self.end);
-        let mut storage = lock(&self.storage);
+    /// Reads the content of the block of a run.
+    fn content(&self, id: RunId) -> io::Result<Vec<u8>> {
         let failed = |error| self.error("read", &error);
+        let damaged = || {
+            let reason = "the checksum does not match; the file is damaged";
+            failed(io::Error::new(io::ErrorKind::InvalidData, reason))
+        };
+        let position = *lock(&self.runs).get(&id).ok_or_else(damaged)?;
+
+        let mut storage = lock(&self.storage);
         storage.seek(SeekFrom::Start(position)).map_err(failed)?;
-        match read_block(&mut *storage, self.checksum_seed).map_err(failed)? {
-            Some((content, _)) => Ok(content),
-            None => Err(failed(checksum_error()).into()),
-        }
+        let block = read_block(&mut *storage, self.checksum_seed).map_err(failed)?;
+        block.ok_or_else(damaged)
     }
 
     /// Adds all runs of another file of the same experiment. Returns an error if a run has other
@@ -341,7 +326,7 @@ impl Journal {
             } else if self.content(id)? != content {
                 let text = format!(
                     "{} has other results than another file for run {} of cell {}",
-                    other.path.as_deref().map(shown).unwrap_or_default(),
+                    other.path().map(shown).unwrap_or_default(),
                     id.run,
                     id.combination
                 );
@@ -374,7 +359,7 @@ impl Journal {
     }
 
     fn error(&self, action: &str, error: &io::Error) -> io::Error {
-        files::file_error(action, self.path.as_deref().unwrap_or(Path::new("memory")), error)
+        files::file_error(action, self.path().unwrap_or(Path::new("memory")), error)
     }
 }
 
@@ -382,11 +367,8 @@ impl Drop for Journal {
     /// Deletes the file if it has no runs. The file is still locked at this point, so a process
     /// that waits for it does not use it.
     fn drop(&mut self) {
-        if let Some(path) = &self.path
-            && self.deletes_if_empty
-            && lock(&self.runs).is_empty()
-        {
-            files::delete(path);
+        if self.deletes_if_empty && lock(&self.runs).is_empty() {
+            self.delete();
         }
     }
 }
@@ -402,10 +384,6 @@ fn damaged_header(path: &Path) -> Error {
     Error::invalid(format!("{} {reason}", shown(path)))
 }
 
-fn checksum_error() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "the checksum does not match; the file is damaged")
-}
-
 fn first_line() -> String {
     format!("{MAGIC}{FORMAT}\n")
 }
@@ -413,9 +391,7 @@ fn first_line() -> String {
 /// Returns the bytes with which a file starts (the first line and the header block), and the
 /// checksum of the header.
 fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u8>, u32), Error> {
-    let header = (experiment, shard);
-    let content =
-        postcard::to_stdvec(&header).map_err(|error| io::Error::other(error.to_string()))?;
+    let content = postcard::to_stdvec(&(experiment, shard)).map_err(io::Error::other)?;
     let (block, checksum) = encode_block(&content, HEADER_SEED);
     Ok(([first_line().as_bytes(), &block].concat(), checksum))
 }
@@ -428,21 +404,26 @@ pub fn encode_block(content: &[u8], seed: u32) -> (Vec<u8>, u32) {
 }
 
 fn block_length(content: &[u8]) -> u64 {
-    BLOCK_PREFIX_BYTES + content.len() as u64
+    (BLOCK_PREFIX_BYTES + content.len()) as u64
 }
 
-/// Reads the content of a block and its checksum; `None` if it is incomplete or damaged.
-fn read_block(from: &mut dyn Read, seed: u32) -> io::Result<Option<(Vec<u8>, u32)>> {
-    let mut start = Vec::new();
-    from.take(BLOCK_PREFIX_BYTES).read_to_end(&mut start)?;
-    let Ok([a, b, c, d, checksum @ ..]) = <[u8; 8]>::try_from(start) else { return Ok(None) };
-    let length = u32::from_le_bytes([a, b, c, d]);
-    let expected = u32::from_le_bytes(checksum);
+/// Reads the content of a block; `None` if it is incomplete or damaged.
+fn read_block(from: &mut dyn Read, seed: u32) -> io::Result<Option<Vec<u8>>> {
+    let prefix = read_up_to(from, BLOCK_PREFIX_BYTES)?;
+    let ([length, checksum], _) = prefix.as_chunks() else { return Ok(None) };
+    let length = u32::from_le_bytes(*length) as usize;
 
-    let mut content = Vec::new();
-    from.take(length.into()).read_to_end(&mut content)?;
-    let is_valid = content.len() == length as usize && checksum_of(&content, seed) == expected;
-    Ok(is_valid.then_some((content, expected)))
+    let content = read_up_to(from, length)?;
+    let is_valid =
+        content.len() == length && checksum_of(&content, seed).to_le_bytes() == *checksum;
+    Ok(is_valid.then_some(content))
+}
+
+/// Reads `length` bytes, or fewer if the file ends before.
+fn read_up_to(from: &mut dyn Read, length: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    from.take(length as u64).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 /// The checksum also covers the length, so that zeros are never a valid block.
