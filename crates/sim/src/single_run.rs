@@ -1,36 +1,12 @@
 //! Simulates one run of a scenario: plans its faults, starts the engine, and keeps the result.
 //!
-//! Each function calls the one to its right:
+//! - [`run_alone`] returns the *record* of a run, from which the metrics are calculated.
+//!   [`run_together`] does so for several scenarios that share their traffic.
+//! - [`run_in_detail`] and [`run_traced`] return all that the engine knows, including events.
+//! - [`run_planned`] simulates faults that the caller has planned.
 //!
-//! ```text
-//! run_alone ─ run_together ─┬─ simulate_scenarios ─┬─ simulate_until_failure ─┬─ start_engine
-//! run_in_detail ────────────┘                      │  (plans the faults)      │
-//! run_traced ──────────────────────────────────────┘                          │
-//! run_planned ────────────────────────────────────────────────────────────────┘
-//! ```
-//!
-//! | function               | simulates                      | returns                          |
-//! |------------------------|--------------------------------|----------------------------------|
-//! | [`run_alone`]          | one scenario                   | its record                       |
-//! | [`run_together`]       | scenarios with shared traffic  | a record for each                |
-//! | [`simulate_scenarios`] | scenarios with shared traffic  | all output of the engine         |
-//! | [`run_in_detail`]      | one scenario                   | all output of the engine         |
-//! | [`run_traced`]         | one scenario                   | that, or events until a failure  |
-//! | [`run_planned`]        | a trial with given faults      | all output of the engine         |
-//!
-//! A *record* is what is kept of a run for the metrics.
-//!
-//! # How a run can go wrong
-//!
-//! - It is *stopped* through its [`RunControl`], by Ctrl-C or because another run has failed.
-//! - A protocol of the user's own *fails*. The engine then unwinds, and `start_engine` turns that
-//!   into an `EarlyEnd`. [`run_traced`] returns the failure as a result. All other functions pass
-//!   it to the `RunControl`, which stops the other runs.
-//! - A message is *too large* for UDP. That is an error in the last three functions of the table.
-//!   The first three only note it in `traffic.too_large`, so that the runner can mark one row of a
-//!   sweep and go on.
-//!
-//! Whenever a function returns `None`, [`RunControl::reason_to_stop`] has the error.
+//! A run ends early if its [`RunControl`] stops it, for example after Ctrl-C, or if a protocol of
+//! the user's own fails. If a function returns `None`, [`RunControl::reason_to_stop`] says why.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -51,25 +27,34 @@ use hbsim_engine::topologies::own::ProtocolFailure;
 
 use crate::scenario::{Affected, Scenario, possible_bursts};
 
-/// What a run does besides following its scenario.
-pub struct RunOptions<'a> {
-    /// Replaces the detectors of the scenarios.
-    pub detector: Option<AnyDetector<'a>>,
-    /// What the run keeps besides its counts.
-    pub details: RunDetails,
-    /// Selects the events that are logged; `None` for no log.
-    pub event_filter: Option<EventFilter>,
-}
-
-impl RunOptions<'_> {
-    fn in_detail(event_filter: Option<EventFilter>) -> Self {
-        RunOptions { detector: None, details: RunDetails::WRONG_OPINIONS, event_filter }
-    }
-}
-
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
     run_together(&[scenario], None, RunDetails::WRONG_OPINIONS, run, control)?.pop()
+}
+
+/// The maximum number of scenarios for [`run_together`]. More would save little time and need more
+/// memory, because all detectors keep their state at once.
+pub(crate) const MAX_TOGETHER: usize = 64;
+
+/// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
+/// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was
+/// stopped. `detector` replaces those of the scenarios.
+///
+/// A message that is too large for UDP is no error here. It is only noted in `traffic.too_large`,
+/// so that a sweep can mark one row and go on.
+pub fn run_together(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    details: RunDetails,
+    run: u32,
+    control: &RunControl,
+) -> Option<Vec<RunRecord>> {
+    let options = RunOptions { detector, details, event_filter: None };
+    let results = simulate_scenarios(scenarios, options, run, control)
+        .map_err(|end| end.stop_all(scenarios[0], Some(run), control))
+        .ok()?;
+    let records = scenarios.iter().zip(results);
+    Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
 
 /// Simulates one run, and returns all that the engine knows of it, with the events that
@@ -80,15 +65,11 @@ pub fn run_in_detail(
     event_filter: Option<EventFilter>,
     control: &RunControl,
 ) -> Option<EngineOutput> {
-    let options = RunOptions::in_detail(event_filter);
-    let output = simulate_scenarios(&[scenario], options, run, control)?.pop()?;
-    match unless_too_large(output, scenario) {
-        Ok(output) => Some(output),
-        Err(error) => {
-            control.fail(error);
-            None
-        }
-    }
+    let options = RunOptions { detector: None, details: RunDetails::WRONG_OPINIONS, event_filter };
+    let outputs = simulate_scenarios(&[scenario], options, run, control)
+        .map_err(|end| end.stop_all(scenario, Some(run), control))
+        .ok()?;
+    only_output(outputs, scenario).map_err(|error| control.fail(error)).ok()
 }
 
 /// How a run with an event log has ended.
@@ -106,60 +87,16 @@ pub fn run_traced(
     event_filter: EventFilter,
     control: &RunControl,
 ) -> Result<TracedRun, Error> {
-    let options = RunOptions::in_detail(Some(event_filter));
-    match simulate_until_failure(&[scenario], options, run, control) {
-        Ok(mut outputs) => {
-            let output = unless_too_large(outputs.remove(0), scenario)?;
-            Ok(TracedRun::Complete(Box::new(output)))
-        }
+    let options = RunOptions {
+        detector: None,
+        details: RunDetails::WRONG_OPINIONS,
+        event_filter: Some(event_filter),
+    };
+    match simulate_scenarios(&[scenario], options, run, control) {
+        Ok(outputs) => Ok(TracedRun::Complete(Box::new(only_output(outputs, scenario)?))),
         Err(EarlyEnd::Failed(failure)) => Ok(TracedRun::Failed(failure)),
         Err(EarlyEnd::Stopped) => Err(control.reason_to_stop()),
     }
-}
-
-/// Why a run has no results.
-enum EarlyEnd {
-    Stopped,
-    Failed(Box<ProtocolFailure>),
-}
-
-impl EarlyEnd {
-    /// Stops all other runs if this one has failed, and returns the error. `run` is `None` for a
-    /// trial.
-    fn stop_all(self, scenario: &Scenario, run: Option<u32>, control: &RunControl) -> Error {
-        if let EarlyEnd::Failed(failure) = self {
-            control.fail(protocol_error(&failure, scenario, run));
-        }
-        control.reason_to_stop()
-    }
-}
-
-/// Returns an error if the run had a message that is too large for UDP.
-fn unless_too_large(output: EngineOutput, scenario: &Scenario) -> Result<EngineOutput, Error> {
-    match output.traffic.too_large {
-        Some(bytes) => Err(scenario.too_large_error(bytes)),
-        None => Ok(output),
-    }
-}
-
-/// The maximum number of scenarios for [`run_together`]. More would save little time and need more
-/// memory, because all detectors keep their state at once.
-pub(crate) const MAX_TOGETHER: usize = 64;
-
-/// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
-/// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was
-/// stopped. `detector` replaces those of the scenarios.
-pub fn run_together(
-    scenarios: &[&Scenario],
-    detector: Option<AnyDetector<'_>>,
-    details: RunDetails,
-    run: u32,
-    control: &RunControl,
-) -> Option<Vec<RunRecord>> {
-    let options = RunOptions { detector, details, event_filter: None };
-    let results = simulate_scenarios(scenarios, options, run, control)?;
-    let records = scenarios.iter().zip(results);
-    Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
 
 /// The settings of a trial, a short run with an injected fault. They replace the faults, the
@@ -202,26 +139,42 @@ pub fn run_planned(
 
     // Nobody knows how many trials will follow, so each adds its own work to the progress.
     control.plan(1);
-    let mut outputs = start_engine(&[scenario], None, setup, &control.with_work(1))
+    let outputs = start_engine(&[scenario], None, setup, &control.with_work(1))
         .map_err(|end| end.stop_all(scenario, None, control))?;
-    unless_too_large(outputs.remove(0), scenario)
+    only_output(outputs, scenario)
+}
+
+/// What a run does besides following its scenario.
+pub struct RunOptions<'a> {
+    /// Replaces the detectors of the scenarios.
+    pub detector: Option<AnyDetector<'a>>,
+    /// What the run keeps besides its counts.
+    pub details: RunDetails,
+    /// Selects the events that are logged; `None` for no log.
+    pub event_filter: Option<EventFilter>,
+}
+
+/// Why a run has no results.
+pub enum EarlyEnd {
+    /// Its [`RunControl`] has stopped it.
+    Stopped,
+    /// A protocol of the user's own has failed.
+    Failed(Box<ProtocolFailure>),
+}
+
+impl EarlyEnd {
+    /// Stops all other runs if this one has failed, and returns the error. `run` is `None` for a
+    /// trial.
+    fn stop_all(self, scenario: &Scenario, run: Option<u32>, control: &RunControl) -> Error {
+        if let EarlyEnd::Failed(failure) = self {
+            control.fail(protocol_error(&failure, scenario, run));
+        }
+        control.reason_to_stop()
+    }
 }
 
 /// Plans the faults of a run and simulates it. The first scenario determines the traffic.
 pub fn simulate_scenarios(
-    scenarios: &[&Scenario],
-    options: RunOptions<'_>,
-    run: u32,
-    control: &RunControl,
-) -> Option<Vec<EngineOutput>> {
-    let scenario = scenarios.first()?;
-    simulate_until_failure(scenarios, options, run, control)
-        .map_err(|end| end.stop_all(scenario, Some(run), control))
-        .ok()
-}
-
-/// Like [`simulate_scenarios`], but a failure is only returned, and stops no other runs.
-fn simulate_until_failure(
     scenarios: &[&Scenario],
     options: RunOptions<'_>,
     run: u32,
@@ -269,8 +222,8 @@ fn start_engine(
         setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some());
     let mut policies = Vec::new();
     for scenario in scenarios {
-        let mut policy =
-            monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
+        let mut policy = monitoring_policy(scenario);
+        policy.detector = detector.unwrap_or(policy.detector);
         if has_startup_probes {
             // With startup probes, the other checks only begin when the node has started.
             policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
@@ -290,6 +243,15 @@ fn start_engine(
             Ok(failure) => Err(EarlyEnd::Failed(failure)),
             Err(other) => resume_unwind(other),
         },
+    }
+}
+
+/// The output for a single scenario, or an error if a message was too large for UDP.
+fn only_output(mut outputs: Vec<EngineOutput>, scenario: &Scenario) -> Result<EngineOutput, Error> {
+    let output = outputs.remove(0);
+    match output.traffic.too_large {
+        Some(bytes) => Err(scenario.too_large_error(bytes)),
+        None => Ok(output),
     }
 }
 
@@ -314,8 +276,7 @@ pub fn protocol_error(failure: &ProtocolFailure, scenario: &Scenario, run: Optio
 
 /// The memory that one node, pair, event and so on needs.
 pub(crate) fn footprint_of(scenario: &Scenario) -> Footprint {
-    let policy = monitoring_policy(scenario, scenario.detector.kind.detector());
-    hbsim_engine::footprint_of(&scenario.topology, &policy)
+    hbsim_engine::footprint_of(&scenario.topology, &monitoring_policy(scenario))
 }
 
 /// Lets monitors lose their role in long faults, if the topology says so.
@@ -372,12 +333,9 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
 }
 
 /// The detection settings of a scenario with its detector.
-fn monitoring_policy<'a>(
-    scenario: &Scenario,
-    detector: AnyDetector<'a>,
-) -> MonitoringPolicy<AnyDetector<'a>> {
+fn monitoring_policy(scenario: &Scenario) -> MonitoringPolicy<AnyDetector<'_>> {
     MonitoringPolicy {
-        detector,
+        detector: scenario.detector.kind.detector(),
         check: scenario.detector.check,
         at_deadline: scenario.detector.at_deadline,
         timestamp: scenario.detector.timestamp,

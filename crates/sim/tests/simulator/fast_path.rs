@@ -17,7 +17,10 @@ pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> Engin
     let [fast, slow] = [true, false].map(|is_used| {
         let control = RunControl::default().with_fast_path(is_used);
         let options = RunOptions { detector: None, details: RunDetails::ALL, event_filter: None };
-        simulate_scenarios(&[scenario], options, 0, &control).expect("nothing stops it").remove(0)
+        simulate_scenarios(&[scenario], options, 0, &control)
+            .ok()
+            .expect("nothing stops it")
+            .remove(0)
     });
     assert_eq!(slow.counted_messages, 0);
     assert_eq!(fast.digest, slow.digest, "{description}");
