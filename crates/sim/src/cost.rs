@@ -10,7 +10,6 @@ mod detector;
 mod tests;
 
 use hbsim_base::units::{Span, format_bytes};
-use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::latencies::LatencyDistribution;
 use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::outcome::{CrashRecord, Scorer};
@@ -138,17 +137,12 @@ impl RunCost {
         }
     }
 
-    /// The cost of simulations that share their traffic.
-    pub(crate) fn combined(mut alone: impl Iterator<Item = RunCost>) -> RunCost {
-        // The first run pays for the traffic. Each further one only adds its detector and record.
-        let mut sum = alone.next().unwrap_or_default();
-        for run in alone {
-            sum.memory_bytes += run.detector_bytes;
-            sum.detector_bytes += run.detector_bytes;
-            sum.pair_bytes += run.pair_bytes;
-            sum.kept_bytes += run.kept_bytes;
-        }
-        sum
+    /// Adds a run that shares the traffic of this one, and so only needs its detector and record.
+    pub(crate) fn add_detector_of(&mut self, run: RunCost) {
+        self.memory_bytes += run.detector_bytes;
+        self.detector_bytes += run.detector_bytes;
+        self.pair_bytes += run.pair_bytes;
+        self.kept_bytes += run.kept_bytes;
     }
 
     /// How many runs fit into `memory` bytes at once; at least one.
@@ -192,15 +186,18 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     let cluster = scenario.cluster();
     let members = f64::from(cluster.members);
 
-    let (crashes, others): (Vec<_>, Vec<_>) =
-        scenario.faults.iter().partition(|fault| fault.stops_nodes());
-    let events =
-        |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
-    // Every member that crashes is followed. A crash has two events: its start and its end.
-    let crashed = crashes.iter().map(events).sum::<f64>() / 2.0;
-    // The sample is larger if other faults disturb the members. A fault with at most one expected
-    // event, which is less than a start and an end, is not counted.
-    let other_faults = others.iter().filter(|fault| events(fault) > 1.0).count();
+    // Every member that crashes is followed. The sample of the rest grows with the number of other
+    // faults that can be expected to occur. An occurrence has two events: its start and its end.
+    let mut crashed = 0.0;
+    let mut other_faults = 0;
+    for fault in &scenario.faults {
+        let events = fault.implementation().expected_events(&cluster, scenario.duration);
+        if fault.stops_nodes() {
+            crashed += events / 2.0;
+        } else if events > 1.0 {
+            other_faults += 1;
+        }
+    }
     let followed = crashed + FollowedMembers::expected_sample(members, other_faults);
 
     let share = (followed / members).min(1.0);

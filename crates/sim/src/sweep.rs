@@ -29,27 +29,29 @@ mod cases;
 mod cells;
 mod ranges;
 mod reading;
+mod setting;
 
 use hbsim_base::config::formula::Formula;
 use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::{Diagnostics, Error, MisfitCause, printable};
 
 use crate::scenario::{
-    Scenario, TriedKinds, change_kinds, is_within, remove_empty_tables, set_key,
+    DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
+    remove_empty_tables, set_key,
 };
 pub use arguments::split_axes;
-use axis::CellSetting;
 pub use axis::SweepAxis;
-pub(crate) use cells::SweepCells;
+use cells::{PathSearch, SweepCells};
+use setting::Setting;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Sweep {
     axes: Vec<SweepAxis>,
     /// From `where` and `--where`.
     conditions: Vec<Formula>,
-    combinations: u64,
-    /// The kinds of topologies and detectors among the values, and the paths of all axes.
+    /// The kinds of topologies and detectors among the values, and the paths of all axes. A key
+    /// from an option only has to fit one of these kinds.
     kinds: TriedKinds,
 }
 
@@ -68,10 +70,6 @@ impl Combination {
     pub(crate) fn at(position: u32) -> Combination {
         Combination { position, unused_axes: 0 }
     }
-
-    fn uses(self, axis: usize) -> bool {
-        self.unused_axes & (1 << axis) == 0
-    }
 }
 
 /// A combination that was read, and is either ready or impossible.
@@ -85,12 +83,11 @@ pub(crate) struct Cell {
 }
 
 impl Sweep {
-    /// The maximum number of axes.
-    pub(crate) const MAX_AXES: usize = 16;
+    /// `Combination::unused_axes` must have a bit for each axis.
+    const MAX_AXES: usize = 16;
     /// The maximum number of values of one axis.
-    pub(crate) const MAX_VALUES: usize = 100_000;
-    /// The maximum number of combinations.
-    pub(crate) const MAX_COMBINATIONS: u64 = 10_000_000;
+    const MAX_VALUES: usize = 100_000;
+    const MAX_COMBINATIONS: u64 = 10_000_000;
 
     /// Removes `[sweep]` from the document and adds the arguments of `--sweep` and `--where`. An
     /// axis on the command line replaces the one with the same path in the file. Without any axis,
@@ -101,11 +98,18 @@ impl Sweep {
         conditions: &[String],
     ) -> Result<Sweep, Error> {
         let diagnostics = Diagnostics::default();
-        let sweep = reading::extract_sweep(document, sweeps, conditions, &diagnostics);
-        match sweep {
-            Some(sweep) if diagnostics.count() == 0 => Ok(sweep),
-            _ => Err(document.error(diagnostics)),
+        let (axes, conditions) = reading::read_sweep(document, sweeps, conditions, &diagnostics);
+        if diagnostics.count() > 0 {
+            return Err(document.error(diagnostics));
         }
+
+        let words_at = |path| axes.iter().flat_map(|axis| axis.words_at(path)).collect();
+        let kinds = TriedKinds {
+            topologies: words_at(TOPOLOGY_KIND),
+            detectors: words_at(DETECTOR_KIND),
+            swept: axes.iter().map(|axis| axis.path.clone()).collect(),
+        };
+        Ok(Sweep { axes, conditions, kinds })
     }
 
     /// The axes: first the named cases, then the others in the order of the file. The last one
@@ -116,11 +120,11 @@ impl Sweep {
 
     /// The number of combinations, including those that conditions exclude.
     pub fn combinations(&self) -> u64 {
-        self.combinations
+        self.axes.iter().map(|axis| axis.values.len() as u64).product()
     }
 
     /// For each axis, the index of its value in the combination `position`.
-    pub(crate) fn value_indices(&self, position: u64) -> Vec<usize> {
+    fn value_indices(&self, position: u64) -> Vec<usize> {
         let mut remaining = position;
         let mut indices = vec![0; self.axes.len()];
         for (index, axis) in indices.iter_mut().zip(&self.axes).rev() {
@@ -129,6 +133,18 @@ impl Sweep {
             remaining /= count;
         }
         indices
+    }
+
+    /// Each axis with the index of its value in a combination, or `None` if it does not apply.
+    fn choices(
+        &self,
+        combination: Combination,
+    ) -> impl Iterator<Item = (&SweepAxis, Option<usize>)> {
+        let indices = self.value_indices(combination.position.into());
+        self.axes.iter().enumerate().map(move |(number, axis)| {
+            let applies = combination.unused_axes & (1 << number) == 0;
+            (axis, applies.then_some(indices[number]))
+        })
     }
 
     /// The names of the columns that identify a cell. An axis with plain values has one column, an
@@ -145,12 +161,10 @@ impl Sweep {
     /// The labels of a combination, with empty texts for the axes that do not apply.
     pub(crate) fn labels_of(&self, combination: Combination) -> Vec<String> {
         let mut labels = Vec::new();
-        let indices = self.value_indices(combination.position.into());
-        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
-            if combination.uses(number) {
-                axis.add_labels(index, &mut labels)
-            } else {
-                labels.resize(labels.len() + axis.columns.len(), String::new())
+        for (axis, index) in self.choices(combination) {
+            match index {
+                Some(index) => labels.extend(axis.labels(index)),
+                None => labels.extend(vec![String::new(); axis.columns.len()]),
             }
         }
         labels
@@ -159,14 +173,13 @@ impl Sweep {
     /// What a combination changes, as `--set` would.
     pub(crate) fn assignments(&self, combination: Combination) -> Vec<Assignment> {
         let settings = self.settings(combination).into_iter();
-        settings.map(|one| Assignment::new(&one.steps.join("."), &one.value.kind)).collect()
+        settings.map(|one| Assignment::new(&one.path(), &one.value.kind)).collect()
     }
 
-    fn settings(&self, combination: Combination) -> Vec<CellSetting<'_>> {
-        let mut settings: Vec<CellSetting<'_>> = Vec::new();
-        let indices = self.value_indices(combination.position.into());
-        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
-            if combination.uses(number) {
+    fn settings(&self, combination: Combination) -> Vec<Setting> {
+        let mut settings = Vec::new();
+        for (axis, index) in self.choices(combination) {
+            if let Some(index) = index {
                 settings.extend(axis.settings(index));
             }
         }
@@ -178,10 +191,10 @@ impl Sweep {
     /// The document of a combination.
     fn document(&self, base: &Document, combination: Combination) -> Result<Document, Error> {
         let mut document = base.clone();
-        for CellSetting { steps, key, value } in self.settings(combination) {
-            set_key(&mut document, steps, value.clone(), key).map_err(|reason| {
+        for Setting { steps, key, value } in self.settings(combination) {
+            set_key(&mut document, &steps, value, &key).map_err(|reason| {
                 let diagnostics = Diagnostics::default();
-                diagnostics.add(key, reason, None);
+                diagnostics.add(&key, reason, None);
                 base.error(diagnostics)
             })?;
         }
@@ -190,16 +203,13 @@ impl Sweep {
     }
 
     /// The cell at a position; `None` if a condition excludes it.
-    ///
-    /// If the document alone decides the conditions, an excluded scenario may be invalid. Otherwise
-    /// the scenario is read, and the conditions are checked with all defaults.
     pub(crate) fn cell(
         &self,
         base: &Document,
         input_files: &InputFiles,
         position: u64,
     ) -> Result<Option<Cell>, Error> {
-        cells::selected_cell(self, base, input_files, position, &mut cells::PathSearch::default())
+        cells::selected_cell(self, base, input_files, position, &mut PathSearch::default())
     }
 
     /// All selected cells that can be simulated, with their positions. The iterator ends after the
@@ -220,48 +230,47 @@ impl Sweep {
         &self,
         base: &Document,
         files: &InputFiles,
-        mut combination: Combination,
+        position: u32,
     ) -> Result<Cell, Error> {
+        let mut combination = Combination::at(position);
         let mut unused_keys = Vec::new();
-        let scenario = loop {
-            let change = self
-                .document(base, combination)
-                .and_then(|document| change_kinds(document, files, &self.kinds));
-            // If the topology leaves nothing of a fault, the axes of that fault do not apply.
-            if let Ok(change) = &change {
-                for fault in &change.dropped_faults {
-                    combination = self.without_axes_within(fault, combination);
+        loop {
+            let scenario = self.read_without(&unused_keys, &mut combination, base, files);
+            if let Err(error) = &scenario {
+                // No key is left out twice, so the loop ends.
+                if let Some(path) = next_unused_key(error, &unused_keys) {
+                    combination.unused_axes |= self.axes_within(&path);
+                    unused_keys.push((path, error.clone()));
+                    continue;
+                }
+                if !is_contradiction(error) {
+                    return Err(error.clone());
                 }
             }
-            let scenario =
-                change.and_then(|change| self.read_without(&unused_keys, change.document, files));
-
-            // Leave out one more key that does not apply, and try again. No key is left out twice,
-            // so the loop ends.
-            let Err(error) = scenario else { break scenario };
-            let Some(path) = next_unused_key(&error, &unused_keys) else { break Err(error) };
-            combination = self.without_axes_within(&path, combination);
-            unused_keys.push((path, error));
-        };
-
-        match scenario {
-            Err(error) if !is_contradiction(&error) => Err(error),
-            scenario => Ok(Cell { combination, scenario, unused_keys }),
+            return Ok(Cell { combination, scenario, unused_keys });
         }
     }
 
-    /// Reads a document without `unused_keys`, which it may still have from the file or an option.
+    /// Reads a combination without `unused_keys`. If its topology leaves nothing of a fault, this
+    /// marks the axes of that fault as unused.
     fn read_without(
         &self,
         unused_keys: &[(String, Error)],
-        mut document: Document,
+        combination: &mut Combination,
+        base: &Document,
         files: &InputFiles,
     ) -> Result<Scenario, Error> {
+        let change = change_kinds(self.document(base, *combination)?, files, &self.kinds)?;
+        for fault in &change.dropped_faults {
+            combination.unused_axes |= self.axes_within(fault);
+        }
+
+        let mut document = change.document;
         for (path, _) in unused_keys {
             let was_written = document.remove(path).is_some();
             // The user is told what was left out. A swept key needs no such note, because its
             // column is empty in this row.
-            let is_swept = self.axes_within(path).next().is_some();
+            let is_swept = self.axes_within(path) != 0;
             if was_written && !is_swept {
                 document.left_out.push(path.clone());
             }
@@ -269,27 +278,23 @@ impl Sweep {
         Scenario::read(&document, files.clone())
     }
 
-    /// The same combination, in which the axes of this key or table do not apply.
-    fn without_axes_within(&self, path: &str, mut combination: Combination) -> Combination {
-        for axis in self.axes_within(path) {
-            combination.unused_axes |= 1 << axis;
+    /// A bit for each axis that sweeps this key, or a key in this table.
+    fn axes_within(&self, path: &str) -> u32 {
+        let mut bits = 0;
+        for (number, axis) in self.axes.iter().enumerate() {
+            if is_within(&axis.path, path) {
+                bits |= 1 << number;
+            }
         }
-        combination
-    }
-
-    /// The numbers of the axes that sweep this key, or a key in this table.
-    fn axes_within(&self, path: &str) -> impl Iterator<Item = usize> {
-        (0..self.axes.len()).filter(move |axis| is_within(&self.axes[*axis].path, path))
+        bits
     }
 
     /// A combination that stands for all those which only differ in axes that do not apply. It has
     /// the first value of each such axis, so phi with any timeout becomes phi with the first one.
     pub(crate) fn identity(&self, combination: Combination) -> Combination {
-        let indices = self.value_indices(combination.position.into());
         let mut position = 0;
-        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
-            let index = if combination.uses(number) { index } else { 0 };
-            position = position * axis.values.len() + index;
+        for (axis, index) in self.choices(combination) {
+            position = position * axis.values.len() + index.unwrap_or(0);
         }
         Combination { position: position as u32, ..combination }
     }
@@ -299,11 +304,12 @@ impl Sweep {
         if self.axes.is_empty() {
             return error;
         }
-        let cells = self.columns().into_iter().zip(self.labels(position));
-        let labelled = cells.filter(|(_, label)| !label.is_empty());
-        let texts: Vec<String> = labelled
-            .map(|(column, label)| format!("{} = {}", printable(&column), printable(&label)))
-            .collect();
+        let mut texts = Vec::new();
+        for (column, label) in self.columns().iter().zip(self.labels(position)) {
+            if !label.is_empty() {
+                texts.push(format!("{} = {}", printable(column), printable(&label)));
+            }
+        }
         error.with_context(format!("the error is in the cell {}", texts.join(", ")))
     }
 }

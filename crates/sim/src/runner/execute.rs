@@ -2,28 +2,13 @@
 //! in the order of the plan, so the results do not depend on the number of threads.
 //!
 //! A *unit* is one run of a group of cells that share their traffic. Each thread takes the next
-//! unit, simulates it without holding the lock, and stores its records.
+//! unit, simulates it, and stores its records.
 //!
-//! A *sink* receives each record with its *details*, the bulky parts that a table of results does
-//! not need. Sinks get the runs in order: if run 2 finishes before run 1, it waits in
-//! `undelivered`. The journal only keeps the details if there are sinks and it is on disk:
-//!
-//! | sinks | journal   | the journal gets a record                   | with details |
-//! |-------|-----------|---------------------------------------------|--------------|
-//! | none  | any       | at once, in `store`                         | no           |
-//! | some  | on disk   | at once, in `store`                         | yes          |
-//! | some  | in memory | after the sinks have seen it, in `deliver`  | no           |
-//!
-//! An error takes one of two routes:
-//!
-//! - If a protocol fails, the run reports that to the [`RunControl`]. Only the later runs stop,
-//!   because an earlier one may still fail, too. The error of the earliest is returned, so it is
-//!   the same with any number of threads.
-//! - Any other error, such as a full disk or an interruption, stops all runs at once. It is kept in
-//!   `fatal_error`, and takes precedence.
+//! A *sink*, such as the writer of `wrong_opinions.csv`, receives each record with its *details*,
+//! the bulky parts that a table of results does not need. Sinks get the runs in order: if run 2
+//! finishes before run 1, it waits.
 
 use std::collections::BTreeMap;
-use std::iter::Enumerate;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -59,21 +44,6 @@ pub struct Runner<'a> {
 /// unit is finished.
 type SharedScenarios = Arc<OnceLock<Vec<Scenario>>>;
 
-/// What all threads share.
-struct SharedState<'a, 's> {
-    plan: &'a Plan,
-    journal: &'a mut Journal,
-    sinks: &'a mut [&'s mut dyn RunSink],
-    /// The units to simulate, with their positions.
-    units: Enumerate<std::vec::IntoIter<(WorkUnit, SharedScenarios)>>,
-    /// How many runs the sinks have received.
-    delivered: u32,
-    /// Finished runs that the sinks have not received yet.
-    undelivered: BTreeMap<u32, RunRecord>,
-    /// The first error that has stopped all runs. The control has the failures of protocols.
-    fatal_error: Option<Error>,
-}
-
 impl Runner<'_> {
     /// Runs the whole plan on one thread.
     pub fn new(plan: &Plan) -> Runner<'_> {
@@ -103,14 +73,40 @@ impl Runner<'_> {
         // Now only the units hold the scenarios, so the last unit of a group frees them.
         drop(scenarios);
 
-        let mut state = self.state(units, journal, sinks);
+        let mut collector = Collector::new(self.plan, journal, sinks);
         // First pass on the runs that an interrupted command has left in the journal.
-        state.deliver()?;
+        collector.deliver()?;
 
-        let state = Mutex::new(state);
-        on_threads(self.threads, || self.simulate_units(&state, control));
+        let collector = Mutex::new(collector);
+        let units = Mutex::new(units.into_iter().enumerate());
+        let first_error = OnceLock::new();
+        on_threads(self.threads, || {
+            let _others_stop = StopOnPanic(control);
+            loop {
+                let Some((position, (unit, scenarios))) = lock(&units).next() else { return };
+                let simulated = self.simulate_unit(unit, position, &scenarios, control);
 
-        if let Some(error) = lock(&state).fatal_error.take() {
+                // If a protocol fails, the other threads finish the earlier runs, which may fail,
+                // too. `control` keeps the error of the earliest, so that it is the same with any
+                // number of threads.
+                if let Err(error) = &simulated
+                    && control.failed_run().is_some()
+                    && *error == control.reason_to_stop()
+                {
+                    return;
+                }
+
+                // Any other error, such as a full disk or an interruption, stops all runs at once.
+                let mut collector = lock(&collector);
+                if let Err(error) = simulated.and_then(|records| collector.store(unit, records)) {
+                    _ = first_error.set(error);
+                    control.stop();
+                    return;
+                }
+            }
+        });
+
+        if let Some(error) = first_error.into_inner() {
             return Err(error);
         }
         if control.failed_run().is_some() {
@@ -125,24 +121,7 @@ impl Runner<'_> {
         journal: &mut Journal,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
-        self.state(Vec::new(), journal, sinks).deliver()
-    }
-
-    fn state<'a, 's>(
-        &'a self,
-        units: Vec<(WorkUnit, SharedScenarios)>,
-        journal: &'a mut Journal,
-        sinks: &'a mut [&'s mut dyn RunSink],
-    ) -> SharedState<'a, 's> {
-        SharedState {
-            plan: self.plan,
-            journal,
-            sinks,
-            units: units.into_iter().enumerate(),
-            delivered: 0,
-            undelivered: BTreeMap::new(),
-            fatal_error: None,
-        }
+        Collector::new(self.plan, journal, sinks).deliver()
     }
 
     /// The units of the shard that are not finished.
@@ -163,29 +142,6 @@ impl Runner<'_> {
         if self.preview.is_some() { 0 } else { self.plan.cost(group).messages.max(1.0) as u64 }
     }
 
-    /// Simulates units until none is left.
-    fn simulate_units(&self, state: &Mutex<SharedState<'_, '_>>, control: &RunControl) {
-        let _others_stop = StopOnPanic(control);
-        loop {
-            let Some((position, (unit, scenarios))) = lock(state).units.next() else { return };
-            let simulated = self.simulate_unit(unit, position, &scenarios, control);
-            let has_protocol_failed = control.failed_run().is_some()
-                && simulated.as_ref().is_err_and(|error| *error == control.reason_to_stop());
-            if has_protocol_failed {
-                // The other threads finish the earlier runs.
-                return;
-            }
-
-            let mut state = lock(state);
-            if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
-                // Keep the first error; later ones follow from it.
-                state.fatal_error.get_or_insert(error);
-                control.stop();
-                return;
-            }
-        }
-    }
-
     fn simulate_unit(
         &self,
         unit: WorkUnit,
@@ -204,7 +160,7 @@ impl Runner<'_> {
         let run = RunOfCell { cell, run: unit.run, position };
         let control = control.with_work(self.work(unit.group)).for_run(run);
         let records =
-            run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);
+            run_together(&scenarios, self.detector, self.plan.details, unit.run, &control);
         let records = records.ok_or_else(|| control.reason_to_stop())?;
         // All records of a unit have the same traffic.
         match records[0].traffic.too_large {
@@ -216,8 +172,25 @@ impl Runner<'_> {
     }
 }
 
-impl SharedState<'_, '_> {
-    /// Whether the journal only gets a record after the sinks have seen its details.
+/// Takes the finished runs to the journal and to the sinks.
+struct Collector<'a, 's> {
+    plan: &'a Plan,
+    journal: &'a mut Journal,
+    sinks: &'a mut [&'s mut dyn RunSink],
+    /// How many runs the sinks have received.
+    delivered: u32,
+    /// Finished runs that wait for an earlier one.
+    undelivered: BTreeMap<u32, RunRecord>,
+}
+
+impl<'a, 's> Collector<'a, 's> {
+    fn new(plan: &'a Plan, journal: &'a mut Journal, sinks: &'a mut [&'s mut dyn RunSink]) -> Self {
+        Collector { plan, journal, sinks, delivered: 0, undelivered: BTreeMap::new() }
+    }
+
+    /// A journal on disk keeps the details, because the sinks need them again after an
+    /// interruption. In memory they would take too much room, so such a journal only gets a record
+    /// when the sinks have seen it and its details can be dropped.
     fn adds_after_delivery(&self) -> bool {
         !self.sinks.is_empty() && !self.journal.is_on_disk()
     }

@@ -18,15 +18,9 @@
 //! cell       0   1   2   -   3   4
 //! group      0   0   0   -   1   1
 //! ```
-//!
-//! All these numbers are `u32`, and the name of a parameter says which one it is.
-//!
-//! Planning keeps less and less of a cell. A sweep gives a [`Cell`] with the whole scenario. Its
-//! [`CellSummary`] lasts until the groups are formed, and only a [`PlannedCell`] remains.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use hbsim_base::config::{Assignment, Document, InputFile, InputFiles};
 use hbsim_base::error::Error;
@@ -34,8 +28,7 @@ use hbsim_base::units::sort_by_number;
 use hbsim_engine::outcome::Digest;
 use hbsim_engine::simulation::RunDetails;
 
-use super::execute::{lock, on_threads};
-use super::{Journal, RunId, Shard};
+use super::{Journal, RunId, Shard, lock, on_threads};
 use crate::cost::RunCost;
 use crate::scenario::Scenario;
 use crate::single_run::MAX_TOGETHER;
@@ -44,14 +37,15 @@ use crate::sweep::{Cell, Combination, Sweep, SweepAxis};
 /// What to simulate: the cells of an experiment. Each cell is a scenario with its runs.
 pub struct Plan {
     source: CellSource,
+    /// For a list of scenarios, this is a sweep without axes.
+    sweep: Sweep,
     cells: Vec<PlannedCell>,
     /// The combinations of a sweep that cannot be simulated, each with its reason.
     impossible: Vec<(Combination, String)>,
     groups: Vec<TrafficGroup>,
-    /// For each cell, the number of its group.
-    group_of_cell: Vec<u32>,
     files: Vec<InputFile>,
-    details: RunDetails,
+    /// What the runs keep besides their counts.
+    pub(super) details: RunDetails,
     /// The [`Scenario::notes`] of all cells, without duplicates.
     pub notes: BTreeSet<String>,
 }
@@ -63,8 +57,6 @@ enum CellSource {
     /// memory.
     Sweep {
         base: Document,
-        input_files: InputFiles,
-        sweep: Box<Sweep>,
     },
 }
 
@@ -78,30 +70,19 @@ pub struct WorkUnit {
 }
 
 /// What a plan keeps of a cell.
-#[derive(Clone, Copy, Debug)]
 struct PlannedCell {
     combination: Combination,
+    group: u32,
     has_too_short_timeout: bool,
 }
 
 /// Cells that differ only in failure detection, so one simulation of the traffic serves all of
 /// them.
-#[derive(Clone, Debug)]
 struct TrafficGroup {
     /// The numbers of its cells, in order.
     cells: Vec<u32>,
     replications: u32,
     cost: RunCost,
-}
-
-/// What is needed of a cell while the plan is made.
-struct CellSummary {
-    planned: PlannedCell,
-    traffic: TrafficKey,
-    replications: u32,
-    cost: RunCost,
-    files: Vec<InputFile>,
-    notes: Vec<String>,
 }
 
 /// A row in the results of a sweep.
@@ -112,20 +93,6 @@ pub enum Row<'a> {
     Impossible(&'a str),
 }
 
-/// A combination of a sweep, with its summary or the reason why it is impossible.
-type ReadCombination = (Combination, Result<CellSummary, String>);
-
-/// Identifies the traffic of a cell.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum TrafficKey {
-    /// Shared with all cells that have the same digest.
-    Shared(Digest),
-    /// Only the cell at this position has it.
-    Unique(u32),
-}
-
-/// The number of cells that a thread reads at a time.
-const CELLS_PER_BATCH: u64 = 64;
 /// The most cells whose runs take turns. A larger sweep is simulated part by part, because the
 /// scenario of a cell stays in memory from its first run to its last. Little is lost by that, since
 /// no table could show early results for so many cells.
@@ -150,26 +117,12 @@ impl Plan {
         // that applies to no cell. This check usually only needs the first cell.
         sweep.cells(&base, &input_files).check()?;
 
-        let mut cells = Vec::new();
-        let mut impossible = Vec::new();
-        let mut identities = BTreeSet::new();
-        for (combination, summary) in read_all_cells(&base, &input_files, &sweep)? {
-            // Combinations that only differ in a key which does not apply, such as the timeout of
-            // phi, are the same cell.
-            if !identities.insert(sweep.identity(combination)) {
-                continue;
-            }
-            match summary {
-                Ok(summary) => cells.push(summary),
-                Err(reason) => impossible.push((combination, reason)),
-            }
-        }
-
-        // Keep the contents that were just read, so that editing a file during the sweep has no
-        // effect.
-        let input_files = InputFiles::from_files(files_of(&cells));
-        let source = CellSource::Sweep { base, input_files, sweep: Box::new(sweep) };
-        Ok(Plan::new(source, &cells, impossible, RunDetails::NONE))
+        // Combinations that only differ in a key which does not apply, such as the timeout of phi,
+        // are the same cell.
+        let mut summaries = read_all_cells(&base, &input_files, &sweep)?;
+        let mut seen = BTreeSet::new();
+        summaries.retain(|(combination, _)| seen.insert(sweep.identity(*combination)));
+        Ok(Plan::new(CellSource::Sweep { base }, sweep, summaries, RunDetails::NONE))
     }
 
     /// Plans one step of a search. The positions of its scenarios begin at `first`, so that their
@@ -180,43 +133,56 @@ impl Plan {
 
     fn numbered_from(first: u32, scenarios: Vec<Scenario>, details: RunDetails) -> Plan {
         let may_share_traffic = scenarios.len() > 1;
-        let mut cells = Vec::new();
+        let mut summaries = Vec::new();
         for (position, scenario) in (first..).zip(&scenarios) {
-            let combination = Combination::at(position);
-            cells.push(CellSummary::of(
-                combination,
-                scenario,
-                may_share_traffic,
-                details.messages_by_second,
-            ));
+            let summary = CellSummary::of(scenario, may_share_traffic, details);
+            summaries.push((Combination::at(position), Ok(summary)));
         }
-        Plan::new(CellSource::Scenarios(scenarios), &cells, Vec::new(), details)
+        Plan::new(CellSource::Scenarios(scenarios), Sweep::default(), summaries, details)
     }
 
-    fn new(
-        source: CellSource,
-        summaries: &[CellSummary],
-        impossible: Vec<(Combination, String)>,
-        details: RunDetails,
-    ) -> Plan {
-        let groups = groups_of(summaries);
-        let mut group_of_cell = vec![0; summaries.len()];
-        for (number, group) in (0..).zip(&groups) {
-            for &cell in &group.cells {
-                group_of_cell[cell as usize] = number;
+    /// Numbers the cells, and groups those that share their traffic.
+    fn new(source: CellSource, sweep: Sweep, summaries: Summaries, details: RunDetails) -> Plan {
+        let mut cells = Vec::new();
+        let mut impossible = Vec::new();
+        let mut groups: Vec<TrafficGroup> = Vec::new();
+        let mut files = Vec::new();
+        let mut notes = BTreeSet::new();
+        let mut latest_group_by_traffic: BTreeMap<Digest, usize> = BTreeMap::new();
+
+        for (combination, summary) in summaries {
+            let summary = match summary {
+                Ok(summary) => summary,
+                Err(reason) => {
+                    impossible.push((combination, reason));
+                    continue;
+                }
+            };
+            let CellSummary { traffic, replications, cost, has_too_short_timeout, .. } = summary;
+            files.extend(summary.files);
+            notes.extend(summary.notes);
+
+            // Join the group with the same traffic if it has room, or begin a new one.
+            let group = match traffic.and_then(|traffic| latest_group_by_traffic.get(&traffic)) {
+                Some(&group) if groups[group].cells.len() < MAX_TOGETHER => {
+                    groups[group].cost.add_detector_of(cost);
+                    group
+                }
+                _ => {
+                    groups.push(TrafficGroup { cells: Vec::new(), replications, cost });
+                    groups.len() - 1
+                }
+            };
+            if let Some(traffic) = traffic {
+                latest_group_by_traffic.insert(traffic, group);
             }
+            groups[group].cells.push(cells.len() as u32);
+            cells.push(PlannedCell { combination, group: group as u32, has_too_short_timeout });
         }
 
-        Plan {
-            source,
-            cells: summaries.iter().map(|summary| summary.planned).collect(),
-            impossible,
-            groups,
-            group_of_cell,
-            files: files_of(summaries),
-            details,
-            notes: summaries.iter().flat_map(|summary| &summary.notes).cloned().collect(),
-        }
+        let mut seen = BTreeSet::new();
+        files.retain(|file| seen.insert(file.name.clone()));
+        Plan { source, sweep, cells, impossible, groups, files, details, notes }
     }
 
     /// The number of cells.
@@ -231,63 +197,44 @@ impl Plan {
 
     /// The axes of a sweep, in the order of their columns.
     pub fn axes(&self) -> &[SweepAxis] {
-        match &self.source {
-            CellSource::Scenarios(_) => &[],
-            CellSource::Sweep { sweep, .. } => sweep.axes(),
-        }
+        self.sweep.axes()
     }
 
     /// The keys that a sweep varies, in the order of their columns.
     pub fn columns(&self) -> Vec<String> {
-        match &self.source {
-            CellSource::Scenarios(_) => Vec::new(),
-            CellSource::Sweep { sweep, .. } => sweep.columns(),
-        }
+        self.sweep.columns()
     }
 
     /// The values of a cell in these columns.
     pub fn labels(&self, cell: u32) -> Vec<String> {
-        self.labels_of(self.cells[cell as usize].combination)
+        self.sweep.labels_of(self.combination(cell))
     }
 
     /// What a cell of a sweep changes, as `--set` would.
     pub fn assignments(&self, cell: u32) -> Vec<Assignment> {
-        match &self.source {
-            CellSource::Scenarios(_) => Vec::new(),
-            CellSource::Sweep { sweep, .. } => {
-                sweep.assignments(self.cells[cell as usize].combination)
-            }
-        }
-    }
-
-    fn labels_of(&self, combination: Combination) -> Vec<String> {
-        match &self.source {
-            CellSource::Scenarios(_) => Vec::new(),
-            CellSource::Sweep { sweep, .. } => sweep.labels_of(combination),
-        }
+        self.sweep.assignments(self.combination(cell))
     }
 
     /// The cells and the impossible combinations in the order of the sweep, each with its labels.
     pub fn rows(&self) -> impl Iterator<Item = (Vec<String>, Row<'_>)> {
-        let cells =
-            (0..).zip(&self.cells).map(|(number, cell)| (cell.combination, Row::Cell(number)));
-        let impossible = self
-            .impossible
-            .iter()
-            .map(|(combination, reason)| (*combination, Row::Impossible(reason)));
-        let mut rows = Vec::from_iter(cells.chain(impossible));
-        rows.sort_by_key(|(combination, _)| *combination);
-        rows.into_iter().map(|(combination, row)| (self.labels_of(combination), row))
+        let mut rows = BTreeMap::new();
+        for cell in 0..self.cells() {
+            rows.insert(self.combination(cell), Row::Cell(cell));
+        }
+        for (combination, reason) in &self.impossible {
+            rows.insert(*combination, Row::Impossible(reason));
+        }
+        rows.into_iter().map(|(combination, row)| (self.sweep.labels_of(combination), row))
     }
 
     /// The scenario of a cell.
     pub fn scenario(&self, cell: u32) -> Result<Scenario, Error> {
         match &self.source {
             CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
-            CellSource::Sweep { base, input_files, sweep } => {
-                // Begin with all axes, as the first time. `read` finds again which do not apply.
-                let combination = Combination::at(self.position_of(cell));
-                sweep.read(base, input_files, combination)?.scenario
+            CellSource::Sweep { base } => {
+                // Use the files as they were first read, in case they are edited during the sweep.
+                let files = InputFiles::from_files(self.files.clone());
+                self.sweep.read(base, &files, self.combination(cell).position)?.scenario
             }
         }
     }
@@ -303,9 +250,8 @@ impl Plan {
             .all(|run| journal.contains(self.run_id(cell, run)))
     }
 
-    /// The position of a cell in the product of all axes.
-    fn position_of(&self, cell: u32) -> u32 {
-        self.cells[cell as usize].combination.position
+    fn combination(&self, cell: u32) -> Combination {
+        self.cells[cell as usize].combination
     }
 
     /// Whether the timeout of a cell expires between two heartbeats.
@@ -315,7 +261,7 @@ impl Plan {
 
     /// Identifies a run of a cell.
     pub(crate) fn run_id(&self, cell: u32, run: u32) -> RunId {
-        RunId { combination: self.position_of(cell), run }
+        RunId { combination: self.combination(cell).position, run }
     }
 
     /// The cells of a group, in order.
@@ -325,7 +271,7 @@ impl Plan {
 
     /// The group of a cell.
     pub fn group_of(&self, cell: u32) -> u32 {
-        self.group_of_cell[cell as usize]
+        self.cells[cell as usize].group
     }
 
     /// The number of runs of each cell of a group; zero if its messages are too large for UDP.
@@ -351,11 +297,6 @@ impl Plan {
         groups
     }
 
-    /// What the runs keep besides their counts.
-    pub(crate) fn details(&self) -> RunDetails {
-        self.details
-    }
-
     /// All simulations: the first run of each group, then the second, and so on, so that every cell
     /// has a first result early. A large sweep goes through this order part by part.
     pub fn units(&self) -> impl Iterator<Item = WorkUnit> + use<> {
@@ -364,7 +305,7 @@ impl Plan {
         let groups_at_once = CELLS_AT_ONCE / largest_group;
         for groups in self.cheapest_first().chunks(groups_at_once) {
             let start = units.len();
-            for group in groups.iter().copied() {
+            for &group in groups {
                 units.extend((0..self.replications(group)).map(|run| WorkUnit { group, run }));
             }
             // The sort is stable, so among equal runs the cheapest group stays first.
@@ -386,120 +327,66 @@ impl Plan {
     }
 }
 
+/// What planning needs to know of a scenario. It takes much less memory than the scenario.
+struct CellSummary {
+    /// Equal in cells that share their traffic; `None` if the cell shares it with no other.
+    traffic: Option<Digest>,
+    replications: u32,
+    cost: RunCost,
+    has_too_short_timeout: bool,
+    files: Vec<InputFile>,
+    notes: Vec<String>,
+}
+
+/// Each combination with its summary, or with the reason why it is impossible.
+type Summaries = Vec<(Combination, Result<CellSummary, String>)>;
+
 impl CellSummary {
-    /// `may_share_traffic` is false if no other cell can have the same traffic, which saves
-    /// calculating the key. `counts_by_second` says whether runs count the messages of each second.
-    fn of(
-        combination: Combination,
-        scenario: &Scenario,
-        may_share_traffic: bool,
-        counts_by_second: bool,
-    ) -> CellSummary {
-        let traffic = if may_share_traffic && let Some(text) = scenario.traffic_key() {
-            TrafficKey::Shared(Digest::from_text(&text))
-        } else {
-            TrafficKey::Unique(combination.position)
-        };
+    fn of(scenario: &Scenario, may_share_traffic: bool, details: RunDetails) -> CellSummary {
+        let traffic_key = if may_share_traffic { scenario.traffic_key() } else { None };
+        let can_run = scenario.too_large_message().is_none();
         CellSummary {
-            planned: PlannedCell {
-                combination,
-                has_too_short_timeout: scenario.has_too_short_timeout(),
-            },
-            traffic,
-            replications: if scenario.too_large_message().is_some() {
-                0
-            } else {
-                scenario.replications
-            },
-            cost: RunCost::estimate(scenario, counts_by_second),
+            traffic: traffic_key.as_deref().map(Digest::from_text),
+            replications: if can_run { scenario.replications } else { 0 },
+            cost: RunCost::estimate(scenario, details.messages_by_second),
+            has_too_short_timeout: scenario.has_too_short_timeout(),
             files: scenario.files.clone(),
             notes: scenario.notes(),
         }
     }
 }
 
-/// Groups the cells that share their traffic. Groups that are too large are split, and all are in
-/// the order of their first cells.
-fn groups_of(summaries: &[CellSummary]) -> Vec<TrafficGroup> {
-    let summary = |cell: &u32| &summaries[*cell as usize];
-    let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
-    by_traffic.sort_unstable_by_key(|cell| (summary(cell).traffic, *cell));
-
-    let mut groups = Vec::new();
-    for same_traffic in by_traffic.chunk_by(|a, b| summary(a).traffic == summary(b).traffic) {
-        for cells in same_traffic.chunks(MAX_TOGETHER) {
-            groups.push(TrafficGroup {
-                cells: cells.to_vec(),
-                replications: summary(&cells[0]).replications,
-                cost: RunCost::combined(cells.iter().map(|cell| summary(cell).cost)),
-            });
-        }
-    }
-    groups.sort_unstable_by_key(|group| group.cells[0]);
-    groups
-}
-
-/// The input files of all cells, each only once.
-fn files_of(summaries: &[CellSummary]) -> Vec<InputFile> {
-    let mut names = BTreeSet::new();
-    let files = summaries.iter().flat_map(|summary| &summary.files);
-    files.filter(|file| names.insert(&file.name)).cloned().collect()
-}
-
-/// Reads a combination of a sweep; `None` if a condition excludes it.
-fn read_cell(
-    base: &Document,
-    input_files: &InputFiles,
-    sweep: &Sweep,
-    position: u64,
-) -> Result<Option<ReadCombination>, Error> {
-    // If every axis changes the traffic, no two cells share it.
-    let may_share_traffic = sweep.axes().iter().any(SweepAxis::changes_detection_only);
-    let Some(Cell { combination, scenario, .. }) = sweep.cell(base, input_files, position)? else {
-        return Ok(None);
-    };
-    let counts_by_second = false;
-    let summary = match scenario {
-        Ok(scenario) => {
-            Ok(CellSummary::of(combination, &scenario, may_share_traffic, counts_by_second))
-        }
-        Err(error) => Err(error.diagnostics()[0].reason.clone()),
-    };
-    Ok(Some((combination, summary)))
-}
-
 /// Reads all cells of a sweep on all cores. If several have errors, returns the first in the order
 /// of the sweep.
-fn read_all_cells(
-    base: &Document,
-    input_files: &InputFiles,
-    sweep: &Sweep,
-) -> Result<Vec<ReadCombination>, Error> {
-    // Each thread takes the next batch of positions. The map sorts the batches by their first one.
-    let next_position = AtomicU64::new(0);
-    let failed = AtomicBool::new(false);
-    let batches = Mutex::new(BTreeMap::new());
+fn read_all_cells(base: &Document, files: &InputFiles, sweep: &Sweep) -> Result<Summaries, Error> {
+    // If every axis changes the traffic, there is no need to compare the traffic of the cells.
+    let may_share_traffic = sweep.axes().iter().any(SweepAxis::changes_detection_only);
+    let summarize = |cell: Cell| {
+        let summary = match cell.scenario {
+            Ok(scenario) => Ok(CellSummary::of(&scenario, may_share_traffic, RunDetails::NONE)),
+            Err(error) => Err(error.diagnostics()[0].reason.clone()),
+        };
+        (cell.combination, summary)
+    };
+
+    let unread = Mutex::new(0..sweep.combinations());
+    let results = Mutex::new(Vec::new());
     on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
-        while !failed.load(Ordering::Relaxed) {
-            let first = next_position.fetch_add(CELLS_PER_BATCH, Ordering::Relaxed);
-            if first >= sweep.combinations() {
-                return;
+        loop {
+            let Some(position) = lock(&unread).next() else { return };
+            let Some(cell) = sweep.cell(base, files, position).transpose() else { continue };
+            if cell.is_err() {
+                // The later cells no longer matter.
+                *lock(&unread) = 0..0;
             }
-            let combinations = first..(first + CELLS_PER_BATCH).min(sweep.combinations());
-            let cells = combinations
-                .filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
-            let cells: Result<Vec<ReadCombination>, Error> = cells.collect();
-            failed.fetch_or(cells.is_err(), Ordering::Relaxed);
-            lock(&batches).insert(first, cells);
+            let result = cell.map(summarize);
+            lock(&results).push((position, result));
         }
     });
 
-    let batches = batches.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
-    let mut cells = Vec::new();
-    for batch in batches.into_values() {
-        cells.extend(batch?);
-    }
-    Ok(cells)
+    let mut results = results.into_inner().expect("no thread has panicked");
+    results.sort_unstable_by_key(|(position, _)| *position);
+    results.into_iter().map(|(_, result)| result).collect()
 }
 
 #[cfg(test)]

@@ -1,162 +1,157 @@
-//! One axis of a sweep: a path and its values.
+//! One axis of a sweep: a path and the values to try there, such as `interval = ["1s", "2s"]`.
+//!
+//! In the results, an axis has a column, in which each value has a *label*. If the values are
+//! tables, such as `detector = [{ kind = "phi", threshold = 8 }]`, each key has its own column.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use hbsim_base::config::{Value, ValueKind, kind_first};
-use hbsim_base::error::SourceLocation;
+use hbsim_base::error::{Diagnostics, SourceLocation, printable};
 use hbsim_base::units::Span;
 
 use super::cases::NamedCase;
+use super::ranges::{RangeError, range_values};
+use super::{Setting, Sweep};
 use crate::scenario::with_kind;
+
+/// Help for invalid values.
+pub(super) const VALUES_EXAMPLE: &str =
+    "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
 
 /// A path in the scenario and its values.
 #[derive(Clone, Debug)]
 pub struct SweepAxis {
     /// The path with dots, such as `topology.interval`.
     pub path: String,
+    /// The path, split at its dots.
+    pub(super) steps: Vec<String>,
+    /// Where the path is written.
+    pub(super) key: SourceLocation,
     /// Its values, all different.
     pub(crate) values: Vec<Value>,
-    effect: AxisEffect,
-    /// Where the path comes from.
-    pub(super) key: SourceLocation,
     /// The columns of its values in tables.
     pub columns: Vec<String>,
-}
-
-/// How the values of an axis change a scenario.
-#[derive(Clone, Debug)]
-enum AxisEffect {
-    /// They are set at this path.
-    Path(Vec<String>),
-    /// They are names of cases with several settings each.
-    Cases(Vec<NamedCase>),
-}
-
-/// A value to set in the document of a cell.
-pub(super) struct CellSetting<'a> {
-    /// The path, split at its dots.
-    pub(super) steps: &'a [String],
-    /// Where the path comes from.
-    pub(super) key: &'a SourceLocation,
-    pub(super) value: &'a Value,
+    /// On the axis `case`, the cases that the values name.
+    cases: Option<Vec<NamedCase>>,
 }
 
 impl SweepAxis {
     /// The column of named cases.
-    pub(crate) const CASE_COLUMN: &'static str = "case";
+    pub(crate) const CASE_COLUMN: &str = "case";
 
-    pub(super) fn new(steps: Vec<String>, key: SourceLocation, values: Vec<Value>) -> SweepAxis {
-        let path = steps.join(".");
-        let mut columns = Vec::new();
-        let mut known = BTreeSet::new();
-        for value in &values {
-            visit_leaves(&path, &value.kind, &mut |column, _| {
-                if known.insert(column.to_owned()) {
-                    columns.push(column.to_owned());
+    /// Parses a list or a range. Reports an error if it has no values, too many, or duplicates.
+    pub(super) fn read(written: Setting, diagnostics: &Diagnostics) -> Option<SweepAxis> {
+        let origin = &written.value.origin;
+        let fail = |origin: &SourceLocation, reason: &str, help: &str| {
+            diagnostics.add(origin, reason, Some(help.to_owned()));
+            None
+        };
+
+        let mut values = match written.value.kind {
+            ValueKind::List(items) => items,
+            ValueKind::Text(text) => match range_values(&text) {
+                Ok(kinds) => {
+                    kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect()
                 }
-            });
+                Err(RangeError { reason, help }) => return fail(origin, &reason, &help),
+            },
+            other => {
+                let reason = format!("expected several values, found {}", other.describe());
+                return fail(origin, &reason, VALUES_EXAMPLE);
+            }
+        };
+        if values.is_empty() {
+            return fail(origin, "the list of values is empty", VALUES_EXAMPLE);
         }
-        SweepAxis { path, values, effect: AxisEffect::Path(steps), key, columns }
+        if values.len() > Sweep::MAX_VALUES {
+            let reason =
+                format!("{} values are more than the limit of {}", values.len(), Sweep::MAX_VALUES);
+            return fail(origin, &reason, "use fewer values");
+        }
+
+        let mut seen = BTreeSet::new();
+        for Value { kind, origin } in &mut values {
+            // Tables and charts need percentages such as "5%" as numbers.
+            if let Some(share) = kind.as_share() {
+                *kind = ValueKind::Float(share);
+            }
+            if !seen.insert(normalized(kind).to_string()) {
+                let reason = format!("{} appears twice", printable(&kind.to_string()));
+                return fail(origin, &reason, "every value must be different");
+            }
+        }
+        Some(SweepAxis::new(written.steps, written.key, values))
     }
 
-    /// The axis of named cases, located at `key`.
-    pub(super) fn of_cases(cases: Vec<NamedCase>, key: SourceLocation) -> SweepAxis {
-        let name = |case: &NamedCase| Value {
+    /// The axis of one or more named cases.
+    pub(super) fn of_cases(cases: Vec<NamedCase>) -> SweepAxis {
+        let names = cases.iter().map(|case| Value {
             kind: ValueKind::Text(case.name.clone()),
             origin: case.key.clone(),
-        };
-        SweepAxis {
-            path: SweepAxis::CASE_COLUMN.to_owned(),
-            values: cases.iter().map(name).collect(),
-            effect: AxisEffect::Cases(cases),
-            key,
-            columns: vec![SweepAxis::CASE_COLUMN.to_owned()],
-        }
+        });
+        let steps = vec![SweepAxis::CASE_COLUMN.to_owned()];
+        let axis = SweepAxis::new(steps, SourceLocation::Document, names.collect());
+        SweepAxis { cases: Some(cases), ..axis }
     }
 
-    /// The path, split at its dots; empty for named cases.
-    pub(super) fn steps(&self) -> &[String] {
-        match &self.effect {
-            AxisEffect::Path(steps) => steps,
-            AxisEffect::Cases(_) => &[],
+    fn new(steps: Vec<String>, key: SourceLocation, values: Vec<Value>) -> SweepAxis {
+        let path = steps.join(".");
+        let mut columns = Vec::new();
+        let mut seen = BTreeSet::new();
+        for (column, _) in values.iter().flat_map(|value| columns_and_labels(&path, value)) {
+            if seen.insert(column.clone()) {
+                columns.push(column);
+            }
         }
+        SweepAxis { path, steps, key, values, columns, cases: None }
     }
 
-    /// The settings for the value `index`.
-    pub(super) fn settings(&self, index: usize) -> Vec<CellSetting<'_>> {
-        match &self.effect {
-            AxisEffect::Path(steps) => {
-                vec![CellSetting { steps, key: &self.key, value: &self.values[index] }]
-            }
-            AxisEffect::Cases(cases) => {
-                let settings = cases[index].settings.iter();
-                settings
-                    .map(|setting| CellSetting {
-                        steps: &setting.steps,
-                        key: &setting.key,
-                        value: &setting.value,
-                    })
-                    .collect()
-            }
+    /// What the value at `index` changes in the scenario.
+    pub(super) fn settings(&self, index: usize) -> Vec<Setting> {
+        if let Some(cases) = &self.cases {
+            return cases[index].settings.clone();
         }
+        let value = self.values[index].clone();
+        vec![Setting { steps: self.steps.clone(), key: self.key.clone(), value }]
+    }
+
+    fn all_settings(&self) -> impl Iterator<Item = Setting> {
+        (0..self.values.len()).flat_map(|index| self.settings(index))
     }
 
     /// The values that the axis sets at `path`, as texts and without duplicates.
     pub(super) fn words_at(&self, path: &str) -> BTreeSet<String> {
-        let settings = (0..self.values.len()).flat_map(|index| self.settings(index));
-        settings
-            .filter(|setting| with_kind(setting.steps.to_vec(), setting.value).join(".") == path)
-            .map(|setting| cell_text(&setting.value.kind))
+        self.all_settings()
+            .filter(|setting| with_kind(setting.steps.clone(), &setting.value).join(".") == path)
+            .map(|setting| label(&setting.value.kind))
             .collect()
     }
 
     /// Whether it changes only failure detection. Then all its values share the same traffic,
     /// unless the traffic depends on verdicts.
     pub(crate) fn changes_detection_only(&self) -> bool {
-        match &self.effect {
-            AxisEffect::Path(steps) => is_detection_setting(steps),
-            AxisEffect::Cases(cases) => cases
-                .iter()
-                .flat_map(|case| &case.settings)
-                .all(|setting| is_detection_setting(&setting.steps)),
-        }
+        self.all_settings().all(|setting| matches!(&*setting.steps[0], "detector" | "verdict"))
     }
 
-    /// Appends the labels of the value `index` to `labels`, one for each column of the axis.
-    pub(super) fn add_labels(&self, index: usize, labels: &mut Vec<String>) {
-        let value = &self.values[index].kind;
-        if self.columns.len() == 1 && !matches!(value, ValueKind::Table(_)) {
-            labels.push(cell_text(value));
-            return;
-        }
-
-        let mut texts = BTreeMap::new();
-        visit_leaves(&self.path, value, &mut |column, value| {
-            texts.insert(column.to_owned(), cell_text(value));
-        });
-        labels.extend(self.columns.iter().map(|column| texts.remove(column).unwrap_or_default()));
+    /// The label of the value at `index` in each column; empty where a table lacks the key.
+    pub(super) fn labels(&self, index: usize) -> Vec<String> {
+        let mut labels = BTreeMap::from_iter(columns_and_labels(&self.path, &self.values[index]));
+        self.columns.iter().map(|column| labels.remove(column).unwrap_or_default()).collect()
     }
 }
 
-/// Whether a path belongs to failure detection.
-fn is_detection_setting(steps: &[String]) -> bool {
-    steps.first().is_some_and(|step| step == "detector" || step == "verdict")
-}
-
-/// Calls `visit` with every value of a table and its nested tables, and its path.
-fn visit_leaves(path: &str, value: &ValueKind, visit: &mut dyn FnMut(&str, &ValueKind)) {
-    match value {
-        ValueKind::Table(entries) if !entries.is_empty() => {
-            for (key, entry) in kind_first(entries) {
-                visit_leaves(&format!("{path}.{key}"), &entry.value.kind, visit);
-            }
-        }
-        other => visit(path, other),
+/// The columns that a value at `path` fills, each with its label.
+fn columns_and_labels(path: &str, value: &Value) -> Vec<(String, String)> {
+    match &value.kind {
+        ValueKind::Table(entries) if !entries.is_empty() => kind_first(entries)
+            .into_iter()
+            .flat_map(|(key, entry)| columns_and_labels(&format!("{path}.{key}"), &entry.value))
+            .collect(),
+        other => vec![(path.to_owned(), label(other))],
     }
 }
 
-/// A value as the text of a table cell.
-fn cell_text(value: &ValueKind) -> String {
+fn label(value: &ValueKind) -> String {
     match value {
         ValueKind::Text(text) => text.clone(),
         // Write `8` instead of TOML's `8.0`. Very large and very small numbers keep the notation
@@ -169,7 +164,7 @@ fn cell_text(value: &ValueKind) -> String {
 }
 
 /// The value in a form that is the same for equal values: `1000ms` and `1s`, `8` and `8.0`.
-pub(super) fn normalized(value: &ValueKind) -> ValueKind {
+fn normalized(value: &ValueKind) -> ValueKind {
     match value {
         ValueKind::Text(text) => match text.parse::<Span>() {
             Ok(span) => ValueKind::Text(span.to_string()),
@@ -182,11 +177,11 @@ pub(super) fn normalized(value: &ValueKind) -> ValueKind {
         // The pattern matches -0.0, too.
         ValueKind::Float(0.0) => ValueKind::Float(0.0),
         ValueKind::List(items) => {
-            let normalized_item = |item: &Value| Value {
-                kind: normalized(&item.kind),
-                origin: SourceLocation::Document,
-            };
-            ValueKind::List(items.iter().map(normalized_item).collect())
+            let mut items = items.clone();
+            for item in &mut items {
+                item.kind = normalized(&item.kind);
+            }
+            ValueKind::List(items)
         }
         ValueKind::Table(entries) => {
             let mut entries = entries.clone();

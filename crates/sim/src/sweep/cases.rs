@@ -7,49 +7,20 @@
 //! ```
 //!
 //! All cases together are the first axis of a sweep, so each is combined with all values of the
-//! other axes. `--sweep case=lossy` selects some of them. `reading` calls the functions here.
+//! other axes. `--sweep case=lossy` selects some of them.
 
 use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
 use hbsim_base::error::{Diagnostics, SourceLocation, printable};
 
-use super::axis::SweepAxis;
-use super::reading::{argument_that_set, full_steps};
+use super::{Setting, SweepAxis};
 
 /// A name and its settings.
 #[derive(Clone, Debug)]
 pub(super) struct NamedCase {
-    pub(super) name: String,
+    pub name: String,
     /// Where the name comes from.
-    pub(super) key: SourceLocation,
-    pub(super) settings: Vec<PathSetting>,
-}
-
-/// A value and the path at which it is set.
-#[derive(Clone, Debug)]
-pub(super) struct PathSetting {
-    /// The path, split at its dots.
-    pub(super) steps: Vec<String>,
-    /// Where the path comes from.
-    pub(super) key: SourceLocation,
-    pub(super) value: Value,
-}
-
-impl PathSetting {
-    /// Whether an axis sets the same key. Either of them may set it as part of a whole table.
-    fn overlaps(&self, axis: &SweepAxis) -> bool {
-        if axis.steps().is_empty() {
-            return false;
-        }
-        let contains =
-            |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
-
-        // The axis sweeps this key or a table around it: `network`, for a setting `network.loss`.
-        if let Some(inner) = self.steps.strip_prefix(axis.steps()) {
-            return axis.values.iter().any(|value| contains(value, inner));
-        }
-        // The other way round: this setting is a table around the key of the axis.
-        axis.steps().strip_prefix(&self.steps[..]).is_some_and(|inner| contains(&self.value, inner))
-    }
+    pub key: SourceLocation,
+    pub settings: Vec<Setting>,
 }
 
 /// Help for invalid cases.
@@ -57,25 +28,24 @@ const EXAMPLE: &str =
     "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
 
 /// Reads `cases`, a table with one table for each case, in the order of the file.
-pub(super) fn read_sweep_cases(
+pub(super) fn read_cases(
     entry: &TableEntry,
     document: &Document,
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
-    let example = || Some(EXAMPLE.to_owned());
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!(
             "`cases` must be a table of named cases, found {}",
             entry.value.kind.describe()
         );
-        diagnostics.add(&entry.key, reason, example());
+        diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
         return Vec::new();
     };
     if entries.is_empty() {
-        diagnostics.add(&entry.key, "there are no cases", example());
+        diagnostics.add(&entry.key, "there are no cases", Some(EXAMPLE.to_owned()));
     }
 
-    let mut named: Vec<(&String, &TableEntry)> = entries.iter().collect();
+    let mut named = Vec::from_iter(entries);
     // The keys of a table are sorted by name, so the order of the file is restored here.
     named.sort_by_key(|(_, entry)| entry.position);
     let cases: Vec<NamedCase> = named
@@ -106,45 +76,24 @@ fn read_case(
     };
 
     let mut written = Vec::new();
-    collect_settings(entries, &[], &mut written, diagnostics);
+    for (key, entry) in entries {
+        if parse_path(key).is_ok_and(|steps| steps[0] == "sweep") {
+            let help = "name a key of the scenario, such as network.loss";
+            diagnostics.add(&entry.key, "a sweep cannot sweep itself", Some(help.to_owned()));
+        } else {
+            // A table in braces replaces the whole table of the scenario.
+            written.extend(Setting::all_in(key, entry, Value::is_inline_table, diagnostics));
+        }
+    }
+
     let mut settings = Vec::new();
-    for PathSetting { steps, key, value } in written {
-        if let Some(steps) = full_steps(&steps, &value, &key, document, diagnostics) {
-            settings.push(PathSetting { steps, key, value });
+    for setting in written {
+        if let Some(steps) = setting.full_steps(&setting.value, document, diagnostics) {
+            settings.push(Setting { steps, ..setting });
         }
     }
     report_duplicates(&settings, &case, diagnostics);
     Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
-}
-
-/// Collects the settings of a case. A nested table continues the path, unless it is written in
-/// braces: then it is a value.
-fn collect_settings<'a>(
-    entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)>,
-    prefix: &[String],
-    settings: &mut Vec<PathSetting>,
-    diagnostics: &Diagnostics,
-) {
-    for (key, entry) in entries {
-        let path = [prefix, std::slice::from_ref(key)].concat().join(".");
-        match (parse_path(&path), &entry.value.kind) {
-            (Err(reason), _) => diagnostics.add(&entry.key, reason, None),
-            (Ok(steps), _) if steps[0] == "sweep" => {
-                let help = "name a key of the scenario, such as network.loss";
-                diagnostics.add(&entry.key, "a sweep cannot sweep itself", Some(help.to_owned()));
-            }
-            (Ok(steps), ValueKind::Table(inner)) if !entry.value.is_inline_table() => {
-                collect_settings(inner, &steps, settings, diagnostics);
-            }
-            (Ok(steps), _) => {
-                settings.push(PathSetting {
-                    steps,
-                    key: entry.key.clone(),
-                    value: entry.value.clone(),
-                });
-            }
-        }
-    }
 }
 
 impl NamedCase {
@@ -155,7 +104,7 @@ impl NamedCase {
     /// Reports settings that are also swept by an axis.
     pub(super) fn report_overlaps(&self, axes: &[SweepAxis], diagnostics: &Diagnostics) {
         for setting in &self.settings {
-            if let Some(axis) = axes.iter().find(|axis| setting.overlaps(axis)) {
+            if let Some(axis) = axes.iter().find(|axis| overlaps(setting, axis)) {
                 let path = printable(&axis.path);
                 let name = printable(&self.name);
                 let reason = format!("`{path}` is swept and also set in the case `{name}`");
@@ -165,8 +114,20 @@ impl NamedCase {
     }
 }
 
+/// Whether a setting and an axis set the same key. Either may set it as part of a whole table.
+fn overlaps(setting: &Setting, axis: &SweepAxis) -> bool {
+    // The axis sweeps this key or a table around it: `network`, for a setting `network.loss`.
+    if let Some(inner) = setting.steps.strip_prefix(&axis.steps[..]) {
+        return axis.values.iter().any(|value| value.get(inner).is_some());
+    }
+    // The other way round: the setting is a table around the key of the axis.
+    axis.steps
+        .strip_prefix(&setting.steps[..])
+        .is_some_and(|inner| setting.value.get(inner).is_some())
+}
+
 /// Reports paths that are set twice. `case` names the case in the error message.
-fn report_duplicates(settings: &[PathSetting], case: &str, diagnostics: &Diagnostics) {
+fn report_duplicates(settings: &[Setting], case: &str, diagnostics: &Diagnostics) {
     for (index, setting) in settings.iter().enumerate() {
         let is_duplicate = settings.iter().enumerate().any(|(other_index, other)| {
             match setting.steps.strip_prefix(&other.steps[..]) {
@@ -178,7 +139,7 @@ fn report_duplicates(settings: &[PathSetting], case: &str, diagnostics: &Diagnos
             }
         });
         if is_duplicate {
-            let path = printable(&setting.steps.join("."));
+            let path = printable(&setting.path());
             let reason = format!("`{path}` is set twice in {case}");
             diagnostics.add(&setting.key, reason, Some("keep one of them".to_owned()));
         }
@@ -189,15 +150,15 @@ fn report_duplicates(settings: &[PathSetting], case: &str, diagnostics: &Diagnos
 /// their key.
 fn report_useless_arguments(cases: &[NamedCase], document: &Document, diagnostics: &Diagnostics) {
     let Some((first, others)) = cases.split_first() else { return };
-    for PathSetting { steps, key, .. } in &first.settings {
-        if others.iter().all(|case| case.sets(steps))
-            && let Some(argument) = document.root().get(steps).and_then(argument_that_set)
+    for setting in &first.settings {
+        if others.iter().all(|case| case.sets(&setting.steps))
+            && let Some(argument) = setting.overwritten_argument(document)
         {
-            let path = printable(&steps.join("."));
+            let path = printable(&setting.path());
             let reason =
                 format!("`{}` has no effect: every case sets `{path}`", printable(argument));
             diagnostics.add(
-                key,
+                &setting.key,
                 reason,
                 Some("delete the argument, or change the cases".to_owned()),
             );
@@ -205,11 +166,10 @@ fn report_useless_arguments(cases: &[NamedCase], document: &Document, diagnostic
     }
 }
 
-/// The cases whose names are in `value`, in that order.
+/// The cases that a setting such as `case = ["a", "b"]` names, in that order.
 pub(super) fn select_cases(
     cases: Vec<NamedCase>,
-    key: &SourceLocation,
-    value: &Value,
+    Setting { key, value, .. }: &Setting,
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
     if cases.is_empty() {

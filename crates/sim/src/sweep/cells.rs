@@ -4,16 +4,17 @@
 //! excludes it, or if it is *impossible*, which means that its values contradict each other. All
 //! other cells are *valid*.
 //!
-//! Three mistakes only show after the last cell, so a [`WholeSweepCheck`] keeps track of them:
+//! Three mistakes only show after the last cell, and are then the last item:
 //!
 //! - No cell is left to simulate.
 //! - A key applies to no cell, such as `topology.fanout` if no cell uses gossip.
 //! - A condition has a path that no cell has, such as the misspelt `topology.intervl`.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
-use hbsim_base::config::formula::{Formula, FormulaError, PathLookup};
-use hbsim_base::config::{Document, InputFiles, Value, closest_match};
+use hbsim_base::config::formula::{FormulaError, PathLookup};
+use hbsim_base::config::{Document, InputFiles, closest_match};
 use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 
 use super::{Cell, Combination, Sweep};
@@ -24,50 +25,19 @@ pub struct SweepCells<'a> {
     sweep: &'a Sweep,
     base: &'a Document,
     input_files: &'a InputFiles,
-    next_position: u64,
+    /// The positions that have not been read yet.
+    positions: Range<u64>,
     has_ended: bool,
-    check: WholeSweepCheck,
-}
-
-/// What the cells so far have shown about the three mistakes.
-#[derive(Default)]
-struct WholeSweepCheck {
-    has_valid_cell: bool,
     /// The error of the first impossible cell.
     first_contradiction: Option<Error>,
-    /// The keys that have applied to no valid cell so far, each with its error.
-    unused_keys: Vec<(String, Error)>,
+    /// The keys that have applied to no valid cell so far, each with its error. `None` until there
+    /// is a valid cell.
+    unused_keys: Option<Vec<(String, Error)>>,
     /// The keys that the errors of impossible cells blame. Such a key does apply somewhere, so it
     /// is no mistake if it is among `unused_keys`. For example, sweep the topology with a quorum
     /// of 3. Gossip has no quorum, but the quorum makes the cell with one monitor impossible.
     contradicted_keys: BTreeSet<String>,
     path_search: PathSearch,
-}
-
-/// What all conditions together say about the document of a cell.
-#[derive(PartialEq)]
-enum Match {
-    /// All are true.
-    Holds,
-    /// At least one is false.
-    Fails,
-    /// None is false, but one needs a path that is not written, or has an error.
-    Unknown,
-}
-
-/// Looks for the paths of the conditions in one cell after the other. The default looks for none.
-#[derive(Default)]
-pub(super) struct PathSearch {
-    /// The paths that no cell has had so far.
-    missing: Vec<MissingPath>,
-    /// All paths of the cells, for suggestions. Collected only as long as a path is missing.
-    known_paths: BTreeSet<String>,
-}
-
-struct MissingPath {
-    steps: Vec<String>,
-    /// Where a condition has this path.
-    location: SourceLocation,
 }
 
 impl<'a> SweepCells<'a> {
@@ -76,54 +46,88 @@ impl<'a> SweepCells<'a> {
         base: &'a Document,
         input_files: &'a InputFiles,
     ) -> SweepCells<'a> {
-        let path_search = PathSearch::new(&sweep.conditions);
+        let mut path_search = PathSearch::default();
+        for condition in &sweep.conditions {
+            for path in &condition.paths {
+                let location = condition.source.location_of(&path.span);
+                path_search.missing.push((path.steps.clone(), location));
+            }
+        }
         SweepCells {
             sweep,
             base,
             input_files,
-            next_position: 0,
+            positions: 0..sweep.combinations(),
             has_ended: false,
-            check: WholeSweepCheck { path_search, ..WholeSweepCheck::default() },
+            first_contradiction: None,
+            unused_keys: None,
+            contradicted_keys: BTreeSet::new(),
+            path_search,
         }
     }
 
     /// Reports what is wrong with the sweep as a whole. It stops as soon as all three mistakes are
     /// ruled out, which is usually after the first cell.
     pub fn check(mut self) -> Result<(), Error> {
-        while let Some(cell) = self.next() {
-            cell?;
-            // This cell is valid, which rules out the first mistake.
-            if self.check.unused_keys.is_empty() && self.check.path_search.is_done() {
+        while self.next_valid_cell()?.is_some() {
+            let all_keys_apply = self.unused_keys.as_ref().is_some_and(Vec::is_empty);
+            if all_keys_apply && self.path_search.missing.is_empty() {
                 break;
             }
         }
         Ok(())
     }
 
-    fn next_cell(&mut self) -> Result<Option<(u64, Scenario)>, Error> {
-        while self.next_position < self.sweep.combinations {
-            let position = self.next_position;
-            self.next_position += 1;
-            let search = &mut self.check.path_search;
+    fn next_valid_cell(&mut self) -> Result<Option<(u64, Scenario)>, Error> {
+        for position in &mut self.positions {
+            let search = &mut self.path_search;
             let cell = selected_cell(self.sweep, self.base, self.input_files, position, search)?;
-            let Some(cell) = cell else { continue };
+            let Some(Cell { scenario, unused_keys, .. }) = cell else { continue };
 
-            match cell.scenario {
+            match scenario {
                 Ok(scenario) => {
-                    self.check.record_valid_cell(cell.unused_keys);
+                    let never_used = self.unused_keys.get_or_insert_with(|| unused_keys.clone());
+                    never_used
+                        .retain(|(path, _)| unused_keys.iter().any(|(other, _)| other == path));
                     return Ok(Some((position, scenario)));
                 }
                 Err(error) => {
-                    let blamed_keys = error.misfits().map(|key| key.path.clone());
-                    self.check.contradicted_keys.extend(blamed_keys);
-                    self.check
-                        .first_contradiction
+                    self.contradicted_keys.extend(error.misfits().map(|key| key.path.clone()));
+                    self.first_contradiction
                         .get_or_insert_with(|| self.sweep.with_cell_name(error, position));
                 }
             }
         }
-        self.check.finish(self.sweep, self.base)?;
-        Ok(None)
+        self.mistake_after_last_cell().map_or(Ok(None), Err)
+    }
+
+    fn mistake_after_last_cell(&self) -> Option<Error> {
+        let diagnostics = Diagnostics::default();
+        let Some(unused_keys) = &self.unused_keys else {
+            if self.first_contradiction.is_some() {
+                return self.first_contradiction.clone();
+            }
+            // No cell is valid and none is impossible, so conditions have excluded them all.
+            diagnostics.add(
+                &self.sweep.conditions[0].source.origin,
+                format!("none of the {} cells matches the conditions", self.sweep.combinations()),
+                Some("relax a condition".to_owned()),
+            );
+            return Some(self.base.error(diagnostics));
+        };
+
+        for (path, error) in unused_keys {
+            if !self.contradicted_keys.contains(path) {
+                return Some(error.about_key(path));
+            }
+        }
+
+        for (steps, location) in &self.path_search.missing {
+            let name = steps.join(".");
+            let help = self.path_search.suggestion(&name);
+            diagnostics.add(location, format!("no cell has `{name}`"), Some(help));
+        }
+        (diagnostics.count() > 0).then(|| self.base.error(diagnostics))
     }
 }
 
@@ -134,65 +138,14 @@ impl Iterator for SweepCells<'_> {
         if self.has_ended {
             return None;
         }
-        let cell = self.next_cell().transpose();
+        let cell = self.next_valid_cell().transpose();
         self.has_ended = !matches!(cell, Some(Ok(_)));
         cell
     }
 }
 
-impl WholeSweepCheck {
-    /// A key only remains unused if every valid cell leaves it unused.
-    fn record_valid_cell(&mut self, unused_here: Vec<(String, Error)>) {
-        if self.has_valid_cell {
-            self.unused_keys.retain(|(path, _)| unused_here.iter().any(|(other, _)| other == path));
-        } else {
-            self.unused_keys = unused_here;
-        }
-        self.has_valid_cell = true;
-    }
-
-    /// Reports the three mistakes that only show after the last cell.
-    fn finish(&self, sweep: &Sweep, base: &Document) -> Result<(), Error> {
-        let diagnostics = Diagnostics::default();
-        if !self.has_valid_cell {
-            if let Some(error) = &self.first_contradiction {
-                return Err(error.clone());
-            }
-            // No cell is valid and none is impossible, so conditions have excluded them all.
-            let reason = format!("none of the {} cells matches the conditions", sweep.combinations);
-            let help = Some("relax a condition".to_owned());
-            diagnostics.add(&sweep.conditions[0].source.origin, reason, help);
-            return Err(base.error(diagnostics));
-        }
-
-        for (path, error) in &self.unused_keys {
-            if !self.contradicted_keys.contains(path) {
-                return Err(error.about_key(path));
-            }
-        }
-
-        for path in &self.path_search.missing {
-            let name = path.steps.join(".");
-            let help = self.path_search.suggestion(&name);
-            diagnostics.add(&path.location, format!("no cell has `{name}`"), Some(help));
-        }
-        if diagnostics.count() > 0 { Err(base.error(diagnostics)) } else { Ok(()) }
-    }
-}
-
-/// The cell at a position; `None` if a condition excludes it. The cell's paths are ticked off in
-/// `search`.
-///
-/// The conditions are first tried on the *document*, which only has the written keys. So a cell
-/// that they exclude may even have errors. If necessary, they are tried again on the *resolved*
-/// scenario, which also has all defaults.
-///
-/// | on the document | the cell is | result                                                 |
-/// |-----------------|-------------|--------------------------------------------------------|
-/// | `Fails`         | anything    | excluded                                               |
-/// | otherwise       | impossible  | selected, because it has no resolved scenario          |
-/// | `Holds`         | possible    | selected; but as `Unknown` while `search` lacks a path |
-/// | `Unknown`       | possible    | the resolved scenario decides                          |
+/// The cell at a position; `None` if a condition excludes it. The paths that the cell has are
+/// removed from `search`.
 pub(super) fn selected_cell(
     sweep: &Sweep,
     base: &Document,
@@ -200,68 +153,52 @@ pub(super) fn selected_cell(
     position: u64,
     search: &mut PathSearch,
 ) -> Result<Option<Cell>, Error> {
-    let combination = Combination::at(position as u32);
     let in_cell = |error| sweep.with_cell_name(error, position);
-    let read = || sweep.read(base, input_files, combination).map_err(in_cell);
+    let read = || sweep.read(base, input_files, position as u32).map_err(in_cell);
     if sweep.conditions.is_empty() {
         return read().map(Some);
     }
 
-    let document = sweep.document(base, combination).map_err(in_cell)?;
-    search.tick_off_written(document.root());
-    let on_document = match_document(&sweep.conditions, &document);
-    if on_document == Match::Fails {
+    // First try the conditions on the written keys, so that they can exclude a cell with errors.
+    // A condition that needs any other key has the result `None`.
+    let document = sweep.document(base, Combination::at(position as u32)).map_err(in_cell)?;
+    let written = document.root();
+    search.missing.retain(|(steps, _)| written.get(steps).is_none());
+    let results =
+        Vec::from_iter(sweep.conditions.iter().map(|condition| condition.matches(written)));
+    if results.contains(&Ok(Some(false))) {
         // A path that is still missing may be among this cell's defaults, and is then not misspelt.
-        if !search.is_done()
+        if !search.missing.is_empty()
             && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
         {
-            search.tick_off_resolved(&resolved);
+            search.look_in(&resolved);
         }
         return Ok(None);
     }
 
     let cell = read()?;
     let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
-    if on_document == Match::Holds && search.is_done() {
+    if search.missing.is_empty() && results.iter().all(|result| *result == Ok(Some(true))) {
         return Ok(Some(cell));
     }
 
+    // Try them again with all defaults. A condition that still lacks a key excludes nothing.
     let resolved = resolved_toml(scenario).map_err(in_cell)?;
-    search.tick_off_resolved(&resolved);
-    let is_selected = selects_resolved(&sweep.conditions, &resolved, base).map_err(in_cell)?;
-    Ok(is_selected.then_some(cell))
-}
-
-/// This reports no error in a condition. That is left to [`selects_resolved`].
-fn match_document(conditions: &[Formula], document: &Document) -> Match {
-    let mut result = Match::Holds;
-    for condition in conditions {
-        match condition.matches(document.root()) {
-            Ok(Some(true)) => (),
-            Ok(Some(false)) => return Match::Fails,
-            Ok(None) | Err(_) => result = Match::Unknown,
-        }
-    }
-    result
-}
-
-/// Whether no condition is false. One that needs a path which the scenario lacks excludes nothing.
-fn selects_resolved(
-    conditions: &[Formula],
-    resolved: &toml::Value,
-    base: &Document,
-) -> Result<bool, Error> {
+    search.look_in(&resolved);
     let mut is_selected = true;
     let diagnostics = Diagnostics::default();
-    for condition in conditions {
-        match condition.matches(resolved) {
+    for condition in &sweep.conditions {
+        match condition.matches(&resolved) {
             Ok(holds) => is_selected &= holds != Some(false),
             Err(FormulaError { span, reason, help }) => {
                 diagnostics.add(&condition.source.location_of(&span), reason, help);
             }
         }
     }
-    if diagnostics.count() > 0 { Err(base.error(diagnostics)) } else { Ok(is_selected) }
+    if diagnostics.count() > 0 {
+        return Err(in_cell(base.error(diagnostics)));
+    }
+    Ok(is_selected.then_some(cell))
 }
 
 /// The scenario with all defaults.
@@ -270,33 +207,22 @@ fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, Error> {
     value.map_err(|error| Error::system(format!("the scenario cannot be written as TOML: {error}")))
 }
 
+/// Looks for the paths of the conditions in one cell after the other. The default looks for none.
+#[derive(Default)]
+pub(super) struct PathSearch {
+    /// The paths that no cell has had so far, each with its place in a condition.
+    missing: Vec<(Vec<String>, SourceLocation)>,
+    /// All paths of the cells, for suggestions. Collected only as long as a path is missing.
+    known_paths: BTreeSet<String>,
+}
+
 impl PathSearch {
-    fn new(conditions: &[Formula]) -> PathSearch {
-        let mut search = PathSearch::default();
-        for condition in conditions {
-            for path in &condition.paths {
-                let location = condition.source.location_of(&path.span);
-                search.missing.push(MissingPath { steps: path.steps.clone(), location });
-            }
+    fn look_in(&mut self, scenario: &toml::Value) {
+        const MAX_KNOWN_PATHS: usize = 10_000;
+        if !self.missing.is_empty() && self.known_paths.len() < MAX_KNOWN_PATHS {
+            collect_paths("", scenario, &mut self.known_paths);
         }
-        search
-    }
-
-    fn is_done(&self) -> bool {
-        self.missing.is_empty()
-    }
-
-    /// Stops looking for the paths that the document of a cell has.
-    fn tick_off_written(&mut self, root: &Value) {
-        self.missing.retain(|path| root.get(&path.steps).is_none());
-    }
-
-    /// Stops looking for the paths that the scenario of a cell has, including its defaults.
-    fn tick_off_resolved(&mut self, root: &toml::Value) {
-        if !self.is_done() && self.known_paths.len() < MAX_KNOWN_PATHS {
-            collect_paths("", root, &mut self.known_paths);
-        }
-        self.missing.retain(|path| root.lookup(&path.steps).is_none());
+        self.missing.retain(|(steps, _)| scenario.lookup(steps).is_none());
     }
 
     /// Help for a path that no cell has.
@@ -312,9 +238,6 @@ impl PathSearch {
         }
     }
 }
-
-/// The maximum number of paths that are collected for suggestions.
-const MAX_KNOWN_PATHS: usize = 10_000;
 
 /// Collects the paths of all values that are not tables.
 fn collect_paths(prefix: &str, value: &toml::Value, paths: &mut BTreeSet<String>) {

@@ -27,22 +27,17 @@ fn invalid<T>(reason: impl Into<String>, help: impl Into<String>) -> Result<T, R
     Err(RangeError { reason: reason.into(), help: help.into() })
 }
 
-/// What follows the end of a range, not parsed yet: `step 1s` or `log 5`.
-enum Spacing<'a> {
-    Linear { step: &'a str },
-    Logarithmic { count: &'a str },
-}
-
-/// The type of the values.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The type of a number. A range has the greatest type among its numbers, so a single float makes
+/// all values floats.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum NumberKind {
-    Duration,
     Integer,
     Float,
+    Duration,
 }
 
 /// The decimal number `digits` × 10^-`decimals`. Durations are in nanoseconds.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 struct Decimal {
     digits: i128,
     decimals: u32,
@@ -54,21 +49,17 @@ struct Decimal {
 const MAX_DIGITS: u32 = 18;
 
 /// The values of a range.
-pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
-    let Some((first, rest)) = text.split_once("..") else {
-        let text = printable(text.trim());
+pub(super) fn range_values(range: &str) -> Result<Vec<ValueKind>, RangeError> {
+    let text = &printable(range.trim());
+    let Some((first, rest)) = range.split_once("..") else {
         let help = format!(
             "write [\"{text}\"] for a single value, or a range such as \"1s..10s step 1s\""
         );
         return invalid(format!("`{text}` is not a range"), help);
     };
-    let (last, spacing) = if let Some((last, step)) = rest.split_once("step") {
-        (last, Some(Spacing::Linear { step }))
-    } else if let Some((last, count)) = rest.split_once("log") {
-        (last, Some(Spacing::Logarithmic { count }))
-    } else {
-        (rest, None)
-    };
+    let with_step = rest.split_once("step");
+    let with_log = rest.split_once("log");
+    let last = with_step.or(with_log).map_or(rest, |(last, _)| last);
 
     let first = parse_bound(first, text)?;
     let last = parse_bound(last, text)?;
@@ -84,18 +75,16 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
         return invalid(reason, "write the smaller value first");
     }
 
-    match spacing {
-        Some(Spacing::Logarithmic { count }) => logarithmic_steps(first, last, count),
-        Some(Spacing::Linear { step }) => linear_steps(first, last, parse_bound(step, text)?),
-        None if first.kind == NumberKind::Integer && last.kind == NumberKind::Integer => {
-            linear_steps(first, last, Decimal { digits: 1, ..first })
-        }
-        None => {
-            let text = printable(text.trim());
-            let help =
-                format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
-            invalid("the range has no step", help)
-        }
+    if let Some((_, step)) = with_step {
+        linear_steps(first, last, parse_bound(step, text)?)
+    } else if let Some((_, count)) = with_log {
+        logarithmic_steps(first, last, count.trim())
+    } else if first.kind.max(last.kind) == NumberKind::Integer {
+        linear_steps(first, last, Decimal { digits: 1, ..first })
+    } else {
+        let help =
+            format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
+        invalid("the range has no step", help)
     }
 }
 
@@ -125,7 +114,6 @@ fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
         }
         Err(_) => {
             let reason = format!("`{}` is neither a number nor a duration", printable(text));
-            let range = printable(range.trim());
             invalid(
                 reason,
                 format!("if \"{range}\" is one value, write it as a list: [\"{range}\"]"),
@@ -141,11 +129,9 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
         None => (text, 0),
     };
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-
-    let is_digits = |digits: &str| digits.chars().all(|c| c.is_ascii_digit());
     let unsigned = whole.strip_prefix(['-', '+']).unwrap_or(whole);
-    let is_number = !unsigned.is_empty() && is_digits(unsigned) && is_digits(fraction);
-    if !is_number || (mantissa.contains('.') && fraction.is_empty()) {
+    // `.5` and `5.` are no numbers, as in TOML.
+    if unsigned.is_empty() || mantissa.ends_with('.') {
         return None;
     }
     let too_many_digits = unsigned.len() + fraction.len() > MAX_DIGITS as usize;
@@ -153,26 +139,26 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
         return None;
     }
 
-    let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
-    let has_exponent = mantissa.len() < text.len();
-    let kind =
-        if has_exponent || !fraction.is_empty() { NumberKind::Float } else { NumberKind::Integer };
+    // 1.5e-2 has the digits 15 and three decimals, 1.5e2 has the digits 150 and none.
+    let mut digits: i128 = format!("{whole}{fraction}").parse().ok()?;
+    let mut decimals = fraction.len() as i32 - exponent;
+    while decimals < 0 {
+        digits *= 10;
+        decimals += 1;
+    }
+    let decimals = decimals as u32;
+    if digits.abs() >= 10i128.pow(MAX_DIGITS) || decimals > MAX_DIGITS {
+        return None;
+    }
 
-    // Apply the exponent: 1.5e-2 has the digits 15 and three decimals, 1.5e2 has 150 and none.
-    let decimals = fraction.len() as i32 - exponent;
-    let shift = 10i128.pow(decimals.min(0).unsigned_abs());
-    let digits = digits
-        .checked_mul(shift)
-        .filter(|digits| digits.unsigned_abs() < 10u128.pow(MAX_DIGITS))?;
-    let decimals = decimals.max(0) as u32;
-    (decimals <= MAX_DIGITS).then_some(Decimal { digits, decimals, kind })
+    let kind = if whole == text { NumberKind::Integer } else { NumberKind::Float };
+    Some(Decimal { digits, decimals, kind })
 }
 
 impl Decimal {
-    /// The same number with at least this many decimals.
-    fn with_decimals(self, decimals: u32) -> Decimal {
-        let more = decimals.saturating_sub(self.decimals);
-        Decimal { digits: self.digits * 10i128.pow(more), decimals: self.decimals + more, ..self }
+    /// Its digits if it is written with this many decimals, which must not be fewer than it has.
+    fn digits_with(self, decimals: u32) -> i128 {
+        self.digits * 10i128.pow(decimals - self.decimals)
     }
 
     /// The number as a TOML value.
@@ -180,8 +166,7 @@ impl Decimal {
         match self.kind {
             NumberKind::Duration => ValueKind::Text(self.to_text()),
             NumberKind::Integer => ValueKind::Integer(i64::try_from(self.digits).ok()),
-            // Parsing the text gives the nearest float.
-            NumberKind::Float => ValueKind::Float(self.to_text().parse().unwrap_or(f64::NAN)),
+            NumberKind::Float => ValueKind::Float(self.to_f64()),
         }
     }
 
@@ -189,32 +174,24 @@ impl Decimal {
         if self.kind == NumberKind::Duration {
             return Span::from_nanos(u64::try_from(self.digits).unwrap_or(0)).to_string();
         }
-        let scale = 10u128.pow(self.decimals);
-        let sign = if self.digits < 0 { "-" } else { "" };
-        let size = self.digits.unsigned_abs();
-        match self.decimals {
-            0 => format!("{sign}{size}"),
-            decimals => format!(
-                "{sign}{}.{:0width$}",
-                size / scale,
-                size % scale,
-                width = decimals as usize
-            ),
+        if self.decimals == 0 {
+            return self.digits.to_string();
         }
+        let sign = if self.digits < 0 { "-" } else { "" };
+        let scale = 10i128.pow(self.decimals);
+        let width = self.decimals as usize;
+        format!("{sign}{}.{:0width$}", self.digits.abs() / scale, self.digits.abs() % scale)
     }
 
+    /// Parsing a text gives the nearest float, which a division does not always do.
     fn to_f64(self) -> f64 {
-        if self.kind == NumberKind::Duration {
-            self.digits as f64
-        } else {
-            self.to_text().parse().unwrap_or(f64::NAN)
-        }
+        format!("{}e-{}", self.digits, self.decimals).parse().expect("it is a number")
     }
 }
 
 fn is_less(a: Decimal, b: Decimal) -> bool {
     let decimals = a.decimals.max(b.decimals);
-    a.with_decimals(decimals).digits < b.with_decimals(decimals).digits
+    a.digits_with(decimals) < b.digits_with(decimals)
 }
 
 /// The values `first`, `first + step` and so on, up to `last`.
@@ -236,14 +213,8 @@ fn linear_steps(
     }
 
     let decimals = first.decimals.max(last.decimals).max(step.decimals);
-    let is_whole = [first, last, step].iter().all(|number| number.kind == NumberKind::Integer);
-    let kind = match first.kind {
-        NumberKind::Duration => NumberKind::Duration,
-        _ if is_whole => NumberKind::Integer,
-        _ => NumberKind::Float,
-    };
-    let [first, last, step] =
-        [first, last, step].map(|number| number.with_decimals(decimals).digits);
+    let kind = first.kind.max(last.kind).max(step.kind);
+    let [first, last, step] = [first, last, step].map(|number| number.digits_with(decimals));
 
     let steps = (last - first) / step;
     if steps >= Sweep::MAX_VALUES as i128 {
@@ -266,11 +237,11 @@ fn logarithmic_steps(
     /// The precisions that are tried. An `f64` has no more than 15 reliable digits.
     const SIGNIFICANT_DIGITS: RangeInclusive<usize> = 3..=15;
 
-    let count = match count.trim().parse::<usize>() {
+    let count = match count.parse() {
         Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
         _ => {
             let limit = Sweep::MAX_VALUES;
-            let found = printable(count.trim());
+            let found = printable(count);
             let reason =
                 format!("expected a number of values from 2 to {limit} after log, found `{found}`");
             return invalid(reason, "write for example \"1s..100s log 5\"");
@@ -280,12 +251,6 @@ fn logarithmic_steps(
         let reason = format!("a range with log must start above zero, found {}", first.to_text());
         return invalid(reason, "start above zero, or use step instead of log");
     }
-
-    // One end with a fraction makes all values floats.
-    let kind = match (first.kind, last.kind) {
-        (NumberKind::Integer, NumberKind::Float) => NumberKind::Float,
-        (kind, _) => kind,
-    };
 
     // The two ends stay as they are written. Only the values between them are calculated.
     let low = first.to_f64();
@@ -297,10 +262,16 @@ fn logarithmic_steps(
     // Rounding can make an inner value equal to its neighbour, and it is then dropped. So look for
     // the fewest digits that keep the most values. `100.0..101.0 log 4` has the inner values 100.33
     // and 100.67. Three digits would turn them into the two ends, but four digits keep both.
-    let mut most_kept: Vec<Decimal> = Vec::new();
+    let kind = first.kind.max(last.kind);
+    let mut most_kept = Vec::new();
     for digits in SIGNIFICANT_DIGITS {
-        let rounded = inner.iter().filter_map(|value| round_to_digits(*value, digits, kind));
-        let kept = strictly_rising(first, last, rounded);
+        let mut kept = Vec::new();
+        for number in inner.iter().filter_map(|value| round_to_digits(*value, digits, kind)) {
+            let previous = *kept.last().unwrap_or(&first);
+            if is_less(previous, number) && is_less(number, last) {
+                kept.push(number);
+            }
+        }
         if kept.len() > most_kept.len() {
             most_kept = kept;
         }
@@ -327,22 +298,4 @@ fn round_to_digits(value: f64, digits: usize, kind: NumberKind) -> Option<Decima
     let rounded: f64 = text.parse().ok()?;
     let whole = if rounded == libm::round(rounded) { rounded } else { libm::round(value) };
     Some(Decimal { digits: whole as i128, decimals: 0, kind })
-}
-
-/// Drops each number of `inner` that is not above the one kept before it, or not strictly between
-/// `first` and `last`.
-fn strictly_rising(
-    first: Decimal,
-    last: Decimal,
-    inner: impl Iterator<Item = Decimal>,
-) -> Vec<Decimal> {
-    let mut rising = Vec::new();
-    let mut previous = first;
-    for number in inner {
-        if is_less(previous, number) && is_less(number, last) {
-            rising.push(number);
-            previous = number;
-        }
-    }
-    rising
 }

@@ -1,0 +1,81 @@
+//! A path with a value, such as `network.loss = 0.1`. Axes and named cases are written as such
+//! settings, and a cell is the scenario with some settings applied.
+
+use hbsim_base::config::{Document, TableEntry, Value, ValueKind, parse_path};
+use hbsim_base::error::{Diagnostics, SourceLocation};
+
+use crate::scenario::{full_path, with_kind};
+
+#[derive(Clone, Debug)]
+pub(super) struct Setting {
+    /// The path, split at its dots.
+    pub steps: Vec<String>,
+    /// Where the path is written.
+    pub key: SourceLocation,
+    pub value: Value,
+}
+
+impl Setting {
+    /// The settings in the entry at `path`. A nested table continues the path, so
+    /// `network = { loss = 0.1 }` gives `network.loss = 0.1`, unless `is_one_value` holds for it.
+    pub(super) fn all_in(
+        path: &str,
+        entry: &TableEntry,
+        is_one_value: fn(&Value) -> bool,
+        diagnostics: &Diagnostics,
+    ) -> Vec<Setting> {
+        let TableEntry { key, value, .. } = entry;
+        let mut settings = Vec::new();
+        match (parse_path(path), &value.kind) {
+            (Err(reason), _) => diagnostics.add(key, reason, None),
+            (Ok(steps), ValueKind::Table(entries)) if !is_one_value(value) => {
+                for (name, inner) in entries {
+                    let path = format!("{}.{name}", steps.join("."));
+                    settings.extend(Setting::all_in(&path, inner, is_one_value, diagnostics));
+                }
+            }
+            (Ok(steps), _) => {
+                settings.push(Setting { steps, key: key.clone(), value: value.clone() })
+            }
+        }
+        settings
+    }
+
+    pub(super) fn path(&self) -> String {
+        self.steps.join(".")
+    }
+
+    /// The path with its short name expanded; `None` after an error was reported. It depends on the
+    /// `value` to be set: with a text such as `gossip`, `topology` becomes `topology.kind`.
+    pub(super) fn full_steps(
+        &self,
+        value: &Value,
+        document: &Document,
+        diagnostics: &Diagnostics,
+    ) -> Option<Vec<String>> {
+        match full_path(document, &self.path()).and_then(|path| parse_path(&path)) {
+            Ok(steps) => Some(with_kind(steps, value)),
+            Err(reason) => {
+                diagnostics.add(&self.key, reason, None);
+                None
+            }
+        }
+    }
+
+    /// The command-line argument, such as `--set loss=0.2`, that this setting would overwrite.
+    pub(super) fn overwritten_argument<'a>(&self, document: &'a Document) -> Option<&'a str> {
+        argument_that_set(document.root().get(&self.steps)?)
+    }
+}
+
+/// The command-line argument that set `value` or a part of it.
+fn argument_that_set(value: &Value) -> Option<&str> {
+    match (&value.origin, &value.kind) {
+        (SourceLocation::Argument(argument), _) => Some(argument),
+        (_, ValueKind::Table(entries)) => {
+            entries.values().find_map(|entry| argument_that_set(&entry.value))
+        }
+        (_, ValueKind::List(items)) => items.iter().find_map(argument_that_set),
+        _ => None,
+    }
+}
