@@ -6,7 +6,7 @@ use std::ops::Range;
 use hbsim_base::units::{Time, TimeRange};
 use hbsim_engine::ENGINE_REVISION;
 use hbsim_engine::event_log::{Event, RecordedEvents, TimedEvent};
-use hbsim_engine::protocol::{DegradedLinks, FaultEffect, NodeId};
+use hbsim_engine::protocol::{DegradedLinks, FaultEffect};
 use serde::Serialize;
 use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
@@ -77,7 +77,19 @@ fn packet_in(event: &Event) -> Option<Box<RawValue>> {
 impl Trace<'_> {
     /// The trace as JSON lines. The first one describes the trace.
     pub fn to_json_lines(&self) -> serde_json::Result<String> {
-        let mut lines = serde_json::to_string(&self.metadata())?;
+        let metadata = Metadata {
+            scenario: &self.scenario.name,
+            seed: self.scenario.seed,
+            run: self.run,
+            engine: ENGINE_REVISION,
+            from_s: self.window.from,
+            until_s: self.complete_until(),
+            nodes: self.nodes,
+            omitted_events: self.event_log.omitted,
+            omitted_earlier_events: self.event_log.omitted_before,
+        };
+        let mut lines = serde_json::to_string(&metadata)?;
+
         for (logged_events, before) in
             [(&self.event_log.active_before, true), (&self.event_log.events, false)]
         {
@@ -99,8 +111,10 @@ impl Trace<'_> {
 
     /// The names of the nodes and the channel of an event, by their keys in JSON.
     fn names_in(&self, event: &Event) -> BTreeMap<&'static str, Value> {
-        let mut names: BTreeMap<&'static str, Value> =
-            event.nodes().map(|(role, node)| (role, self.name(node).into())).collect();
+        let mut names: BTreeMap<&'static str, Value> = event
+            .nodes()
+            .map(|(role, node)| (role, self.scenario.node_name(node).into()))
+            .collect();
         let list = |ranges: &Vec<Range<u32>>| -> Value {
             ranges.iter().map(|range| self.scenario.range_name(range)).collect()
         };
@@ -110,7 +124,7 @@ impl Trace<'_> {
             Event::Message { message, .. } => channel = Some(message.channel),
             Event::OpinionChanged(change) => {
                 if let Some(node) = change.reported_by {
-                    names.insert("reported_by", self.name(node).into());
+                    names.insert("reported_by", self.scenario.node_name(node).into());
                 }
             }
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
@@ -145,30 +159,12 @@ impl Trace<'_> {
         names
     }
 
-    fn metadata(&self) -> Metadata<'_> {
-        Metadata {
-            scenario: &self.scenario.name,
-            seed: self.scenario.seed,
-            run: self.run,
-            engine: ENGINE_REVISION,
-            from_s: self.window.from,
-            until_s: self.complete_until(),
-            nodes: self.nodes,
-            omitted_events: self.event_log.omitted,
-            omitted_earlier_events: self.event_log.omitted_before,
-        }
-    }
-
     /// The time up to which no event is missing.
     pub fn complete_until(&self) -> Time {
         match self.event_log.events.last() {
             Some(last) if self.event_log.omitted > 0 => last.at,
             _ => self.window.until,
         }
-    }
-
-    fn name(&self, node: NodeId) -> String {
-        self.scenario.node_name(node)
     }
 }
 

@@ -72,19 +72,20 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
     are_counts(&outcome.wrong_opinions_by_cause)
         && are_counts(&outcome.false_suspicions_by_cause)
         && are_counts(&outcome.false_positives_by_cause)
-        && outcome.false_positives_by_duration.values().all(|count| are_counts(&[*count]))
+        && outcome.false_positives_by_duration.values().all(|count| *count < MAX_COUNT)
         && are_counts(&[
             outcome.wrong_opinions_without_cause,
             outcome.false_suspicions_without_cause,
-        ])
-        && are_counts(&[
             outcome.false_positives,
             outcome.stuck_down,
             outcome.flaps,
             outcome.partitions,
+            leadership.elections,
+            leadership.unnecessary_elections,
+            restarts.count,
+            restarts.unnecessary,
+            restarts.repeated,
         ])
-        && are_counts(&[leadership.elections, leadership.unnecessary_elections])
-        && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])
         && outcome.leaves_and_joins.is_none_or(
             |LeavesAndJoins { leaves, known, known_to_all, joins }| {
                 are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves

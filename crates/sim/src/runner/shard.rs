@@ -21,23 +21,20 @@ impl Shard {
     pub const ALL: Shard = Shard { number: 1, count: 1 };
 
     fn read(text: &str) -> Result<Shard, String> {
-        let numbers =
-            text.split_once('/').map(|(number, count)| (parse_digits(number), parse_digits(count)));
-        let Some((Some(number), Some(count))) = numbers else {
+        let (number, count) = text.split_once('/').unwrap_or_default();
+        let (Some(number), Some(count)) = (parse_digits(number), parse_digits(count)) else {
             return Err("write a shard as number/count, for example 3/16".to_owned());
         };
-        match (number, count) {
-            (_, 0) => Err("there must be at least 1 shard".to_owned()),
-            (_, count) if count > MAX_SHARDS => {
-                Err(format!("{count} shards are too many; the maximum is {MAX_SHARDS}"))
-            }
-            (0, count) => {
-                Err(format!("shards are counted from 1: the first of {count} is 1/{count}"))
-            }
-            (number, count) if number > count => {
-                Err(format!("there are only {count} shards: the last is {count}/{count}"))
-            }
-            (number, count) => Ok(Shard { number, count }),
+        if count == 0 {
+            Err("there must be at least 1 shard".to_owned())
+        } else if count > MAX_SHARDS {
+            Err(format!("{count} shards are too many; the maximum is {MAX_SHARDS}"))
+        } else if number == 0 {
+            Err(format!("shards are counted from 1: the first of {count} is 1/{count}"))
+        } else if number > count {
+            Err(format!("there are only {count} shards: the last is {count}/{count}"))
+        } else {
+            Ok(Shard { number, count })
         }
     }
 }
