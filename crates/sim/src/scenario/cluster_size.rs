@@ -1,8 +1,8 @@
 //! Changes the number of nodes of a scenario (`--nodes`, `--set nodes=…`, `--sweep nodes=…`).
 
-use std::collections::BTreeMap;
+use std::cmp::Ordering;
 
-use hbsim_base::config::{Document, TableEntry, Value, ValueKind, parse_path};
+use hbsim_base::config::{Document, Value, ValueKind, parse_path};
 use hbsim_base::error::SourceLocation;
 
 /// The size of a region is a `u32`. The actual limit is checked when the scenario is read.
@@ -18,11 +18,7 @@ pub(super) fn set_cluster_size(
     nodes: Value,
     origin: &SourceLocation,
 ) -> Result<(), String> {
-    let regions = match document.at("cluster.regions").map(|value| &value.kind) {
-        Some(ValueKind::Table(regions)) => region_sizes(regions),
-        _ => None,
-    };
-    let Some(regions) = regions else {
+    let Some(regions) = region_sizes(document) else {
         return document.insert(&parse_path(NODES_KEY)?, nodes, origin);
     };
 
@@ -46,9 +42,10 @@ pub(super) fn set_cluster_size(
     Ok(())
 }
 
-/// The number of nodes of each region; `None` if the table is invalid, which is reported when the
-/// scenario is read.
-fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u64)>> {
+/// The number of nodes of each region; `None` if there are no regions, or if they are invalid,
+/// which is reported when the scenario is read.
+fn region_sizes(document: &Document) -> Option<Vec<(String, u64)>> {
+    let ValueKind::Table(regions) = &document.at("cluster.regions")?.kind else { return None };
     let mut sizes = Vec::new();
     for (name, entry) in regions {
         let ValueKind::Integer(Some(size @ 1..=MAX_NODES)) = entry.value.kind else { return None };
@@ -63,28 +60,29 @@ fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u
 /// Distributes `total` in proportion to `sizes`. Each share is rounded down, but not below 1. Then
 /// the shares with the largest rounding error are corrected by 1 until the sum is right.
 fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
-    let sum: u128 = sizes.iter().map(|size| u128::from(*size)).sum();
-    let exact_times_sum = |size: u64| u128::from(total) * u128::from(size);
-    let mut shares: Vec<u64> =
-        sizes.iter().map(|size| ((exact_times_sum(*size) / sum) as u64).max(1)).collect();
-    // How much is missing from a share, multiplied by `sum` so that it is a whole number.
-    let missing = |index: usize, share: u64| {
-        exact_times_sum(sizes[index]) as i128 - (u128::from(share) * sum) as i128
-    };
+    // `total` and a size each fit into a `u32`, so their product does not overflow.
+    let sum: u64 = sizes.iter().sum();
+    let mut shares = Vec::from_iter(sizes.iter().map(|size| (total * size / sum).max(1)));
 
-    // If several shares have the same error, the first of them is corrected.
-    while shares.iter().sum::<u64>() < total {
-        let too_small = (0..shares.len()).min_by_key(|&index| -missing(index, shares[index]));
-        let Some(index) = too_small else { break };
-        shares[index] += 1;
+    loop {
+        // The rounding error of a share, multiplied by `sum` so that it is a whole number.
+        let excess = |index: usize| {
+            i128::from(shares[index]) * i128::from(sum) - i128::from(total * sizes[index])
+        };
+        let indices = 0..shares.len();
+        match shares.iter().sum::<u64>().cmp(&total) {
+            Ordering::Equal => return shares,
+            Ordering::Less => {
+                let too_small = indices.min_by_key(|&index| excess(index));
+                shares[too_small.expect("there is a region")] += 1;
+            }
+            Ordering::Greater => {
+                let reducible = indices.filter(|&index| shares[index] > 1);
+                let too_large = reducible.min_by_key(|&index| -excess(index));
+                shares[too_large.expect("there are enough nodes for all regions")] -= 1;
+            }
+        }
     }
-    while shares.iter().sum::<u64>() > total {
-        let reducible = (0..shares.len()).filter(|&index| shares[index] > 1);
-        let too_large = reducible.min_by_key(|&index| missing(index, shares[index]));
-        let Some(index) = too_large else { break };
-        shares[index] -= 1;
-    }
-    shares
 }
 
 #[cfg(test)]

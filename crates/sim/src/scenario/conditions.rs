@@ -1,4 +1,7 @@
 //! Conditions: how the network and the processes behave, independently of a cluster.
+//!
+//! For example, `conditions = "zone"` or `--in zone` puts any scenario into a cloud zone. The
+//! conditions give the defaults for latency and packet loss, and add their own faults.
 
 use hbsim_base::config::{
     Assignment, Document, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
@@ -188,22 +191,16 @@ pub(super) fn conditions_text(scenario: &Scenario) -> String {
         .own_faults()
         .iter()
         .any(|fault| !fault.stops_nodes() && !scenario.has_no_effect(fault));
+    let conditions = scenario.conditions.as_ref();
+    let about = conditions.map_or("on a quiet network", |conditions| &conditions.about);
     let own = match (has_own_network(scenario), has_faults) {
         (true, true) => "network and faults",
         (true, false) => "network",
         (false, true) => "faults",
-        (false, false) => {
-            return scenario
-                .conditions
-                .as_ref()
-                .map_or("on a quiet network", |conditions| &conditions.about)
-                .to_owned();
-        }
+        (false, false) => return about.to_owned(),
     };
-    match &scenario.conditions {
-        Some(conditions) if conditions.name != "quiet" => {
-            format!("{}, with the scenario's own {own}", conditions.about)
-        }
-        _ => format!("with the scenario's own {own}"),
+    if conditions.is_none_or(|conditions| conditions.name == "quiet") {
+        return format!("with the scenario's own {own}");
     }
+    format!("{about}, with the scenario's own {own}")
 }

@@ -4,21 +4,14 @@
 //! one. A *link* replaces it for some senders and receivers. *Channels* are redundant networks with
 //! a delivery each, and every message travels on all of them.
 //!
-//! [`table!`](hbsim_base::table) explains how the keys are declared. A field with only `=>` is no
-//! key, but is computed. `.or("…")` is only the text that the manual shows as the default. The
-//! real defaults of the keys about connections are in [`NetworkConfig::connections`].
+//! ```text
+//! [network]
+//! loss = 0.01
+//! links = [{ from = "n3", to = "m0", loss = 0.5 }]
+//! ```
 //!
-//! The `check` methods refuse keys that contradict each other or the topology. They only run if the
-//! table has no other errors. These keys depend on the transport, and on the use of connections:
-//!
-//! | key                                  | UDP | lasting TCP | per request | with channels      |
-//! |--------------------------------------|-----|-------------|-------------|--------------------|
-//! | `connection`                         | no  | yes         | yes         | if any uses TCP    |
-//! | `reconnect_…` and `connect_timeout`  | no  | yes         | no          | if any is lasting  |
-//! | `on_disconnect`                      | no  | yes         | no          | no                 |
-//!
-//! For the first two rows, it is enough that any link uses TCP. `on_disconnect` needs TCP in
-//! `[network]` itself. [`NetworkConfig::to_network`] converts the table for the engine.
+//! [`NetworkConfig::to_network`] converts the table for the engine. The `check` methods at the end
+//! refuse keys that contradict each other or the topology.
 
 mod delivery;
 
@@ -42,6 +35,7 @@ pub(crate) use delivery::DeliveryConfig;
 
 const MIN_CONNECT_TIMEOUT: Span = Span::from_millis(10);
 
+// `.or("…")` is only the text that the manual shows. `connections` supplies the real defaults.
 hbsim_base::table! {
     /// Latency, packet loss and transport. They apply to all links in both directions.
     pub struct NetworkConfig(context: NetworkReadContext<'_>) {
@@ -133,6 +127,104 @@ hbsim_base::table! {
     }
 }
 
+impl NetworkConfig {
+    /// The network for the engine.
+    pub fn to_network(&self) -> Network<'_> {
+        // The last override that matches a link applies, so single links come after the regions.
+        let mut overrides = Vec::new();
+        if let Some(between_regions) = &self.between_regions {
+            for region in &self.regions {
+                let others = self.regions.iter().filter(|other| other.name != region.name);
+                overrides.push(LinkOverride {
+                    from: region.machines.clone(),
+                    to: others.flat_map(|other| other.machines.clone()).collect(),
+                    link: between_regions.to_engine(),
+                });
+            }
+        }
+        for link in &self.links {
+            overrides.push(LinkOverride {
+                from: link.from.ranges(),
+                to: link.to.ranges(),
+                link: link.delivery.to_engine(),
+            });
+        }
+
+        Network {
+            default_link: self.default.to_engine(),
+            overrides,
+            mtu: self.mtu,
+            regions: &self.regions,
+            channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
+            required_channels: self.required_channels.unwrap_or(1),
+            connections: self.connections(),
+        }
+    }
+
+    pub(super) fn channel_names(&self) -> Vec<String> {
+        self.channels.iter().map(|channel| channel.name.clone()).collect()
+    }
+
+    /// How nodes use their TCP connections.
+    pub fn connections(&self) -> ConnectionPolicy {
+        let kernel = ConnectionPolicy::KERNEL;
+        ConnectionPolicy {
+            is_per_request: self.connection == Some(ConnectionUse::PerRequest),
+            reconnect_after: self.reconnect_after.unwrap_or(kernel.reconnect_after),
+            gives_up_on_late_reply: self.reconnect_on == Some(ReconnectOn::LateReply),
+            reconnect_delay: self.reconnect_delay.unwrap_or(kernel.reconnect_delay),
+            connect_timeout: self.connect_timeout.unwrap_or(kernel.connect_timeout),
+            on_disconnect: self.on_disconnect.unwrap_or(kernel.on_disconnect),
+        }
+    }
+
+    /// The properties of all links or channels.
+    pub fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
+        // With channels, no message uses the default itself.
+        let default = self.channels.is_empty().then_some(&self.default);
+        let links = self.links.iter().map(|link| &link.delivery);
+        default
+            .into_iter()
+            .chain(&self.between_regions)
+            .chain(links)
+            .chain(self.channels.iter().map(|channel| &channel.delivery))
+    }
+
+    /// Whether some links have other properties than the rest.
+    pub(crate) fn has_special_links(&self) -> bool {
+        !self.links.is_empty() || self.between_regions.is_some()
+    }
+
+    /// Whether any link or channel sends lost messages again.
+    pub fn has_tcp(&self) -> bool {
+        self.deliveries().any(|delivery| delivery.transport() != Transport::Udp)
+    }
+
+    /// Whether observers react when the connection to a node is closed.
+    pub(crate) fn reacts_to_close(&self) -> bool {
+        self.connections().on_disconnect != DisconnectPolicy::Ignore
+    }
+
+    /// Whether a message can be lost.
+    pub fn can_lose_messages(&self) -> bool {
+        self.deliveries().any(DeliveryConfig::can_lose_messages)
+    }
+
+    /// The latency in words.
+    pub fn describe_latency(&self) -> String {
+        if self.channels.is_empty() {
+            let exceptions =
+                if self.has_special_links() { "; some links have their own latency" } else { "" };
+            return format!("{}{exceptions}", self.default.latency);
+        }
+        let channels = self
+            .channels
+            .iter()
+            .map(|channel| format!("{}: {}", channel.name, channel.delivery.latency));
+        channels.collect::<Vec<_>>().join("; ")
+    }
+}
+
 /// What the tables of the network need to know about the scenario.
 pub(crate) struct NetworkReadContext<'a> {
     /// The nodes, and the files that the scenario names.
@@ -151,6 +243,7 @@ impl HasFaultContext for NetworkReadContext<'_> {
     }
 }
 
+// Reading and checking.
 impl NetworkConfig {
     /// All keys of the `[network]` table.
     pub(super) fn table() -> TableDeclaration {
@@ -198,7 +291,19 @@ impl NetworkConfig {
 
     /// Keys about connections need TCP, and those about reconnecting need a lasting connection.
     fn check_unused_connection_keys(&self, table: &TableReader<'_>) {
-        let report_if_set = |key: &str, setting: &str, instead: &str| {
+        let mut unused =
+            vec!["reconnect_after", "reconnect_on", "reconnect_delay", "connect_timeout"];
+        let (setting, instead) = if !self.has_tcp() {
+            unused.push("connection");
+            ("transport = \"udp\"", "transport = \"tcp\"")
+        } else if self.connections().is_per_request {
+            unused.push("on_disconnect");
+            ("connection = \"per-request\"", "connection = \"lasting\"")
+        } else {
+            return;
+        };
+
+        for key in unused {
             if table.has(key) {
                 table.report_unused(
                     key,
@@ -207,17 +312,6 @@ impl NetworkConfig {
                         "write {instead}, or delete {key}; --set 'network={{}}' deletes all keys"
                     ),
                 );
-            }
-        };
-        let reconnect_keys =
-            ["reconnect_after", "reconnect_on", "reconnect_delay", "connect_timeout"].into_iter();
-        if !self.has_tcp() {
-            for key in reconnect_keys.chain(["connection"]) {
-                report_if_set(key, "transport = \"udp\"", "transport = \"tcp\"");
-            }
-        } else if self.connections().is_per_request {
-            for key in reconnect_keys.chain(["on_disconnect"]) {
-                report_if_set(key, "connection = \"per-request\"", "connection = \"lasting\"");
             }
         }
     }
@@ -337,102 +431,6 @@ impl NetworkConfig {
                 [[network.channels]]";
             table.report("channels", reason, help);
         }
-    }
-
-    /// The network for the engine.
-    pub fn to_network(&self) -> Network<'_> {
-        // The last override that matches a link applies, so single links come after the regions.
-        let mut overrides = Vec::new();
-        if let Some(between_regions) = &self.between_regions {
-            for region in &self.regions {
-                let others = self.regions.iter().filter(|other| other.name != region.name);
-                overrides.push(LinkOverride {
-                    from: region.machines.clone(),
-                    to: others.flat_map(|other| other.machines.clone()).collect(),
-                    link: between_regions.to_engine(),
-                });
-            }
-        }
-        for link in &self.links {
-            overrides.push(LinkOverride {
-                from: link.from.ranges(),
-                to: link.to.ranges(),
-                link: link.delivery.to_engine(),
-            });
-        }
-
-        Network {
-            default_link: self.default.to_engine(),
-            overrides,
-            mtu: self.mtu,
-            regions: &self.regions,
-            channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
-            required_channels: self.required_channels.unwrap_or(1),
-            connections: self.connections(),
-        }
-    }
-
-    pub(super) fn channel_names(&self) -> Vec<String> {
-        self.channels.iter().map(|channel| channel.name.clone()).collect()
-    }
-
-    /// How nodes use their TCP connections.
-    pub fn connections(&self) -> ConnectionPolicy {
-        let kernel = ConnectionPolicy::KERNEL;
-        ConnectionPolicy {
-            is_per_request: self.connection == Some(ConnectionUse::PerRequest),
-            reconnect_after: self.reconnect_after.unwrap_or(kernel.reconnect_after),
-            gives_up_on_late_reply: self.reconnect_on == Some(ReconnectOn::LateReply),
-            reconnect_delay: self.reconnect_delay.unwrap_or(kernel.reconnect_delay),
-            connect_timeout: self.connect_timeout.unwrap_or(kernel.connect_timeout),
-            on_disconnect: self.on_disconnect.unwrap_or(kernel.on_disconnect),
-        }
-    }
-
-    /// The properties of all links or channels.
-    pub fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
-        // With channels, no message uses the default itself.
-        let default = self.channels.is_empty().then_some(&self.default);
-        let links = self.links.iter().map(|link| &link.delivery);
-        default
-            .into_iter()
-            .chain(&self.between_regions)
-            .chain(links)
-            .chain(self.channels.iter().map(|channel| &channel.delivery))
-    }
-
-    /// Whether some links have other properties than the rest.
-    pub(crate) fn has_special_links(&self) -> bool {
-        !self.links.is_empty() || self.between_regions.is_some()
-    }
-
-    /// Whether any link or channel sends lost messages again.
-    pub fn has_tcp(&self) -> bool {
-        self.deliveries().any(|delivery| delivery.transport() != Transport::Udp)
-    }
-
-    /// Whether observers react when the connection to a node is closed.
-    pub(crate) fn reacts_to_close(&self) -> bool {
-        self.connections().on_disconnect != DisconnectPolicy::Ignore
-    }
-
-    /// Whether a message can be lost.
-    pub fn can_lose_messages(&self) -> bool {
-        self.deliveries().any(DeliveryConfig::can_lose_messages)
-    }
-
-    /// The latency in words.
-    pub fn describe_latency(&self) -> String {
-        if self.channels.is_empty() {
-            let exceptions =
-                if self.has_special_links() { "; some links have their own latency" } else { "" };
-            return format!("{}{exceptions}", self.default.latency);
-        }
-        let channels = self
-            .channels
-            .iter()
-            .map(|channel| format!("{}: {}", channel.name, channel.delivery.latency));
-        channels.collect::<Vec<_>>().join("; ")
     }
 }
 

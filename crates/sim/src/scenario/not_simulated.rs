@@ -3,7 +3,7 @@
 //! A user who gives such a setting gets a note instead of an error, so that a whole configuration
 //! can be entered. An answer mentions an omission only if it matters for the question.
 
-use hbsim_base::config::{Document, Keyword, Table, TableReader, optional, parse_path, required};
+use hbsim_base::config::{Document, Keyword, Table, TableReader, optional, required};
 use hbsim_engine::faults::FaultConfig;
 
 use super::{Description, Scenario};
@@ -75,9 +75,8 @@ impl NotSimulated {
 
     /// Stores in `given` which of these settings `document` contains.
     pub(crate) fn remember_given(&mut self, document: &Document) {
-        let is_given =
-            |name: &&str| parse_path(name).is_ok_and(|steps| document.root().get(&steps).is_some());
-        self.given = self.names().filter(is_given).map(str::to_owned).collect();
+        let given = self.names().filter(|name| document.at(name).is_some());
+        self.given = given.map(str::to_owned).collect();
     }
 }
 

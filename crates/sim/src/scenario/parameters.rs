@@ -29,9 +29,7 @@ use std::collections::BTreeMap;
 
 use hbsim_base::config;
 use hbsim_base::config::formula::{Formula, FormulaValue, PathLookup};
-use hbsim_base::config::{
-    Document, Keyword, Table, TableReader, Value, ValueKind, optional, required,
-};
+use hbsim_base::config::{Document, Keyword, Table, TableReader, optional, required};
 use hbsim_base::error::Diagnostics;
 use hbsim_base::units::{Span, precise_number};
 use serde::{Deserialize, Serialize};
@@ -39,17 +37,10 @@ use serde::{Deserialize, Serialize};
 use super::{Description, Scenario};
 pub(crate) use resolving::resolve;
 
-/// A duration with a unit can have three decimals.
-const FINEST_STEP: f64 = 0.001;
 /// In a formula, this is the size of the cluster.
 const NODES: &str = "nodes";
 
-// In `table!`, each field with `=` is a key of the TOML table, and users see its doc comment.
-//
-// - `required("45000")` has no default. Its argument is an example for error messages and the help,
-//   as is the argument of `such_as`.
-// - `.or("always")` only tells the manual what a missing key means. The field is then `None`.
-// - `=> name.0` converts the value that was read. `=> None` without a key is an initial value.
+// The argument of `required` is an example for error messages, and not a default.
 hbsim_base::table! {
     /// A setting of a real system.
     pub struct Parameter {
@@ -168,27 +159,6 @@ impl Rule {
     }
 }
 
-/// The values of parameters, by name.
-struct ParameterValues(BTreeMap<String, FormulaValue>);
-
-impl ParameterValues {
-    fn of(parameters: &[Parameter]) -> ParameterValues {
-        let named = |parameter: &Parameter| Some(parameter.in_formulas(parameter.value?));
-        ParameterValues(parameters.iter().filter_map(named).collect())
-    }
-
-    /// Whether the condition of a `when` holds. Without a condition, it always does.
-    fn satisfy(&self, condition: Option<&Formula>) -> bool {
-        condition.is_none_or(|condition| condition.matches(self) == Ok(Some(true)))
-    }
-}
-
-impl PathLookup for ParameterValues {
-    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
-        self.0.get(&steps.join(".")).cloned()
-    }
-}
-
 impl Parameter {
     /// A value as the system writes it: `20s`, `20000`.
     pub fn format(&self, value: f64) -> String {
@@ -208,16 +178,6 @@ impl Parameter {
         self.words.get(value as usize)
     }
 
-    /// All valid values are multiples of this.
-    ///
-    /// The `line` shows how the system reads the value. With `timeout.ms={}`, it reads a bare
-    /// number, which must be a multiple of `step`. With `timeout: {}s`, it reads a unit, and so
-    /// also understands `500ms` and `1.5s`.
-    fn valid_step(&self) -> f64 {
-        let system_reads_units = !self.written_unit().is_empty();
-        if system_reads_units { self.step.min(FINEST_STEP) } else { self.step }
-    }
-
     /// The unit after the number in its line: `s` for `timeout: {}s`. Empty if there is none.
     fn written_unit(&self) -> &str {
         let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);
@@ -226,11 +186,6 @@ impl Parameter {
 
     fn name_in_formulas(&self) -> String {
         self.name.replace(' ', "_")
-    }
-
-    /// Its name and one of its values, as formulas have them.
-    fn in_formulas(&self, number: f64) -> (String, FormulaValue) {
-        (self.name_in_formulas(), self.to_formula_value(number))
     }
 
     /// Whether these names include its own, or that of a key from which it is calculated.
@@ -244,17 +199,6 @@ impl Parameter {
         self.equals.as_path().is_some_and(|path| path == key)
     }
 
-    /// The configuration lines that set this parameter, each as `[place, line]`.
-    fn lines(&self, values: &ParameterValues) -> Vec<[&str; 2]> {
-        let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
-        for NeededLine { line, place, when } in &self.needs {
-            if values.satisfy(when.as_ref()) {
-                lines.push([&place.as_ref().unwrap_or(&self.place).0, &line.0]);
-            }
-        }
-        lines
-    }
-
     /// Its value, unless that is the default.
     pub(super) fn changed_value(&self) -> Option<f64> {
         self.usable_value().filter(|value| precise_number(*value) != precise_number(self.default))
@@ -266,19 +210,7 @@ impl Parameter {
         self.value.filter(|value| self.unit.is_some() || is_multiple(*value, self.step))
     }
 
-    /// What a value of this parameter means: with a `unit` of 1 ms, 6000 is a duration of 6 s. With
-    /// `words`, it is the text that the word at this position stands for.
-    fn to_formula_value(&self, number: f64) -> FormulaValue {
-        if let Some(words) = self.words_for(number) {
-            return FormulaValue::Text(words.means.clone());
-        }
-        match self.unit {
-            Some(unit) => FormulaValue::Duration(libm::round(number * unit.nanos() as f64)),
-            None => FormulaValue::Number(number),
-        }
-    }
-
-    /// The reverse of [`Parameter::to_formula_value`]; `None` if the value is of a wrong type.
+    /// Converts the result of a formula to a value of this parameter; `None` if its type is wrong.
     fn number_of(&self, value: &FormulaValue) -> Option<f64> {
         match value {
             FormulaValue::Number(number) => Some(*number),
@@ -299,48 +231,42 @@ impl Parameter {
             None => None,
         }
     }
+}
 
-    /// The value that the user wrote as a number, or what is wrong with it.
-    fn read_number(&self, written: &Value) -> Result<f64, String> {
-        if !self.words.is_empty() {
-            return self.read_word(written);
-        }
-        if self.value.is_none() {
-            return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
-        }
+/// The values of parameters as formulas see them, by name.
+#[derive(Default)]
+struct ParameterValues(BTreeMap<String, FormulaValue>);
 
-        let number = written
-            .lookup(&[])
-            .and_then(|value| self.number_of(&value))
-            .filter(|number| number.is_finite());
-        let step = self.valid_step();
-        let min = self.min.unwrap_or(step);
-        let max = self.max.unwrap_or(f64::INFINITY);
-
-        let expected = match number {
-            None if self.unit.is_some() => "a number or a duration".to_owned(),
-            None => "a number".to_owned(),
-            Some(number) if number < min => format!("at least {}", self.format(min)),
-            Some(number) if number > max => format!("at most {}", self.format(max)),
-            Some(number) if !is_multiple(number, step) => {
-                format!("a multiple of {}", self.format(step))
+impl ParameterValues {
+    fn of(parameters: &[Parameter]) -> ParameterValues {
+        let mut values = ParameterValues::default();
+        for parameter in parameters {
+            if let Some(number) = parameter.value {
+                values.set(parameter, number);
             }
-            Some(number) => return Ok(number),
-        };
-        Err(format!("`{}` must be {expected}", self.name))
+        }
+        values
     }
 
-    /// The position in `words` of the word that the user wrote, or which words are valid.
-    fn read_word(&self, written: &Value) -> Result<f64, String> {
-        let text = if let ValueKind::Text(text) = &written.kind { text } else { "" };
-        let is_written = |name: &Description| name.0.eq_ignore_ascii_case(text);
-        let position = self.words.iter().position(|words| words.names.iter().any(is_written));
-        if let Some(position) = position {
-            return Ok(position as f64);
-        }
-        let all =
-            Vec::from_iter((0..self.words.len()).map(|position| self.format(position as f64)));
-        Err(format!("`{}` must be {}", self.name, all.join(" or ")))
+    /// Stores what a number means: with a `unit` of 1 ms, 6000 is a duration of 6 s.
+    fn set(&mut self, parameter: &Parameter, number: f64) {
+        let value = match (parameter.words_for(number), parameter.unit) {
+            (Some(words), _) => FormulaValue::Text(words.means.clone()),
+            (_, Some(unit)) => FormulaValue::Duration(libm::round(number * unit.nanos() as f64)),
+            _ => FormulaValue::Number(number),
+        };
+        self.0.insert(parameter.name_in_formulas(), value);
+    }
+
+    /// Whether the condition of a `when` holds. Without a condition, it always does.
+    fn satisfy(&self, condition: Option<&Formula>) -> bool {
+        condition.is_none_or(|condition| condition.matches(self) == Ok(Some(true)))
+    }
+}
+
+impl PathLookup for ParameterValues {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        self.0.get(&steps.join(".")).cloned()
     }
 }
 
@@ -366,8 +292,10 @@ pub(super) fn read_tables(
 
 /// Reports formulas that cannot be calculated with the defaults.
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
-    let mut defaults =
-        ParameterValues(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
+    let mut defaults = ParameterValues::default();
+    for parameter in parameters {
+        defaults.set(parameter, parameter.default);
+    }
     defaults.0.insert(NODES.to_owned(), FormulaValue::Number(1.0));
 
     let mut formulas = Vec::new();
@@ -407,7 +335,7 @@ pub(super) fn following_parameters<'a>(
         |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
     for parameter in &scenario.parameters {
         if let Some(value) = new_value(&parameter.name) {
-            values.0.insert(parameter.name_in_formulas(), parameter.to_formula_value(value));
+            values.set(parameter, value);
         }
     }
 
@@ -444,7 +372,14 @@ pub(super) fn lines_of<'a>(
         } else {
             parameter.format(value)
         };
-        for [place, line] in parameter.lines(&values) {
+
+        let mut lines = vec![(&parameter.place, &parameter.line)];
+        for NeededLine { line, place, when } in &parameter.needs {
+            if values.satisfy(when.as_ref()) {
+                lines.push((place.as_ref().unwrap_or(&parameter.place), line));
+            }
+        }
+        for (Description(place), Description(line)) in lines {
             let heading = format!("# {place}");
             let line = line.replace("{}", &text);
             match places.iter_mut().find(|lines| lines[0] == heading) {

@@ -1,11 +1,8 @@
 //! Regions: `regions = { us = 400, eu = 200 }` gives names to ranges of members.
 
-use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
-use hbsim_base::config::{
-    FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType,
-};
+use hbsim_base::config::{FromValue, MAX_COUNT, Value, ValueKind, ValuePosition, ValueType};
 use hbsim_base::error::printable;
 use serde::{Serialize, Serializer};
 
@@ -15,50 +12,43 @@ pub(super) struct Regions(pub(super) Vec<(String, Range<u32>)>);
 
 impl<C> FromValue<C> for Regions {
     fn value_type() -> ValueType {
-        let count =
-            <u32 as FromValue>::value_type().with_bounds((Bound::Included(1.0), Bound::Unbounded));
-        let size = (Bound::Included(1.0), Bound::Unbounded);
-        ValueType::Map { pattern: NAME_PATTERN, item: Box::new(count), size }
+        let at_least_one = (Bound::Included(1.0), Bound::Unbounded);
+        let count = <u32 as FromValue>::value_type().with_bounds(at_least_one);
+        ValueType::Map { pattern: NAME_PATTERN, item: Box::new(count), size: at_least_one }
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Regions> {
+        let help = "write regions = { us = 400, eu = 200 }";
         let ValueKind::Table(entries) = &value.kind else {
             let reason = format!("expected a table of regions, found {}", value.kind.describe());
-            return position.report_with_help(
-                value,
-                reason,
-                "write regions = { us = 400, eu = 200 }",
-            );
+            return position.report_with_help(value, reason, help);
         };
         if entries.is_empty() {
-            let help = "write regions = { us = 400, eu = 200 }";
             return position.report_with_help(value, "`regions` is empty", help);
         }
 
-        let read = |(name, entry): (&String, &TableEntry)| {
-            let count = position.read::<C, u32>(&entry.value, context);
+        let mut regions = Vec::new();
+        let mut total = 0u32;
+        for (name, entry) in entries {
+            let count = position.read(&entry.value, context);
             if !is_name(name) {
                 let reason = format!("`{}` is not a valid region name", printable(name));
                 let help = Some("use letters, digits, - and _".to_owned());
                 position.diagnostics().add(&entry.key, reason, help);
-                return None;
+            } else if let Some(count) = count {
+                let first = total;
+                total = total.saturating_add(count);
+                regions.push((name.clone(), first..total));
             }
-            Some((name.clone(), count?))
-        };
-        // All regions are read before the result is collected, so that every error is reported.
-        let counts: Vec<_> = entries.iter().map(read).collect();
+        }
 
-        let mut regions = Vec::new();
-        let mut first = 0;
-        for (name, count) in counts.into_iter().collect::<Option<Vec<_>>>()? {
-            let Some(end) = u32::checked_add(first, count).filter(|end| *end <= MAX_COUNT) else {
-                return position.report_invalid(
-                    value,
-                    format!("all regions together have more than {MAX_COUNT} nodes"),
-                );
-            };
-            regions.push((name, first..end));
-            first = end;
+        let has_invalid_region = regions.len() < entries.len();
+        if has_invalid_region {
+            return None;
+        }
+        if total > MAX_COUNT {
+            let reason = format!("all regions together have more than {MAX_COUNT} nodes");
+            return position.report_invalid(value, reason);
         }
         Some(Regions(regions))
     }
@@ -106,9 +96,5 @@ pub(super) fn serialize_regions<S: Serializer>(
     regions: &[(String, Range<u32>)],
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
-    let counts: BTreeMap<&str, u32> = regions
-        .iter()
-        .map(|(name, members)| (name.as_str(), members.end - members.start))
-        .collect();
-    counts.serialize(serializer)
+    serializer.collect_map(regions.iter().map(|(name, members)| (name, members.len())))
 }

@@ -4,7 +4,7 @@
 //! them: a protocol can have further timeouts, and only the engine knows which one expires first.
 
 use hbsim_base::units::{MinMax, Span};
-use hbsim_engine::monitoring::HeartbeatTimestamp;
+use hbsim_engine::monitoring::{HeartbeatTimestamp, VerdictPolicy};
 use hbsim_engine::topologies::{DetectionModel, IntervalMode, WaitsFor};
 
 use super::Scenario;
@@ -48,7 +48,7 @@ impl Timeout {
     }
 }
 
-/// How fast a cluster is.
+/// How long things take in a cluster, in seconds.
 #[derive(Clone, Copy, Debug)]
 pub struct TimeScale {
     /// The mean time from a heartbeat that arrives to the next one.
@@ -58,7 +58,7 @@ pub struct TimeScale {
     /// The time between two push-pulls of a member, but at most `MOST_HEARTBEATS_TO_SETTLE`
     /// heartbeats. Zero if there are none.
     pub push_pull: f64,
-    /// The timeout as people state it. A detector that learns has its shortest one.
+    /// The silence after which a node is declared dead. If that varies, this is the shortest.
     pub timeout: f64,
     /// The longest timeout, with the wait for a periodic check.
     pub longest_timeout: f64,
@@ -76,13 +76,15 @@ pub struct TimeScale {
 /// How long things take in this scenario.
 pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     let topology = scenario.topology_model();
-    let policy = scenario.verdict.policy;
+    // A topology that detects failures itself has no policy, and so waits for nothing.
+    let no_waits = VerdictPolicy { successes: 0, ..VerdictPolicy::IMMEDIATE };
+    let policy = scenario.verdict.policy.unwrap_or(no_waits);
     let interval = topology.heartbeat_schedule.interval.seconds();
     let (gap, gap_after_failure) = gaps(scenario);
 
     // The timeout lasts until the node is declared dead, so it includes the confirmation.
     let MinMax { min, max } = seconds_to_first_suspicion(scenario);
-    let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+    let mut timeout = min + policy.confirm_after.seconds();
     let mut heartbeats = timeout / interval;
     let detector = scenario.detector.kind.implementation();
     if let Some(probes) = detector.probes_to_miss()
@@ -100,16 +102,14 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
 
     // To be trusted again, a node may have to wait for the pause guard, its probation and a number
     // of successful heartbeats.
-    let recovery = policy.map_or(0.0, |policy| {
-        let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
-        hold + policy.probation.seconds() + f64::from(policy.successes) * gap
-    });
+    let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
+    let recovery = hold + policy.probation.seconds() + f64::from(policy.successes) * gap;
 
     let check_period = scenario.detector.check.period().seconds();
     // A heartbeat that only counts from the next check waits for one, too.
     let checks =
         if scenario.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
-    let jitter = policy.map_or(0.0, |policy| policy.confirm_jitter.seconds());
+    let jitter = policy.confirm_jitter.seconds();
     let longest_timeout = timeout + (max - min) + jitter + checks * check_period;
 
     // The warm-up lasts until the slowest mechanism has settled.
@@ -118,7 +118,7 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     } else {
         0.0
     };
-    let verdict_rate = policy.and_then(|policy| policy.limit?.steady_rate);
+    let verdict_rate = policy.limit.and_then(|limit| limit.steady_rate);
     let one_refill =
         verdict_rate.map_or(0.0, |rate| f64::from(rate.burst) * rate.interval().seconds());
     let longest_wait = MOST_HEARTBEATS_TO_SETTLE * gap;
@@ -176,11 +176,11 @@ fn seconds_to_first_suspicion(scenario: &Scenario) -> MinMax {
     let interval = scenario.heartbeat_timing().interval;
     let of_detector = scenario.detector.kind.implementation().shortest_time_to_suspicion(interval);
     let usual = interval.times(USUAL_HEARTBEATS);
-    let MinMax { min, max } = match (timeout_of_topology(scenario), of_detector) {
-        (Some(Timeout::Between(range)), _) => range,
-        (Some(Timeout::Fixed(timeout)), _) => MinMax { min: timeout, max: timeout },
-        (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
-        (_, None) => MinMax { min: usual, max: usual },
+    let (min, max) = match (timeout_of_topology(scenario), of_detector) {
+        (Some(Timeout::Between(range)), _) => (range.min, range.max),
+        (Some(Timeout::Fixed(timeout)), _) => (timeout, timeout),
+        (_, Some(silence)) => (silence.min, silence.max),
+        (_, None) => (usual, usual),
     };
     MinMax { min: min.seconds(), max: max.seconds() }
 }

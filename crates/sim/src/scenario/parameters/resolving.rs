@@ -11,8 +11,11 @@ use hbsim_base::config::formula::{Formula, FormulaValue, PathLookup};
 use hbsim_base::config::{Document, Value, ValueKind, closest_match, parse_path, read_document};
 use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation, printable};
 
-use super::{NODES, Parameter, ParameterValues, Rule, names, read_tables};
+use super::{NODES, Parameter, ParameterValues, Rule, is_multiple, names, read_tables};
 use crate::scenario::{NODES_KEY, NotSimulated, Scenario};
+
+/// A duration with a unit can have three decimals.
+const FINEST_STEP: f64 = 0.001;
 
 /// The parameters that the user has set, by their names in formulas. Each has its *origin*: the
 /// place where it was set, at which errors about it point.
@@ -56,7 +59,18 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             parameter.value = parameter.value_in(&resolved);
         }
     }
-    report_refused(&rules, &parameters, &set_by_user, &diagnostics);
+
+    // Report the values that the real system would refuse, if the user has set one of them.
+    let values = ParameterValues::of(&parameters);
+    for Rule { when, error, .. } in rules {
+        if values.satisfy(Some(&when))
+            && let Some(error) = error
+            && let Some(origin) = first_origin(&when, &set_by_user)
+        {
+            let misfit = Misfit { path: "rules".to_owned(), cause: MisfitCause::Conflict };
+            diagnostics.add_misfit(origin, error.0, "change one of these parameters", misfit);
+        }
+    }
 
     if diagnostics.count() == 0 {
         Ok(Cow::Owned(resolved))
@@ -74,7 +88,7 @@ fn take_parameters(
     let mut set_by_user = SetByUser::new();
     for parameter in parameters {
         let Some(entry) = resolved.remove(&parameter.name) else { continue };
-        match parameter.read_number(&entry.value) {
+        match read_value(parameter, &entry.value) {
             Ok(number) => {
                 parameter.value = Some(number);
                 set_by_user.insert(parameter.name_in_formulas(), entry.value.origin);
@@ -88,6 +102,46 @@ fn take_parameters(
     set_by_user
 }
 
+/// The value that the user wrote for a parameter, or what is wrong with it.
+fn read_value(parameter: &Parameter, written: &Value) -> Result<f64, String> {
+    let Parameter { name, words, .. } = parameter;
+    if !words.is_empty() {
+        let text = if let ValueKind::Text(text) = &written.kind { text } else { "" };
+        let mut choices = Vec::new();
+        for (position, synonyms) in words.iter().enumerate() {
+            if synonyms.names.iter().any(|word| word.0.eq_ignore_ascii_case(text)) {
+                return Ok(position as f64);
+            }
+            choices.push(parameter.format(position as f64));
+        }
+        return Err(format!("`{name}` must be {}", choices.join(" or ")));
+    }
+    if parameter.value.is_none() {
+        return Err(format!("`{name}` has no effect: the scenario lacks its keys"));
+    }
+
+    // A system whose line has a unit, as in `timeout: {}s`, also understands `1.5s`.
+    let mut step = parameter.step;
+    if !parameter.written_unit().is_empty() {
+        step = step.min(FINEST_STEP);
+    }
+    let min = parameter.min.unwrap_or(step);
+    let max = parameter.max.unwrap_or(f64::INFINITY);
+
+    let number = written.lookup(&[]).and_then(|value| parameter.number_of(&value));
+    let expected = match number.filter(|number| number.is_finite()) {
+        None if parameter.unit.is_some() => "a number or a duration".to_owned(),
+        None => "a number".to_owned(),
+        Some(number) if number < min => format!("at least {}", parameter.format(min)),
+        Some(number) if number > max => format!("at most {}", parameter.format(max)),
+        Some(number) if !is_multiple(number, step) => {
+            format!("a multiple of {}", parameter.format(step))
+        }
+        Some(number) => return Ok(number),
+    };
+    Err(format!("`{name}` must be {expected}"))
+}
+
 /// Sets the key that each of the user's parameters `equals`, and the keys in `sets` that are
 /// calculated from these parameters.
 fn set_keys(
@@ -98,12 +152,16 @@ fn set_keys(
     set_by_user: &SetByUser,
     diagnostics: &Diagnostics,
 ) {
-    let mut set = |key: &str, value, origin: &SourceLocation| {
+    let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
         // A key on the command line takes precedence.
         if let Some(Value { origin: SourceLocation::Argument(_), .. }) = original.at(key) {
             return;
         }
-        if let Err(reason) = insert_value(resolved, key, value, origin) {
+        let inserted = parse_path(key).and_then(|steps| {
+            let value = Value { kind: value.into_toml()?, origin: origin.clone() };
+            resolved.insert(&steps, value, origin)
+        });
+        if let Err(reason) = inserted {
             diagnostics.add(origin, format!("{}: {reason}", printable(key)), None);
         }
     };
@@ -134,41 +192,9 @@ fn set_keys(
     }
 }
 
-/// Reports the values that the real system would refuse, if the user has set one of them.
-fn report_refused(
-    rules: &[Rule],
-    parameters: &[Parameter],
-    set_by_user: &SetByUser,
-    diagnostics: &Diagnostics,
-) {
-    let values = ParameterValues::of(parameters);
-    for rule in rules {
-        if values.satisfy(Some(&rule.when))
-            && let Some(error) = &rule.error
-            && let Some(origin) = first_origin(&rule.when, set_by_user)
-        {
-            let misfit = Misfit { path: "rules".to_owned(), cause: MisfitCause::Conflict };
-            diagnostics.add_misfit(origin, &error.0, "change one of these parameters", misfit);
-        }
-    }
-}
-
 /// Where the user has set a parameter of this formula; `None` if none of them was set.
 fn first_origin<'a>(formula: &Formula, set_by_user: &'a SetByUser) -> Option<&'a SourceLocation> {
     formula.paths.iter().find_map(|path| set_by_user.get(&path.steps.join(".")))
-}
-
-fn insert_value(
-    document: &mut Document,
-    key: &str,
-    value: FormulaValue,
-    origin: &SourceLocation,
-) -> Result<(), String> {
-    document.insert(
-        &parse_path(key)?,
-        Value { kind: value.into_toml()?, origin: origin.clone() },
-        origin,
-    )
 }
 
 /// Reports names on the command line that are neither parameters nor similar to a key of the
