@@ -18,7 +18,7 @@ use hbsim_engine::topologies::Cost;
 
 use crate::scenario::{NetworkConfig, Scenario};
 use crate::single_run::footprint_of;
-use detector::DetectorCost;
+use detector::detector_cost;
 
 /// The estimated cost of the runs of a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -102,7 +102,7 @@ impl RunCost {
 
         // How many bytes they need.
         let footprint = footprint_of(scenario);
-        let detector = DetectorCost::of(scenario);
+        let detector = detector_cost(scenario);
         // The footprint of a node includes the scorer's part, but `detector` counts that.
         let node_state = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64;
         let periodic_timers = members * footprint.periodic_timer as f64;
@@ -122,18 +122,16 @@ impl RunCost {
             + fault_plan
             + message_counts
             + FIXED_BYTES
-            + detector.memory_bytes;
+            + detector.detector_bytes;
 
         RunCost {
             messages: heartbeat_messages * copies_per_message(network),
             fault_changes,
             memory_bytes,
-            detector_bytes: detector.memory_bytes,
-            pairs: detector.pairs,
-            pair_bytes: detector.pair_bytes,
             kept_bytes: fault_changes * size_of::<CrashRecord>() as f64
                 + size_of::<RunRecord>() as f64
                 + COUNTS_BY_KIND * message_kinds * BYTES_PER_COUNT,
+            ..detector
         }
     }
 

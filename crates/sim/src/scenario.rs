@@ -1,18 +1,9 @@
 //! The settings of a simulation, read from a scenario file. A [`Scenario`] is always valid.
 //!
-//! All its methods are in this file, grouped by topic. The submodules have the tables of a file,
-//! the changes that options make to it, and the longer calculations.
-//!
-//! A scenario has several sorts of remarks, which differ in who writes them:
-//!
-//! | name                            | written by                      | says                     |
-//! |---------------------------------|---------------------------------|--------------------------|
-//! | `notice`                        | the author of the file          | what to look for         |
-//! | `conditions_notes`              | `notes` in the conditions       | what their logs show     |
-//! | `note_on`, `notes_on_omissions` | `note` in `[[not_simulated]]`   | what is left out         |
-//! | `side_effects`                  | options, into `Document::notes` | what else they changed   |
-//! | `warnings`                      | hbsim                           | what looks unintended    |
-//! | `notes`, a part of `warnings`   | hbsim, with the `side_effects`  | what has no effect       |
+//! [`Scenario::read`] turns a TOML document into a scenario, which has a field for each table of
+//! the file. Its methods answer questions that involve several tables, such as how many nodes there
+//! are once the topology has added its monitors. They are grouped by topic, and the longer
+//! calculations are in submodules.
 
 mod absent_roles;
 mod bursts;
@@ -49,8 +40,7 @@ use hbsim_base::error::{Diagnostics, Error, ErrorKind, printable};
 use hbsim_base::units::{Span, precise_number};
 use hbsim_engine::clients::{Actions, Clients, Links};
 use hbsim_engine::detectors::{
-    DetectorConfig, DetectorKind, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart,
-    SteadyHeartbeats,
+    DetectorConfig, DetectorKind, HeartbeatTiming, SilenceBeforeSuspicion,
 };
 use hbsim_engine::faults::{FaultConfig, NoFault};
 use hbsim_engine::network::{
@@ -80,9 +70,11 @@ pub use parameters::{Parameter, ParameterRole};
 pub use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::with_kind;
 pub use short_names::{full_path, main_key, set_key};
+pub(crate) use steady_state::steady_heartbeats;
 pub use time_scale::{TimeScale, Timeout};
 pub use timeout_keys::SearchKey;
 use top_level::{Description, VerdictConfig};
+pub(crate) use warnings::has_too_short_timeout;
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]
@@ -184,7 +176,7 @@ impl Load for Scenario {
     }
 }
 
-// Reading and writing.
+// The file.
 impl Scenario {
     /// Reads the text of a scenario. Files that it names are looked for in the current folder.
     pub fn from_toml(text: &str) -> Result<Scenario, Error> {
@@ -194,8 +186,16 @@ impl Scenario {
     /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
     pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
         let diagnostics = Diagnostics::default();
-        if document.at("sweep").is_some() {
-            report_unexpected_sweep(document, &diagnostics);
+        // Nothing else is checked in a sweep, because its axes may set required keys.
+        if let ValueKind::Table(entries) = &document.root().kind
+            && let Some(sweep) = entries.get("sweep")
+        {
+            let reason = "this file is a sweep, but a single scenario is needed";
+            let help = format!(
+                "use hbsim sweep {}, or --set 'sweep={{}}' to leave out [sweep]",
+                printable(&document.file().name)
+            );
+            diagnostics.add(&sweep.key, reason, Some(help));
             return Err(document.error(diagnostics));
         }
 
@@ -246,13 +246,9 @@ impl Scenario {
         toml::to_string(&Scenario { faults, ..self.clone() })
             .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
     }
-}
 
-// Exercises.
-impl Scenario {
     /// Whether the scenario is an exercise: `try` sets a task, and `[[expect]]` grades the
-    /// solution. A scenario with a `notice` is none, because its `try` quotes results, which would
-    /// no longer be true after a change.
+    /// solution. With a `notice`, it is a worked example instead.
     pub fn is_exercise(&self) -> bool {
         !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
     }
@@ -389,36 +385,11 @@ impl Scenario {
         time_scale::timeout(self)
     }
 
-    /// Whether the timeout expires between two heartbeats, even if none is lost.
-    pub(crate) fn has_too_short_timeout(&self) -> bool {
-        let Some(silence) = self.detector_silence() else { return false };
-        let interval = self.heartbeat_timing().interval;
-
-        // Where members pass on tables, as in gossip, the timeout must also last until a heartbeat
-        // has spread. In each round, it reaches 1 + `tables_per_interval` times as many members.
-        let tables_per_interval = self.topology_model().cost.tables;
-        if tables_per_interval > 0.0 {
-            let rounds =
-                libm::log(self.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
-            if silence.max.seconds() < rounds * interval.seconds() {
-                return true;
-            }
-        }
-
-        // A timeout of exactly one interval is only enough if no heartbeat is slower than the last.
-        let latency_varies = || {
-            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
-            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
-        };
-        silence.since == SilenceStart::LastHeartbeat
-            && (silence.max < interval || (silence.max == interval && latency_varies()))
-    }
-
     /// How long a crashed node is silent before the detector suspects it, if that is known in
     /// advance.
     pub fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
         let SilenceBeforeSuspicion { since, min, max } =
-            self.detector.kind.implementation().time_to_suspicion(&self.steady_heartbeats())?;
+            self.detector.kind.implementation().time_to_suspicion(&steady_heartbeats(self))?;
         let tolerated = |span| self.detector.at_deadline.longest_tolerated(span);
         Some(SilenceBeforeSuspicion { since, min: tolerated(min), max: tolerated(max) })
     }
@@ -427,11 +398,6 @@ impl Scenario {
     pub fn stall_noticed_after(&self) -> Option<Span> {
         let process = self.topology_properties().process;
         if process.needs_application() { Some(Span::ZERO) } else { process.stall_limit }
-    }
-
-    /// Interval, latency and loss of heartbeats without faults.
-    pub(crate) fn steady_heartbeats(&self) -> SteadyHeartbeats {
-        steady_state::steady_heartbeats(self)
     }
 
     /// The round trip time beyond which every probe fails, so that allowing more misses does not
@@ -467,7 +433,8 @@ impl Scenario {
     /// That is the time of the startup probes or, without them, `verdict.initial_delay`. `None` if
     /// nothing restarts nodes or if there is no verdict policy, even with startup probes.
     pub fn start_limit(&self) -> Option<Span> {
-        self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
+        let initial_delay = self.verdict.policy?.initial_delay;
+        Some(self.restart_policy()?.start_within.unwrap_or(initial_delay))
     }
 }
 
@@ -680,15 +647,13 @@ impl Scenario {
         /// How often a recurring fault must be expected in all runs together.
         const MIN_OCCURRENCES: f64 = 10.0;
         let simulated_s = self.duration.seconds() * f64::from(self.replications);
-        let is_common = |fault: &FaultConfig| {
-            fault
-                .long_term_rate(&self.cluster())
-                .is_some_and(|rate| rate * simulated_s >= MIN_OCCURRENCES)
-        };
-        let is_permanent =
-            |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
-        self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
-            && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
+        let are_faults_typical = self.faults.iter().all(|fault| {
+            let rate = fault.long_term_rate(&self.cluster());
+            rate.is_some_and(|rate| rate * simulated_s >= MIN_OCCURRENCES)
+                || fault.as_permanent(self.warmup..self.duration).is_some()
+        });
+        are_faults_typical
+            && self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
     }
 
     /// The words with which results name the conditions: `on a quiet network`.
@@ -780,9 +745,10 @@ impl Scenario {
     /// The note of the `[[not_simulated]]` table that affects these results. It says what the real
     /// system does differently. Tables that are about named settings do not count.
     pub fn note_on(&self, results: Affected) -> Option<&str> {
-        let is_about =
-            |entry: &&NotSimulated| entry.affects == Some(results) && entry.names.is_empty();
-        Some(&self.not_simulated.iter().find(is_about)?.note.0)
+        let mut entries = self.not_simulated.iter();
+        let entry =
+            entries.find(|entry| entry.affects == Some(results) && entry.names.is_empty())?;
+        Some(&entry.note.0)
     }
 
     /// The notes of all `[[not_simulated]]` tables that are not about named settings.
@@ -855,18 +821,6 @@ pub fn remove_empty_tables(document: &mut Document) {
             document.remove(table);
         }
     }
-}
-
-/// Reports a sweep where a single scenario is needed. The rest is not checked, because the sweep
-/// may set required keys.
-fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
-    let origin = document.clone().remove("sweep").map(|entry| entry.key).unwrap_or_default();
-    let reason = "this file is a sweep, but a single scenario is needed";
-    let help = format!(
-        "use hbsim sweep {}, or --set 'sweep={{}}' to leave out [sweep]",
-        printable(&document.file().name)
-    );
-    diagnostics.add(&origin, reason, Some(help));
 }
 
 /// The protocol of the user's program that a document names.

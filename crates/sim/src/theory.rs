@@ -28,7 +28,13 @@ pub use wrong_opinions::wrong_opinions_per_pair_day;
 /// All claims about a scenario. The runs, if there are any, only tell how long nodes were up.
 pub fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
     let mut claims = vec![messages::messages_per_second(scenario, up_share(scenario, records))];
-    claims.extend(detection::detection_claims(scenario));
+    match detection::detection_claims(scenario) {
+        Ok(times) => claims.extend(times),
+        Err(why) => claims.push(
+            TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds)
+                .unknown(why),
+        ),
+    }
     claims.extend(wrong_opinions::false_positive_claims(scenario, records));
     claims.extend(capacity::capacity_claims(scenario));
     claims

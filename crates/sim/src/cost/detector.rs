@@ -13,71 +13,58 @@ use hbsim_engine::outcome::Scorer;
 use hbsim_engine::protocol::NodeId;
 use hbsim_engine::topologies::Cost;
 
-use super::{QUEUE_SLACK, cost_of_member};
-use crate::scenario::Scenario;
+use super::{QUEUE_SLACK, RunCost, cost_of_member};
+use crate::scenario::{Scenario, steady_heartbeats};
 use crate::single_run::footprint_of;
 
 /// What a protocol with its own failure detection remembers and reports of each node that it
 /// considers dead.
 const BYTES_PER_PROTOCOL_OPINION: f64 = 64.0;
 
-/// The cost of one detector in a run.
-#[derive(Clone, Copy)]
-pub(super) struct DetectorCost {
-    /// Bytes of memory while the run lasts.
-    pub(super) memory_bytes: f64,
-    /// Pairs of observer and subject.
-    pub(super) pairs: f64,
-    /// Bytes of memory for each pair.
-    pub(super) pair_bytes: f64,
-}
+/// The fields `detector_bytes`, `pairs` and `pair_bytes` of the cost of a run.
+pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
+    let cluster = scenario.cluster();
+    let members = f64::from(cluster.members);
+    let nodes = f64::from(cluster.nodes());
+    let cost = cost_of_member(scenario);
+    let pairs = members * cost.watches;
+    let pair_slots = pairs + members * cost.reserved_watches;
+    let table_entries = members * cost.table_entries;
 
-impl DetectorCost {
-    /// Estimates the cost of the detector of a simulation.
-    pub(super) fn of(scenario: &Scenario) -> DetectorCost {
-        let cluster = scenario.cluster();
-        let members = f64::from(cluster.members);
-        let nodes = f64::from(cluster.nodes());
-        let cost = cost_of_member(scenario);
-        let pairs = members * cost.watches;
-        let pair_slots = pairs + members * cost.reserved_watches;
-        let table_entries = members * cost.table_entries;
+    let footprint = footprint_of(scenario);
+    let history = history_bytes(scenario);
+    // With channels, a pair has a further state and history for each of them.
+    let channels = scenario.network.channels.len() as f64;
+    let pending_checks = match scenario.detector_silence() {
+        Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
+        _ => pairs,
+    };
+    let opinions = simultaneous_opinions(scenario, cost);
+    let protocol_opinion_bytes = if scenario.topology_properties().detects_failures_itself() {
+        BYTES_PER_PROTOCOL_OPINION
+    } else {
+        0.0
+    };
 
-        let footprint = footprint_of(scenario);
-        let history = history_bytes(scenario);
-        // With channels, a pair has a further state and history for each of them.
-        let channels = scenario.network.channels.len() as f64;
-        let pending_checks = match scenario.detector_silence() {
-            Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
-            _ => pairs,
-        };
-        let opinions = simultaneous_opinions(scenario, cost);
-        let protocol_opinion_bytes = if scenario.topology_properties().detects_failures_itself() {
-            BYTES_PER_PROTOCOL_OPINION
-        } else {
-            0.0
-        };
-
-        let memory_bytes = nodes * Scorer::BYTES_PER_NODE as f64
+    let detector_bytes = nodes * Scorer::BYTES_PER_NODE as f64
             + pair_slots * footprint.pair as f64
             + table_entries * footprint.table_entry as f64
             + (pair_slots + table_entries) * history
             + channels * pair_slots * (footprint.pair as f64 + history)
             + pending_checks * footprint.event as f64 * QUEUE_SLACK
-            // All watches start at the same time, so their first checks are all queued at the same
-            // time.
+        // All watches start together, so their first checks are all queued at once.
             + pending_checks * (footprint.event + size_of::<u64>()) as f64
             + optional_state_bytes(scenario, pair_slots, nodes)
             + rate_limit_bytes(scenario, nodes, opinions)
             + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
 
-        let has_tables = cost.table_entries > 0.0;
-        let fixed_pair_bytes = if has_tables { footprint.table_entry } else { footprint.pair };
-        DetectorCost {
-            memory_bytes,
-            pairs: pairs + table_entries,
-            pair_bytes: history + fixed_pair_bytes as f64,
-        }
+    let has_tables = cost.table_entries > 0.0;
+    let fixed_pair_bytes = if has_tables { footprint.table_entry } else { footprint.pair };
+    RunCost {
+        detector_bytes,
+        pairs: pairs + table_entries,
+        pair_bytes: history + fixed_pair_bytes as f64,
+        ..RunCost::default()
     }
 }
 
@@ -137,7 +124,7 @@ pub(super) fn wrong_opinions_per_interval(scenario: &Scenario, cost: Cost) -> f6
     }
 
     // The factors below are empirical: they were measured with 20 to 1000 members.
-    let tables = cost.tables * (1.0 - scenario.steady_heartbeats().loss);
+    let tables = cost.tables * (1.0 - steady_heartbeats(scenario).loss);
     let interval = scenario.heartbeat_timing().interval;
     // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
     let loss = libm::exp(-0.8 * tables);
@@ -160,10 +147,12 @@ fn optional_state_bytes(scenario: &Scenario, pair_slots: f64, nodes: f64) -> f64
     let scans = matches!(scenario.detector.check, CheckSchedule::Scan { .. });
     let recoveries = if requires_recovery { pair_slots * 2.0 * BYTES_PER_TIME } else { 0.0 };
     let phases = if scans { nodes * BYTES_PER_TIME } else { 0.0 };
+
+    let can_miss_messages = scenario.network.can_lose_messages()
+        || scenario.faults.iter().any(|fault| fault.kind() != "crash");
     // One list for each pair or each node, mostly with one message.
     let list_bytes = (size_of::<Vec<Time>>() + 2 * size_of::<Time>()) as f64;
-    let missing_messages =
-        if can_miss_messages(scenario) { pair_slots.max(nodes) * list_bytes } else { 0.0 };
+    let missing_messages = if can_miss_messages { pair_slots.max(nodes) * list_bytes } else { 0.0 };
     recoveries + phases + missing_messages
 }
 
@@ -174,10 +163,4 @@ fn rate_limit_bytes(scenario: &Scenario, nodes: f64, opinions: f64) -> f64 {
         return 0.0;
     }
     nodes * BYTES_PER_VERDICT_QUEUE as f64 + opinions * BYTES_PER_QUEUED_VERDICT as f64
-}
-
-/// Whether messages can be lost without a crash.
-fn can_miss_messages(scenario: &Scenario) -> bool {
-    scenario.network.can_lose_messages()
-        || !scenario.faults.iter().all(|fault| fault.kind() == "crash")
 }

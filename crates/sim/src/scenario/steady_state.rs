@@ -7,7 +7,7 @@ use super::Scenario;
 
 /// Interval, latency and loss of heartbeats without faults, on links with the default properties.
 /// For probes, latency and loss include the request and the reply.
-pub(super) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
+pub(crate) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
     let delivery = scenario.message_delivery();
     let HeartbeatTiming { interval, probe_timeout, .. } = scenario.heartbeat_timing();
     let latency = delivery.latency.mean();

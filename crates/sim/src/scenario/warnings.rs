@@ -3,12 +3,11 @@
 //! [`warnings`] returns all of them. Two subsets are also needed on their own: the [`notes`] about
 //! settings without effect, and the [`timeout_warnings`]. [`Scenario`] has a method for each.
 
-use std::ops::Range;
-
 use hbsim_base::units::Span;
+use hbsim_engine::detectors::SilenceStart;
 use hbsim_engine::faults::{FaultConfig, FaultTiming, Partition};
 use hbsim_engine::monitoring::{AtDeadline, PauseGuard};
-use hbsim_engine::protocol::{Latency, NodeId, NodeRole};
+use hbsim_engine::protocol::{Latency, NodeRole};
 use hbsim_engine::topologies::TopologyConfig;
 
 use super::Scenario;
@@ -30,7 +29,18 @@ pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
         ));
     }
     warnings.extend(pause_guard_warning(scenario));
-    warnings.extend(suspicion_warning(scenario));
+
+    // In memberlist, a suspicion lasts at least an interval.
+    let interval = scenario.heartbeat_timing().interval;
+    if scenario.protocol_timeout.is_some()
+        && let Some(timeout) = scenario.timeout().shortest()
+        && timeout < interval
+    {
+        warnings.push(format!(
+            "a timeout of {timeout} is shorter than the interval of {interval}: a suspected node \
+             has hardly any time to refute the suspicion"
+        ));
+    }
 
     if scenario.stall_noticed_after().is_none()
         && scenario.clients.is_none()
@@ -69,7 +79,7 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     let mut warnings = Vec::new();
     let interval = scenario.heartbeat_timing().interval;
     if let Some(silence) = scenario.detector_silence()
-        && scenario.has_too_short_timeout()
+        && has_too_short_timeout(scenario)
     {
         let when = if scenario.topology_model().cost.tables > 0.0 {
             "before their heartbeats have spread"
@@ -98,6 +108,31 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     }
     warnings.extend(lease_warning(scenario));
     warnings
+}
+
+/// Whether the timeout expires between two heartbeats, even if none is lost.
+pub(crate) fn has_too_short_timeout(scenario: &Scenario) -> bool {
+    let Some(silence) = scenario.detector_silence() else { return false };
+    let interval = scenario.heartbeat_timing().interval;
+
+    // Where members pass on tables, as in gossip, the timeout must also last until a heartbeat
+    // has spread. In each round, it reaches 1 + `tables_per_interval` times as many members.
+    let tables_per_interval = scenario.topology_model().cost.tables;
+    if tables_per_interval > 0.0 {
+        let rounds =
+            libm::log(scenario.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
+        if silence.max.seconds() < rounds * interval.seconds() {
+            return true;
+        }
+    }
+
+    // A timeout of exactly one interval is only enough if no heartbeat is slower than the last.
+    let latency_varies = || {
+        let mut latencies = scenario.network.deliveries().map(|delivery| &delivery.latency);
+        latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
+    };
+    silence.since == SilenceStart::LastHeartbeat
+        && (silence.max < interval || (silence.max == interval && latency_varies()))
 }
 
 /// Warns of keys that have no effect because of other settings. These are not errors, because a
@@ -214,26 +249,11 @@ fn lease_warning(scenario: &Scenario) -> Option<String> {
     ))
 }
 
-/// Warns of a suspicion that is shorter than in memberlist, where it lasts at least an
-/// interval.
-fn suspicion_warning(scenario: &Scenario) -> Option<String> {
-    let interval = scenario.heartbeat_timing().interval;
-    let timeout = scenario.timeout().shortest()?;
-    if scenario.protocol_timeout.is_none() || timeout >= interval {
-        return None;
-    }
-    Some(format!(
-        "a timeout of {timeout} is shorter than the interval \
-         of {interval}: a suspected node has hardly any time to refute the suspicion"
-    ))
-}
-
 /// Warns if `local_pause_guard` ignores pauses that are long enough to make an observer suspect
 /// living nodes.
 fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
-    let guard = scenario.verdict.policy?.local_pause_guard?;
+    let PauseGuard { over, hold } = scenario.verdict.policy?.local_pause_guard?;
     let timeout = scenario.detector_silence()?.min;
-    let PauseGuard { over, hold } = guard;
     if over < timeout {
         return None;
     }
@@ -283,15 +303,28 @@ fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
 /// Warns if a partition leaves observers out of all its groups, so that it does not affect them.
 fn ungrouped_warning(scenario: &Scenario, partition: &Partition) -> Option<String> {
     let cluster = scenario.cluster();
-    let observers = partition.observers_in_no_group(&cluster, &scenario.network.regions);
-    let ranges = group_by_role(scenario, observers);
-    let count: u32 = ranges.iter().map(|range| range.end - range.start).sum();
-    if count == 0 {
-        return None;
-    }
+    let observers =
+        Vec::from_iter(partition.observers_in_no_group(&cluster, &scenario.network.regions));
+    let (is_or_are, it_or_them) = match observers.len() {
+        0 => return None,
+        1 => ("is", "it"),
+        _ => ("are", "them"),
+    };
 
-    let names: Vec<String> = ranges.iter().map(|range| selector_for(scenario, range)).collect();
-    let (is_or_are, it_or_them) = if count == 1 { ("is", "it") } else { ("are", "them") };
+    // Consecutive nodes of one role share a name, such as `m1..m3` or `monitors`.
+    let mut names = Vec::new();
+    for nodes in observers.chunk_by(|&a, &b| a.0 + 1 == b.0 && cluster.role(a) == cluster.role(b)) {
+        let first = nodes[0];
+        let range = first.0..first.0 + nodes.len() as u32;
+        let role = cluster.role(first);
+        let is_whole_role = nodes.len() > 1 && range == cluster.range(role);
+        names.push(match role {
+            NodeRole::Monitor if is_whole_role => "monitors".to_owned(),
+            NodeRole::Coordinator if is_whole_role => "coordinators".to_owned(),
+            NodeRole::Global if is_whole_role => "globals".to_owned(),
+            _ => scenario.range_name(&range),
+        });
+    }
     Some(format!(
         "{} {is_or_are} in no group of the partition and can reach all nodes: add \
          {it_or_them} to a group, such as groups = {}",
@@ -307,35 +340,6 @@ fn never_heals_after(scenario: &Scenario, partition: &FaultConfig) -> bool {
     let Some(limit) = swim.last_contact_with_dead() else { return false };
     let lengths = partition.disturbance_timing().and_then(FaultTiming::duration);
     lengths.is_some_and(|lengths| lengths.quantile(0.5) > limit.seconds())
-}
-
-/// Combines consecutive nodes of the same role into ranges.
-fn group_by_role(scenario: &Scenario, nodes: impl Iterator<Item = NodeId>) -> Vec<Range<u32>> {
-    let cluster = scenario.cluster();
-    let mut ranges: Vec<Range<u32>> = Vec::new();
-    for node in nodes {
-        match ranges.last_mut() {
-            Some(last)
-                if last.end == node.0 && cluster.role(NodeId(last.start)) == cluster.role(node) =>
-            {
-                last.end += 1;
-            }
-            _ => ranges.push(node.0..node.0 + 1),
-        }
-    }
-    ranges
-}
-
-/// The selector of a range of nodes of one role.
-fn selector_for(scenario: &Scenario, range: &Range<u32>) -> String {
-    let role = scenario.cluster().role(NodeId(range.start));
-    let is_whole_role = range.len() > 1 && *range == scenario.cluster().range(role);
-    match role {
-        NodeRole::Monitor if is_whole_role => "monitors".to_owned(),
-        NodeRole::Coordinator if is_whole_role => "coordinators".to_owned(),
-        NodeRole::Global if is_whole_role => "globals".to_owned(),
-        _ => scenario.range_name(range),
-    }
 }
 
 #[cfg(test)]

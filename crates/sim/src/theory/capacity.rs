@@ -1,7 +1,6 @@
 //! Claims about the load of observers that need time for each message.
 
 use hbsim_base::units::{format_number, format_seconds};
-use hbsim_engine::protocol::Capacity;
 
 use super::claim::{ClaimTopic, PredictedValue, TheoryClaim, ValueUnit};
 use crate::scenario::Scenario;
@@ -9,7 +8,7 @@ use crate::scenario::Scenario;
 /// The messages that the busiest observer receives in an interval, and the seconds that it needs
 /// for each. `None` if messages take no time, or if their number is not known.
 fn load(scenario: &Scenario) -> Option<(f64, f64)> {
-    let Capacity { per_message, .. } = scenario.topology_properties().process.capacity?;
+    let per_message = scenario.members.capacity?.per_message;
     let messages = scenario.topology_model().traffic?.received_per_observer?;
     Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
 }

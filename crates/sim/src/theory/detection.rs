@@ -2,7 +2,7 @@
 //!
 //! A *claim* is a predicted value with its formula, which a simulation can confirm or refute. Where
 //! observers watch heartbeats, the time has two parts: one [`Observer`] detects the crash, and then
-//! the cluster makes its [`Decision`], for which it may wait for a vote or a report.
+//! the cluster decides, for which it may wait for a vote or a report.
 
 use hbsim_base::units::MinMax;
 use hbsim_engine::metrics::{DetectedBy, Metric};
@@ -16,16 +16,24 @@ use super::swim::ProbedMembers;
 use super::{MinMeanMax, leader, swim};
 use crate::scenario::Scenario;
 
-/// The minimum, the mean and the maximum detection time, or one claim that says why they are
-/// unknown.
-pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
-    let [earliest, mean, mut latest] = match claims_of_topology(scenario) {
-        Ok(claims) => claims,
-        Err(why) => {
-            let claim =
-                TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds);
-            return vec![claim.unknown(why)];
+/// The minimum, the mean and the maximum detection time, or why they are unknown.
+pub(super) fn detection_claims(scenario: &Scenario) -> Result<[TheoryClaim; 3], String> {
+    let [earliest, mean, mut latest] = match scenario.topology_model().detection {
+        DetectionModel::Observers { observers, quorum, independent_phases } => {
+            decided_by_observers(scenario, observers, quorum, independent_phases)?
         }
+        DetectionModel::Reports { interval, waits_for_next } => {
+            let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
+            decided_after_report(&Observer::of(scenario)?, max_wait)
+        }
+        DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
+            let probed = ProbedMembers { count: others, round_robin };
+            swim::detection_claims(scenario, probed, suspicion_timeout)?
+        }
+        DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
+            leader::detection_claims(scenario, MinMax { min, max }, followers, also_probe)?
+        }
+        DetectionModel::Unknown(why) => return Err(why.to_owned()),
     };
 
     if scenario.network.default.latency.quantile(1.0).is_infinite()
@@ -33,32 +41,7 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
     {
         latest = latest.unknown("the latency has no maximum");
     }
-    vec![earliest, mean, latest]
-}
-
-/// Chooses the formulas by the way in which the topology detects a crash.
-fn claims_of_topology(scenario: &Scenario) -> Result<[TheoryClaim; 3], String> {
-    match scenario.topology_model().detection {
-        DetectionModel::Observers { observers, quorum, independent_phases } => {
-            let observer = Observer::of(scenario)?;
-            let decision =
-                Decision::by_observers(scenario, &observer, observers, quorum, independent_phases)?;
-            Ok(decision.claims(&observer))
-        }
-        DetectionModel::Reports { interval, waits_for_next } => {
-            let observer = Observer::of(scenario)?;
-            let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
-            Ok(Decision::by_report(&observer, max_wait).claims(&observer))
-        }
-        DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
-            let probed = ProbedMembers { count: others, round_robin };
-            swim::detection_claims(scenario, probed, suspicion_timeout)
-        }
-        DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
-            Ok(leader::detection_claims(scenario, MinMax { min, max }, followers, also_probe)?)
-        }
-        DetectionModel::Unknown(why) => Err(why.to_owned()),
-    }
+    Ok([earliest, mean, latest])
 }
 
 /// Whether the timeout starts when a heartbeat is sent, and no further message is needed after it.
@@ -86,109 +69,96 @@ pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3]
     })
 }
 
-/// How the cluster decides after its observers have detected a crash.
-struct Decision {
-    /// What the cluster waits for, as formulas name it.
-    wait: &'static str,
-    /// The minimum, mean and maximum wait; the maximum may be infinite.
-    wait_s: MinMeanMax,
-    mean_accuracy: MeanAccuracy,
-}
-
 /// Whether the mean detection time of one observer is exact for the cluster, or only a limit. The
 /// function is the constructor `Exactly`, `AtLeast` or `AtMost` of [`PredictedValue`], which later
 /// gets the number. The error says why the mean is none of these.
 type MeanAccuracy = Result<fn(f64) -> PredictedValue, &'static str>;
 
-impl Decision {
-    /// The observers decide: `quorum` of the `observers` of a node must agree. With
-    /// `independent_phases`, they do not all get their heartbeats at the same time.
-    fn by_observers(
-        scenario: &Scenario,
-        observer: &Observer<'_>,
-        observers: u32,
-        quorum: u32,
-        independent_phases: bool,
-    ) -> Result<Decision, String> {
-        let cluster = scenario.cluster();
-        // In a cluster that only has members, the observers are members, too.
-        let observers_crash = cluster.nodes() == cluster.members && !scenario.faults.is_empty();
-        if quorum > 1 && (observers_crash || scenario.network.can_lose_messages()) {
-            return Err("some votes may never arrive".to_owned());
-        }
-
-        let has_random_checks =
-            matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
-        let detect_together = !independent_phases
-            && !has_random_checks
-            && observer.latency.min == observer.latency.max;
-        let trusts_living_nodes = observer.trusts_living_nodes();
-        let announces_intervals = scenario.heartbeat_timing().announced.is_some();
-        let mean_accuracy: MeanAccuracy = if trusts_living_nodes && announces_intervals {
-            // Long gaps between heartbeats have longer timeouts if they are announced.
-            Ok(PredictedValue::AtLeast)
-        } else if trusts_living_nodes && (observers == 1 || detect_together) {
-            Ok(PredictedValue::Exactly)
-        } else if trusts_living_nodes && quorum == 1 {
-            // The first of several observers decides, and it is faster than the average one.
-            Ok(PredictedValue::AtMost)
-        } else if observers == 1 {
-            // A node may already be marked down when it crashes. The formula counts such a crash
-            // with a negative detection time, but the results leave it out.
-            Ok(PredictedValue::AtLeast)
-        } else {
-            Err("each observer detects the crash at another time")
-        };
-
-        let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
-        Ok(Decision { wait: "latency of a vote", wait_s, mean_accuracy })
+/// The claims if `quorum` of the `observers` of a node must agree. With `independent_phases`, they
+/// do not all get their heartbeats at the same time.
+fn decided_by_observers(
+    scenario: &Scenario,
+    observers: u32,
+    quorum: u32,
+    independent_phases: bool,
+) -> Result<[TheoryClaim; 3], String> {
+    let observer = Observer::of(scenario)?;
+    let cluster = scenario.cluster();
+    // In a cluster that only has members, the observers are members, too.
+    let observers_crash = cluster.nodes() == cluster.members && !scenario.faults.is_empty();
+    if quorum > 1 && (observers_crash || scenario.network.can_lose_messages()) {
+        return Err("some votes may never arrive".to_owned());
     }
 
-    /// An observer reports the crash to another node after at most `max_wait` seconds.
-    fn by_report(observer: &Observer<'_>, max_wait: f64) -> Decision {
-        let MinMeanMax { min, mean, max } = observer.latency;
-        if observer.loss > 0.0 {
-            return Decision {
-                wait: "report",
-                wait_s: MinMeanMax { min, mean, max: f64::INFINITY },
-                mean_accuracy: Err("a report may be lost"),
-            };
-        }
+    let has_random_checks =
+        matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
+    let detect_together =
+        !independent_phases && !has_random_checks && observer.latency.min == observer.latency.max;
+    let trusts_living_nodes = observer.trusts_living_nodes();
+    let announces_intervals = scenario.heartbeat_timing().announced.is_some();
+    let mean_accuracy: MeanAccuracy = if trusts_living_nodes && announces_intervals {
+        // Long gaps between heartbeats have longer timeouts if they are announced.
+        Ok(PredictedValue::AtLeast)
+    } else if trusts_living_nodes && (observers == 1 || detect_together) {
+        Ok(PredictedValue::Exactly)
+    } else if trusts_living_nodes && quorum == 1 {
+        // The first of several observers decides, and it is faster than the average one.
+        Ok(PredictedValue::AtMost)
+    } else if observers == 1 {
+        // A node may already be marked down when it crashes. The formula counts such a crash
+        // with a negative detection time, but the results leave it out.
+        Ok(PredictedValue::AtLeast)
+    } else {
+        Err("each observer detects the crash at another time")
+    };
 
-        let wait_s = MinMeanMax { min, mean: max_wait / 2.0 + mean, max: max_wait + max };
-        let mean_accuracy: MeanAccuracy = if observer.trusts_living_nodes() {
-            Ok(PredictedValue::Exactly)
-        } else {
-            Err("a node may already be marked down when it crashes")
-        };
-        Decision { wait: "report", wait_s, mean_accuracy }
-    }
+    let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
+    Ok(claims_with_wait(&observer, "latency of a vote", wait_s, mean_accuracy))
+}
 
-    fn claims(self, observer: &Observer<'_>) -> [TheoryClaim; 3] {
-        let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
+/// The claims if an observer reports the crash to another node after at most `max_wait` seconds.
+fn decided_after_report(observer: &Observer<'_>, max_wait: f64) -> [TheoryClaim; 3] {
+    let mut wait_s = observer.latency;
+    wait_s.mean += max_wait / 2.0;
+    wait_s.max += if observer.loss > 0.0 { f64::INFINITY } else { max_wait };
 
-        let earliest = if observer.trusts_living_nodes() {
-            let sum = observer.earliest().plus(self.wait, self.wait_s.min);
-            earliest.with_sum(sum, PredictedValue::AtLeast)
-        } else {
-            let why = "0, because a node may already be marked down when it crashes";
-            earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
-        };
+    let mean_accuracy: MeanAccuracy = if observer.loss > 0.0 {
+        Err("a report may be lost")
+    } else if observer.trusts_living_nodes() {
+        Ok(PredictedValue::Exactly)
+    } else {
+        Err("a node may already be marked down when it crashes")
+    };
+    claims_with_wait(observer, "report", wait_s, mean_accuracy)
+}
 
-        let mean = match (observer.mean(), self.mean_accuracy) {
-            (Ok(sum), Ok(accuracy)) => {
-                mean.with_sum(sum.plus(self.wait, self.wait_s.mean), accuracy)
-            }
-            (_, Err(why)) => mean.unknown(why),
-            (Err(why), _) => mean.unknown(why),
-        };
+/// Adds the wait for the decision to the detection times of one observer.
+fn claims_with_wait(
+    observer: &Observer<'_>,
+    wait_name: &str,
+    wait_s: MinMeanMax,
+    mean_accuracy: MeanAccuracy,
+) -> [TheoryClaim; 3] {
+    let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
 
-        let latest = if self.wait_s.max.is_finite() {
-            let sum = observer.latest().plus(self.wait, self.wait_s.max);
-            latest.with_sum(sum, PredictedValue::AtMost)
-        } else {
-            latest.unknown("a report may be lost")
-        };
-        [earliest, mean, latest]
-    }
+    let earliest = if observer.trusts_living_nodes() {
+        let sum = observer.earliest().plus(wait_name, wait_s.min);
+        earliest.with_sum(sum, PredictedValue::AtLeast)
+    } else {
+        let why = "0, because a node may already be marked down when it crashes";
+        earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
+    };
+
+    let mean = match (observer.mean(), mean_accuracy) {
+        (Ok(sum), Ok(accuracy)) => mean.with_sum(sum.plus(wait_name, wait_s.mean), accuracy),
+        (_, Err(why)) | (Err(why), _) => mean.unknown(why),
+    };
+
+    let latest = if wait_s.max.is_finite() {
+        let sum = observer.latest().plus(wait_name, wait_s.max);
+        latest.with_sum(sum, PredictedValue::AtMost)
+    } else {
+        latest.unknown("a report may be lost")
+    };
+    [earliest, mean, latest]
 }

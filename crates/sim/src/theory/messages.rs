@@ -87,7 +87,7 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     let sends_replies = traffic.replies > 0.0;
     let depends_on_link = network.has_special_links()
         || !network.channels.is_empty()
-        || scenario.topology_properties().process.capacity.is_some();
+        || scenario.members.capacity.is_some();
     let is_fixed_rate =
         scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
 

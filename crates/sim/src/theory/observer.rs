@@ -19,13 +19,12 @@ use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
 use super::timeout::{TimeoutModel, TimeoutStart};
 use super::{MinMeanMax, expected_crashes, latency_range, may_restart_within};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, steady_heartbeats};
 
 /// The parts of the detection time of one observer, in seconds:
 ///
 /// detection time = timeout + latency of the last heartbeat − its age at the crash + wait for the
 /// next check
-#[derive(Clone, Debug)]
 pub(super) struct Observer<'a> {
     scenario: &'a Scenario,
     pub(super) timeout: TimeoutModel,
@@ -53,14 +52,10 @@ impl Observer<'_> {
             timeout: TimeoutModel::of(scenario)?,
             latency: latency_range(scenario),
             gap,
-            check_interval: match scenario.detector.check {
-                CheckSchedule::Timer => 0.0,
-                CheckSchedule::Scan { interval, .. } => interval.seconds(),
-                CheckSchedule::Grid(width) => width.seconds(),
-            },
+            check_interval: scenario.detector.check.period().seconds(),
             confirmation: policy.confirm_after.seconds(),
             confirmation_jitter: policy.confirm_jitter.seconds(),
-            loss: scenario.steady_heartbeats().loss,
+            loss: steady_heartbeats(scenario).loss,
         };
 
         if let Some(why) = observer.network_obstacle().or_else(|| observer.detector_obstacle()) {
@@ -72,126 +67,66 @@ impl Observer<'_> {
         Ok(observer)
     }
 
-    /// Why the network prevents a formula, if it does.
-    fn network_obstacle(&self) -> Option<&'static str> {
-        let network = &self.scenario.network;
-        let detector = &self.scenario.detector;
-        let is_tcp = network.default.transport() != Transport::Udp;
+    /// The minimum detection time of a node that was trusted when it crashed.
+    pub(super) fn earliest(&self) -> Sum {
+        Sum::of(self.timeout.formula, self.timeout.min)
+            .plus("latency", self.latency_term().min)
+            .minus(self.gap.name(), self.gap.max)
+            .plus("jitter", self.jitter_term().min)
+            .plus("confirmation", self.confirmation)
+    }
 
-        if network.has_special_links() {
-            Some("links differ")
-        } else if !network.channels.is_empty() {
-            Some("heartbeats are sent on several channels")
-        } else if self.loss >= 1.0 {
-            Some("no heartbeat ever arrives")
-        } else if !self.latency.mean.is_finite() {
-            Some("the latency has no mean")
-        } else if is_tcp && network.can_lose_messages() {
-            Some("lost messages are sent again and arrive late")
-        } else if is_tcp && self.latency.max - self.latency.min > self.gap.min {
-            Some("a heartbeat may arrive after the next one, or delay it")
-        } else if detector.cutoff.is_some_and(|cutoff| self.latency.max > cutoff.seconds()) {
-            Some("heartbeats with a latency above the cutoff are ignored")
+    /// The maximum detection time.
+    pub(super) fn latest(&self) -> Sum {
+        Sum::of(self.timeout.formula, self.timeout.max)
+            .plus("latency", self.latency_term().max)
+            .plus("jitter", self.jitter_term().max)
+            .plus("check interval", self.check_interval)
+            .plus("confirmation", self.confirmation + self.confirmation_jitter)
+    }
+
+    /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be
+    /// marked down when they crash, because their detection time is zero and not negative.
+    pub(super) fn mean(&self) -> Result<Sum, &'static str> {
+        // The formula below only covers losses that are independent of each other, and an observer
+        // that forgets all of them with the next heartbeat.
+        let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
+            && self.scenario.network.default.bursts.is_none()
+            && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
+        if !is_memoryless && !self.trusts_living_nodes() {
+            return Err("heartbeats that were lost long before the crash may still count");
+        }
+
+        // A heartbeat is as good as lost if its timeout has expired when it arrives.
+        let mut loss = self.loss;
+        if self.scenario.detector.timestamp == HeartbeatTimestamp::Sent
+            && self.latency.max > self.timeout.min
+        {
+            loss += (1.0 - loss) * self.scenario.network.default.latency.tail(self.timeout.min);
+        }
+        if loss >= 1.0 {
+            return Err("every heartbeat arrives after its timeout");
+        }
+
+        let age = if self.gap.equals_interval {
+            "interval / 2"
         } else {
-            None
-        }
-    }
-
-    /// Why the detector and the schedule of heartbeats prevent a formula, if they do.
-    fn detector_obstacle(&self) -> Option<&'static str> {
-        let scenario = self.scenario;
-        let detector = scenario.detector.kind.implementation();
-        let topology = scenario.topology_model();
-        let arrivals_vary = self.loss > 0.0 || self.latency.varies();
-        let observed_gaps_vary = arrivals_vary
-            || !self.gap.equals_interval
-            || scenario.detector.timestamp == HeartbeatTimestamp::NextScan;
-        let probe_timeout = scenario.heartbeat_timing().probe_timeout;
-        // A handshake adds a round trip to that of the probe.
-        let latencies_per_probe = if scenario.has_handshakes() { 4.0 } else { 2.0 };
-        let reply_may_be_late = probe_timeout
-            .is_some_and(|timeout| latencies_per_probe * self.latency.max > timeout.seconds());
-        // A crash whose random start is spread over less than one gap does not fall evenly between
-        // two heartbeats.
-        let has_planned_time =
-            |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
-
-        if scenario.topology_properties().process.capacity.is_some() {
-            Some("heartbeats wait in a queue")
-        } else if self.confirmation_jitter > 0.0 && !topology.has_single_observer {
-            Some("each observer confirms its suspicion after another random time")
-        } else if detector.learns() && observed_gaps_vary {
-            Some("the detector learns its timeout from the heartbeats")
-        } else if detector.starts_with_other_interval(scenario.heartbeat_timing().interval) {
-            Some("the detector still has to unlearn its first estimate")
-        } else if scenario.has_handshakes() && (arrivals_vary || !detector.counts_probes()) {
-            Some("a handshake delays each message")
-        } else if reply_may_be_late {
-            Some("a reply may arrive after the probe timeout")
-        } else if topology.longest_delay.is_some_and(|delay| self.latency.max > delay.seconds()) {
-            Some("a late heartbeat may end the connection")
-        } else if probe_timeout.is_some() && !detector.counts_probes() && self.latency.varies() {
-            Some("the latency of a probe also delays its reply")
-        } else if topology.heartbeat_schedule.phase == Phase::Aligned {
-            Some("all nodes send heartbeats at the same time")
-        } else if !self.gap.equals_interval && scenario.faults.iter().any(has_planned_time) {
-            Some("crashes come at planned times, so the age of the last heartbeat is not random")
-        } else {
-            None
-        }
-    }
-
-    /// Why the faults prevent a formula, if they do.
-    fn fault_obstacle(&self) -> Option<String> {
-        let scenario = self.scenario;
-        let cluster = self.scenario.cluster();
-        for fault in scenario.faults.iter().filter(|fault| !scenario.has_no_effect(fault)) {
-            if !fault.is_crash() {
-                return Some(format!(
-                    "a fault of kind {} may delay or lose heartbeats",
-                    fault.kind()
-                ));
-            }
-            if fault.crash_profile().refuses_connections && scenario.network.reacts_to_close() {
-                return Some("a closed connection reveals the crash before the timeout".to_owned());
-            }
-            if fault.crash_profile().refuses_connections && scenario.topology_model().only_pings {
-                return Some("the machine of a crashed process still answers".to_owned());
-            }
-            if fault.implementation().affects_observers(&cluster) {
-                return Some("observers crash, too".to_owned());
-            }
-        }
-
-        if scenario.load().is_some() && !scenario.faults.is_empty() {
-            return Some("a backlog of requests may delay replies".to_owned());
-        }
-        if may_restart_within(scenario, self.latest().value) {
-            return Some("nodes may restart before their crash is detected".to_owned());
-        }
-
-        if self.may_reach_verdict_limit() {
-            return Some(
-                "the number of nodes that can be declared dead at a time is limited".to_owned(),
-            );
-        }
-        None
-    }
-
-    /// Whether `verdict.limit` may delay a verdict, because crashes or wrong opinions use it up.
-    fn may_reach_verdict_limit(&self) -> bool {
-        let scenario = self.scenario;
-        let Some(limit) = scenario.verdict.policy.and_then(|policy| policy.limit) else {
-            return false;
+            "mean age of the last heartbeat"
         };
-        // A single observer watches all members. Of several, one may watch as few as one member.
-        let fewest_watched = if scenario.topology_model().has_single_observer {
-            scenario.cluster().members
-        } else {
-            1
+        let (check, wait) = match self.wait_after_tick() {
+            Some(wait) => ("time from a tick to the next check", wait),
+            None => ("check interval / 2", self.check_interval / 2.0),
         };
-        let undelayed_verdicts = f64::from(limit.max_burst(fewest_watched));
-        expected_crashes(scenario) > undelayed_verdicts || !self.trusts_living_nodes()
+
+        // On average, loss / (1 − loss) heartbeats in a row are lost just before the crash. Each
+        // makes the timeout start one interval sooner.
+        Ok(Sum::of(self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
+            .plus("latency", self.latency_term().mean)
+            .minus(age, self.gap.mean_age)
+            .plus("jitter", self.jitter_term().mean)
+            .minus("interval × loss / (1 − loss)", self.gap.mean * loss / (1.0 - loss))
+            .plus(check, wait)
+            .plus("confirmation", self.confirmation + self.confirmation_jitter / 2.0))
     }
 
     /// Whether heartbeats are neither lost nor so late that a living node is suspected.
@@ -267,32 +202,6 @@ impl Observer<'_> {
         }
     }
 
-    /// The minimum detection time of a node that was trusted when it crashed.
-    pub(super) fn earliest(&self) -> Sum {
-        Sum::of(self.timeout.formula, self.timeout.min)
-            .plus("latency", self.latency_term().min)
-            .minus(self.gap.name(), self.gap.max)
-            .plus("jitter", self.jitter_term().min)
-            .plus("confirmation", self.confirmation)
-    }
-
-    /// The maximum detection time.
-    pub(super) fn latest(&self) -> Sum {
-        Sum::of(self.timeout.formula, self.timeout.max)
-            .plus("latency", self.latency_term().max)
-            .plus("jitter", self.jitter_term().max)
-            .plus("check interval", self.check_interval)
-            .plus("confirmation", self.confirmation + self.confirmation_jitter)
-    }
-
-    /// The share of heartbeats that are as good as lost, because their timeout has expired when
-    /// they arrive.
-    fn expired_share(&self) -> f64 {
-        let can_expire = self.scenario.detector.timestamp == HeartbeatTimestamp::Sent
-            && self.latency.max > self.timeout.min;
-        if can_expire { self.scenario.network.default.latency.tail(self.timeout.min) } else { 0.0 }
-    }
-
     /// The mean time from a deadline to the next check, if both happen at fixed times; otherwise
     /// `None`. Deadlines are fixed if misses are counted by a timer that *ticks* once per interval.
     ///
@@ -322,44 +231,126 @@ impl Observer<'_> {
         Some(Span::from_nanos(shortest + (period - step) / 2).seconds())
     }
 
-    /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be
-    /// marked down when they crash, because their detection time is zero and not negative.
-    pub(super) fn mean(&self) -> Result<Sum, String> {
-        // The formula below only covers losses that are independent of each other, and an observer
-        // that forgets all of them with the next heartbeat.
-        let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
-            && self.scenario.network.default.bursts.is_none()
-            && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
-        if !is_memoryless && !self.trusts_living_nodes() {
-            return Err(
-                "heartbeats that were lost long before the crash may still count".to_owned()
+    /// Why the network prevents a formula, if it does.
+    fn network_obstacle(&self) -> Option<&'static str> {
+        let network = &self.scenario.network;
+        let detector = &self.scenario.detector;
+        let is_tcp = network.default.transport() != Transport::Udp;
+
+        if network.has_special_links() {
+            Some("links differ")
+        } else if !network.channels.is_empty() {
+            Some("heartbeats are sent on several channels")
+        } else if self.loss >= 1.0 {
+            Some("no heartbeat ever arrives")
+        } else if !self.latency.mean.is_finite() {
+            Some("the latency has no mean")
+        } else if is_tcp && network.can_lose_messages() {
+            Some("lost messages are sent again and arrive late")
+        } else if is_tcp && self.latency.max - self.latency.min > self.gap.min {
+            Some("a heartbeat may arrive after the next one, or delay it")
+        } else if detector.cutoff.is_some_and(|cutoff| self.latency.max > cutoff.seconds()) {
+            Some("heartbeats with a latency above the cutoff are ignored")
+        } else {
+            None
+        }
+    }
+
+    /// Why the detector and the schedule of heartbeats prevent a formula, if they do.
+    fn detector_obstacle(&self) -> Option<&'static str> {
+        let scenario = self.scenario;
+        let detector = scenario.detector.kind.implementation();
+        let topology = scenario.topology_model();
+        let arrivals_vary = self.loss > 0.0 || self.latency.varies();
+        let observed_gaps_vary = arrivals_vary
+            || !self.gap.equals_interval
+            || scenario.detector.timestamp == HeartbeatTimestamp::NextScan;
+        let probe_timeout = scenario.heartbeat_timing().probe_timeout;
+        // A handshake adds a round trip to that of the probe.
+        let latencies_per_probe = if scenario.has_handshakes() { 4.0 } else { 2.0 };
+        let reply_may_be_late = probe_timeout
+            .is_some_and(|timeout| latencies_per_probe * self.latency.max > timeout.seconds());
+        // A crash whose random start is spread over less than one gap does not fall evenly between
+        // two heartbeats.
+        let has_planned_time =
+            |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
+
+        if scenario.members.capacity.is_some() {
+            Some("heartbeats wait in a queue")
+        } else if self.confirmation_jitter > 0.0 && !topology.has_single_observer {
+            Some("each observer confirms its suspicion after another random time")
+        } else if detector.learns() && observed_gaps_vary {
+            Some("the detector learns its timeout from the heartbeats")
+        } else if detector.starts_with_other_interval(scenario.heartbeat_timing().interval) {
+            Some("the detector still has to unlearn its first estimate")
+        } else if scenario.has_handshakes() && (arrivals_vary || !detector.counts_probes()) {
+            Some("a handshake delays each message")
+        } else if reply_may_be_late {
+            Some("a reply may arrive after the probe timeout")
+        } else if topology.longest_delay.is_some_and(|delay| self.latency.max > delay.seconds()) {
+            Some("a late heartbeat may end the connection")
+        } else if probe_timeout.is_some() && !detector.counts_probes() && self.latency.varies() {
+            Some("the latency of a probe also delays its reply")
+        } else if topology.heartbeat_schedule.phase == Phase::Aligned {
+            Some("all nodes send heartbeats at the same time")
+        } else if !self.gap.equals_interval && scenario.faults.iter().any(has_planned_time) {
+            Some("crashes come at planned times, so the age of the last heartbeat is not random")
+        } else {
+            None
+        }
+    }
+
+    /// Why the faults prevent a formula, if they do.
+    fn fault_obstacle(&self) -> Option<String> {
+        let scenario = self.scenario;
+        let cluster = scenario.cluster();
+        for fault in scenario.faults.iter().filter(|fault| !scenario.has_no_effect(fault)) {
+            if !fault.is_crash() {
+                return Some(format!(
+                    "a fault of kind {} may delay or lose heartbeats",
+                    fault.kind()
+                ));
+            }
+            if fault.crash_profile().refuses_connections && scenario.network.reacts_to_close() {
+                return Some("a closed connection reveals the crash before the timeout".to_owned());
+            }
+            if fault.crash_profile().refuses_connections && scenario.topology_model().only_pings {
+                return Some("the machine of a crashed process still answers".to_owned());
+            }
+            if fault.implementation().affects_observers(&cluster) {
+                return Some("observers crash, too".to_owned());
+            }
+        }
+
+        if scenario.load().is_some() && !scenario.faults.is_empty() {
+            return Some("a backlog of requests may delay replies".to_owned());
+        }
+        if may_restart_within(scenario, self.latest().value) {
+            return Some("nodes may restart before their crash is detected".to_owned());
+        }
+
+        if self.may_reach_verdict_limit() {
+            return Some(
+                "the number of nodes that can be declared dead at a time is limited".to_owned(),
             );
         }
+        None
+    }
 
-        let loss = self.loss + (1.0 - self.loss) * self.expired_share();
-        if loss >= 1.0 {
-            return Err("every heartbeat arrives after its timeout".to_owned());
-        }
-
-        let age = if self.gap.equals_interval {
-            "interval / 2"
+    /// Whether `verdict.limit` may delay a verdict, because crashes or wrong opinions use it up.
+    fn may_reach_verdict_limit(&self) -> bool {
+        let scenario = self.scenario;
+        let Some(limit) = scenario.verdict.policy.and_then(|policy| policy.limit) else {
+            return false;
+        };
+        // A single observer watches all members. Of several, one may watch as few as one member.
+        let fewest_watched = if scenario.topology_model().has_single_observer {
+            scenario.cluster().members
         } else {
-            "mean age of the last heartbeat"
+            1
         };
-        let (check, wait) = match self.wait_after_tick() {
-            Some(wait) => ("time from a tick to the next check", wait),
-            None => ("check interval / 2", self.check_interval / 2.0),
-        };
-
-        // On average, loss / (1 − loss) heartbeats in a row are lost just before the crash. Each
-        // makes the timeout start one interval sooner.
-        Ok(Sum::of(self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
-            .plus("latency", self.latency_term().mean)
-            .minus(age, self.gap.mean_age)
-            .plus("jitter", self.jitter_term().mean)
-            .minus("interval × loss / (1 − loss)", self.gap.mean * loss / (1.0 - loss))
-            .plus(check, wait)
-            .plus("confirmation", self.confirmation + self.confirmation_jitter / 2.0))
+        let undelayed_verdicts = f64::from(limit.max_burst(fewest_watched));
+        expected_crashes(scenario) > undelayed_verdicts || !self.trusts_living_nodes()
     }
 }
 

@@ -29,19 +29,18 @@ pub struct Prediction {
 impl Prediction {
     /// The predictions for a scenario.
     pub fn of(scenario: &Scenario) -> Prediction {
-        let claims = detection_claims(scenario);
-        // Without a formula there is only one claim, whose reason holds for all three times.
-        let value = |number: usize| claims.get(number).unwrap_or(&claims[0]).value.clone();
-        Prediction {
-            detected_by: match claims[0].observable {
-                Some(Observable::ShortestDetection(detected_by)) => detected_by,
-                _ => DetectedBy::Authority,
-            },
-            earliest: value(0),
-            mean: value(1),
-            latest: value(2),
-            messages_per_s: messages_per_second(scenario, 1.0).value,
-        }
+        let mut detected_by = DetectedBy::Authority;
+        let [earliest, mean, latest] = match detection_claims(scenario) {
+            Ok(claims) => {
+                if let Some(Observable::ShortestDetection(by)) = claims[0].observable {
+                    detected_by = by;
+                }
+                claims.map(|claim| claim.value)
+            }
+            Err(why) => std::array::from_fn(|_| PredictedValue::Unknown(why.clone())),
+        };
+        let messages_per_s = messages_per_second(scenario, 1.0).value;
+        Prediction { detected_by, earliest, mean, latest, messages_per_s }
     }
 }
 

@@ -5,7 +5,6 @@
 //! So an interval of 1 s and a suspicion of 4 s give about 6 s.
 
 use hbsim_base::units::{MinMax, Span};
-use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::metrics::DetectedBy;
 use hbsim_engine::network::Transport;
 use hbsim_engine::protocol::Authority;
@@ -62,30 +61,28 @@ pub(super) fn detection_claims(
 /// Why the detection time has no formula, if that is so.
 fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
     let network = &scenario.network;
-    let changes_messages =
-        |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
     let longest_round_trip = 2.0 * latency_range(scenario).max;
 
-    if network.can_lose_messages() {
-        Some("with packet loss, a node may be suspected before it crashes".to_owned())
+    let why = if network.can_lose_messages() {
+        "with packet loss, a node may be suspected before it crashes"
     } else if longest_round_trip > scenario.heartbeat_timing().interval.seconds() {
-        Some(
-            "a reply may take longer than an interval, so a node may be suspected before it crashes"
-                .to_owned(),
-        )
+        "a reply may take longer than an interval, so a node may be suspected before it crashes"
     } else if network.has_special_links()
         || network.default.transport() != Transport::Udp
         || scenario.members.capacity.is_some()
     {
-        Some("links differ, or messages wait for each other".to_owned())
+        "links differ, or messages wait for each other"
     } else if !scenario.topology_model().heartbeat_schedule.is_fixed_rate_in_random_phase() {
-        Some("members do not probe at a fixed interval with random phases".to_owned())
+        "members do not probe at a fixed interval with random phases"
     } else if may_restart_within(scenario, longest_suspicion_s) {
-        Some("nodes may restart before their crash is detected".to_owned())
+        "nodes may restart before their crash is detected"
     } else {
-        let fault = scenario.faults.iter().find(changes_messages)?;
-        Some(format!("a fault of kind {} may change which messages arrive", fault.kind()))
-    }
+        let mut faults = scenario.faults.iter();
+        let fault =
+            faults.find(|fault| !fault.is_crash() || fault.crash_profile().refuses_connections)?;
+        &format!("a fault of kind {} may change which messages arrive", fault.kind())
+    };
+    Some(why.to_owned())
 }
 
 impl ProbedMembers {

@@ -1,6 +1,6 @@
 //! The time without heartbeats after which an observer suspects a node.
 
-use hbsim_engine::detectors::{SilenceBeforeSuspicion, SilenceStart};
+use hbsim_engine::detectors::SilenceStart;
 use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use hbsim_engine::topologies::{IntervalMode, WaitsFor};
@@ -9,7 +9,6 @@ use super::latency_range;
 use crate::scenario::Scenario;
 
 /// The timeout of a detector, in seconds. All values from `min` to `max` are equally likely.
-#[derive(Clone, Debug)]
 pub(super) struct TimeoutModel {
     /// How `hbsim explain` writes the timeout in a formula.
     pub(super) formula: &'static str,
@@ -52,37 +51,31 @@ impl TimeoutModel {
         let Some(silence) = scenario.detector_silence() else {
             return Err("the detector learns its timeout from the heartbeats");
         };
+        let configured = |start| TimeoutModel {
+            formula: "timeout",
+            min: silence.min.seconds(),
+            max: silence.max.seconds(),
+            start,
+        };
         if silence.since == SilenceStart::LastAnsweredRequest {
-            return Self::of_missed_probes(scenario, silence);
+            return Self::of_missed_probes(scenario, configured(TimeoutStart::ProbeSent));
         }
 
-        match scenario.detector.timestamp {
-            HeartbeatTimestamp::Sent => {
-                Ok(Self::as_configured(silence, TimeoutStart::HeartbeatSent))
+        match (scenario.detector.timestamp, scenario.detector.check) {
+            (HeartbeatTimestamp::Sent, _) => Ok(configured(TimeoutStart::HeartbeatSent)),
+            (HeartbeatTimestamp::Arrival, _) => Ok(configured(TimeoutStart::HeartbeatArrived)),
+            // The observer only looks at heartbeats in periodic scans, so the timeout lasts from
+            // one scan to the first after the deadline: 40 s with a scan every 5 s become 45 s.
+            (HeartbeatTimestamp::NextScan, CheckSchedule::Scan { interval, .. })
+                if silence.min == silence.max =>
+            {
+                let scans = silence.min.nanos() / interval.nanos() + 1;
+                Ok(Self::after_arrival("timeout in whole scans", interval.times(scans).seconds()))
             }
-            HeartbeatTimestamp::Arrival => {
-                Ok(Self::as_configured(silence, TimeoutStart::HeartbeatArrived))
+            _ => {
+                Err("the timeout starts with a periodic check and ends with a tick of the watchdog")
             }
-            HeartbeatTimestamp::NextScan => Self::in_whole_scans(scenario, silence),
         }
-    }
-
-    /// The timeout of an observer that only looks at heartbeats in periodic scans. It lasts from
-    /// one scan to the first scan after the deadline: 40 s with a scan every 5 s become 45 s.
-    fn in_whole_scans(
-        scenario: &Scenario,
-        silence: SilenceBeforeSuspicion,
-    ) -> Result<TimeoutModel, &'static str> {
-        if let CheckSchedule::Scan { interval, .. } = scenario.detector.check
-            && silence.min == silence.max
-        {
-            let scans = silence.min.nanos() / interval.nanos() + 1;
-            return Ok(Self::after_arrival(
-                "timeout in whole scans",
-                interval.times(scans).seconds(),
-            ));
-        }
-        Err("the timeout starts with a periodic check and ends with a tick of the watchdog")
     }
 
     /// The time until several probes in a row have failed.
@@ -94,9 +87,8 @@ impl TimeoutModel {
     /// - If the crashed node refuses connections, a probe already fails after a round trip.
     fn of_missed_probes(
         scenario: &Scenario,
-        silence: SilenceBeforeSuspicion,
+        configured: TimeoutModel,
     ) -> Result<TimeoutModel, &'static str> {
-        let configured = Self::as_configured(silence, TimeoutStart::ProbeSent);
         let Some(misses) = scenario.detector.kind.implementation().probes_to_miss() else {
             return Ok(configured);
         };
@@ -140,16 +132,6 @@ impl TimeoutModel {
             (interval + probe_timeout, "misses × (interval + probe timeout)")
         };
         Ok(Self::after_arrival(formula, misses * time_per_miss + margin))
-    }
-
-    /// The timeout that the detector states.
-    fn as_configured(silence: SilenceBeforeSuspicion, start: TimeoutStart) -> TimeoutModel {
-        TimeoutModel {
-            formula: "timeout",
-            min: silence.min.seconds(),
-            max: silence.max.seconds(),
-            start,
-        }
     }
 
     /// A fixed time after the arrival of the last heartbeat or reply.

@@ -22,7 +22,6 @@ use crate::scenario::Scenario;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
 /// The wrong opinions of one observer about one living node.
-#[derive(Clone, Debug, PartialEq)]
 struct WrongOpinions {
     /// The mean time from one to the next, in seconds; infinite if there are none.
     recurrence_s: f64,
@@ -130,9 +129,6 @@ impl WrongOpinions {
             });
         }
 
-        if observer.confirmation_jitter > 0.0 {
-            return Err("the confirmation takes a random time".to_owned());
-        }
         if let Some(why) = obstacle(scenario, &observer) {
             return Err(why.to_owned());
         }
@@ -217,7 +213,9 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
         matches!(topology.detection, DetectionModel::Observers { quorum, .. } if quorum > 1);
     let counts_from_sending = scenario.detector.timestamp == HeartbeatTimestamp::Sent;
 
-    if !topology.heartbeat_schedule.is_strict_fixed_rate() {
+    if observer.confirmation_jitter > 0.0 {
+        Some("the confirmation takes a random time")
+    } else if !topology.heartbeat_schedule.is_strict_fixed_rate() {
         Some("heartbeats are not sent at a fixed rate")
     } else if topology.has_single_observer && scenario.cluster().monitors > 1 {
         Some("standby monitors can take over")
@@ -242,8 +240,8 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
 /// arrives. They represent all combinations of latency, timeout and wait for the next check.
 fn suspicion_times(scenario: &Scenario, observer: &Observer<'_>) -> Vec<f64> {
     const COUNT: u32 = 4_000;
-    /// The fractional parts of the multiples of these numbers cover all combinations evenly. They
-    /// are the powers of 1 / x with x⁴ = x + 1.
+    /// The steps of a low-discrepancy sequence (Roberts' R₃), which covers all combinations more
+    /// evenly than random numbers would. They are the powers of 1 / x with x⁴ = x + 1.
     const STEPS: [f64; 3] =
         [0.819_172_513_396_164_5, 0.671_043_606_703_789_3, 0.549_700_477_901_971_2];
 
