@@ -16,12 +16,12 @@
 //!
 //! | the combination is | example                        | `Sweep::cell` returns                |
 //! |--------------------|--------------------------------|--------------------------------------|
-//! | ready              |                                | a `Cell` with its scenario           |
+//! | valid              |                                | a `Cell` with its scenario           |
 //! | impossible         | a quorum of 3 with one monitor | a `Cell` whose `scenario` is `Err`   |
 //! | excluded           | `where` does not hold          | `Ok(None)`                           |
 //! | invalid            | an unknown key                 | `Err`, which ends the whole sweep    |
 //!
-//! In the runner's plan, only the ready ones count as cells, and get numbers of their own.
+//! In the runner's plan, only the valid ones count as cells, and get numbers of their own.
 
 mod arguments;
 mod axis;
@@ -72,7 +72,7 @@ impl Combination {
     }
 }
 
-/// A combination that was read, and is either ready or impossible.
+/// A combination that was read, and is either valid or impossible.
 pub(crate) struct Cell {
     pub combination: Combination,
     /// The error says why the combination is impossible.

@@ -47,16 +47,16 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
     };
 
     let detector_bytes = nodes * Scorer::BYTES_PER_NODE as f64
-            + pair_slots * footprint.pair as f64
-            + table_entries * footprint.table_entry as f64
-            + (pair_slots + table_entries) * history
-            + channels * pair_slots * (footprint.pair as f64 + history)
-            + pending_checks * footprint.event as f64 * QUEUE_SLACK
+        + pair_slots * footprint.pair as f64
+        + table_entries * footprint.table_entry as f64
+        + (pair_slots + table_entries) * history
+        + channels * pair_slots * (footprint.pair as f64 + history)
+        + pending_checks * footprint.event as f64 * QUEUE_SLACK
         // All watches start together, so their first checks are all queued at once.
-            + pending_checks * (footprint.event + size_of::<u64>()) as f64
-            + optional_state_bytes(scenario, pair_slots, nodes)
-            + rate_limit_bytes(scenario, nodes, opinions)
-            + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
+        + pending_checks * (footprint.event + size_of::<u64>()) as f64
+        + optional_state_bytes(scenario, pair_slots, nodes)
+        + rate_limit_bytes(scenario, nodes, opinions)
+        + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
 
     let has_tables = cost.table_entries > 0.0;
     let fixed_pair_bytes = if has_tables { footprint.table_entry } else { footprint.pair };
