@@ -1,5 +1,7 @@
-//! Describes what was simulated. The texts follow from the values of the scenario, so they stay
-//! true after `--set`.
+//! Describes what was simulated, in sentences such as "12 nodes send a heartbeat every 1 s to one
+//! monitor. A node is declared dead after 3 s of silence."
+//!
+//! The texts follow from the values of the scenario, so they stay true after `--set`.
 
 use hbsim_base::units::{
     MinMax, Span, counted, format_bytes, format_number, format_seconds, percent, short_duration,
@@ -27,7 +29,7 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
 fn traffic_text(scenario: &Scenario) -> String {
     let cluster = scenario.cluster();
     let nodes = counted(cluster.members.into(), "node");
-    let every = format!("every {}", span_text(scenario.heartbeat_timing().interval));
+    let every = format!("every {}", format_duration(scenario.heartbeat_timing().interval));
     let model = scenario.topology_model();
     let monitors = match cluster.monitors {
         1 => "one monitor".to_owned(),
@@ -108,8 +110,7 @@ fn rule_text(scenario: &Scenario) -> String {
     let by_majority = if is_by_majority { " if most nodes agree" } else { "" };
 
     // Elections and SWIM have timeouts of their own, so the detector does not matter for them.
-    let detection = scenario.topology_model().detection;
-    match detection {
+    let agreement = match scenario.topology_model().detection {
         DetectionModel::ElectionTimeout { min, max, .. } => {
             return format!("A follower starts an election after {} of silence", range(min, max));
         }
@@ -119,20 +120,17 @@ fn rule_text(scenario: &Scenario) -> String {
                 range(min, max)
             );
         }
-        _ => (),
-    }
-
-    let agreement = match detection {
         DetectionModel::Observers { quorum, .. } if quorum > 1 => {
             format!(" if {quorum} observers agree")
         }
         _ => by_majority.to_owned(),
     };
+
     let when = when_suspected(scenario);
     match scenario.verdict.policy {
         Some(policy) if policy.longest_confirmation() > Span::ZERO => {
             let delay = match policy.confirm_jitter {
-                Span::ZERO => span_text(policy.confirm_after),
+                Span::ZERO => format_duration(policy.confirm_after),
                 _ => range(policy.confirm_after, policy.longest_confirmation()),
             };
             format!("A node is suspected {when}, and declared dead {delay} later{agreement}")
@@ -147,13 +145,13 @@ fn when_suspected(scenario: &Scenario) -> String {
     let mut when = match &scenario.detector.kind {
         _ if scenario.detector.is_disabled() => "by the protocol".to_owned(),
         DetectorKind::Timeout(detector) => {
-            format!("after {} of silence", span_text(detector.timeout))
+            format!("after {} of silence", format_duration(detector.timeout))
         }
         DetectorKind::Misses(detector) => match scenario.topology_model().probe_timeout {
             Some(timeout) => format!(
                 "after {} without an answer in {}",
                 counted(detector.misses.into(), "probe"),
-                span_text(timeout)
+                format_duration(timeout)
             ),
             None if detector.counts_ticks() => {
                 format!(
@@ -164,7 +162,7 @@ fn when_suspected(scenario: &Scenario) -> String {
             None => format!("after {}", counted(detector.misses.into(), "missed heartbeat")),
         },
         DetectorKind::Unanswered(detector) => {
-            format!("when a probe is unanswered for {}", span_text(detector.timeout))
+            format!("when a probe is unanswered for {}", format_duration(detector.timeout))
         }
         DetectorKind::Phi(detector) => format!("at a phi of {}", format_number(detector.threshold)),
         other => format!("by the detector \"{}\"", other.kind()),
@@ -174,7 +172,7 @@ fn when_suspected(scenario: &Scenario) -> String {
     if let DetectorKind::Misses(detector) = &scenario.detector.kind
         && detector.margin > Span::ZERO
     {
-        when += &format!(" and a further {}", span_text(detector.margin));
+        when += &format!(" and a further {}", format_duration(detector.margin));
     }
     let network = scenario.network.to_network();
     let channels = u32::from(network.channel_count());
@@ -185,20 +183,21 @@ fn when_suspected(scenario: &Scenario) -> String {
     if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) =
         scenario.detector.check
     {
-        when += &format!(" (checked every {})", span_text(interval));
+        when += &format!(" (checked every {})", format_duration(interval));
     }
     if let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology
         && let Some(timeout) = hierarchy.region_timeout()
     {
         when += &format!(
             ", or after {} without a report of its region (topology.uplink.detector)",
-            span_text(timeout)
+            format_duration(timeout)
         );
     }
     when
 }
 
-fn span_text(span: Span) -> String {
+/// `420.8 ms`
+pub(super) fn format_duration(span: Span) -> String {
     format_seconds(span.seconds())
 }
 

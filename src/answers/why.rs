@@ -33,6 +33,7 @@ use hbsim_sim::model::NodeId;
 use hbsim_sim::results::{Cause, CrashRecord, History, MAX_WRONG_OPINIONS, Outcome, WrongOpinion};
 use hbsim_sim::scenario::Scenario;
 
+use super::setup::format_duration;
 use context::{IncidentContext, concerns_pair, is_crash};
 use diagram::Diagram;
 pub(crate) use evidence::{Case, Evidence};
@@ -43,7 +44,7 @@ use report::{IncidentEvent, IncidentReport, Suggestion};
 const MAX_EVENT_LINES: usize = 60;
 
 /// The wrong opinion or the crash to explain.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct Incident<'a> {
     /// The scenario in which it happened.
     pub scenario: &'a Scenario,
@@ -60,7 +61,7 @@ pub(crate) struct Incident<'a> {
 }
 
 /// A wrong opinion or a crash.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) enum IncidentKind<'a> {
     /// An observer considered a subject dead that was up.
     WrongOpinion(&'a WrongOpinion),
@@ -93,7 +94,7 @@ impl<'a> Incident<'a> {
 
     /// Selects the events that [`Self::explain`] needs.
     pub(crate) fn event_filter(&self) -> EventFilter {
-        context::filter_of_recording(self)
+        context::event_filter(self)
     }
 
     /// The wrong opinion from which a relayed one comes, and its number: the last earlier one that
@@ -103,13 +104,13 @@ impl<'a> Incident<'a> {
         if wrong_opinion.cause != Cause::ReportedByOther {
             return None;
         }
-        let others = self.outcome.wrong_opinions.iter().enumerate();
+        let others = (1..).zip(&self.outcome.wrong_opinions);
         let origins = others.filter(|(_, other)| {
             other.pair.subject == wrong_opinion.pair.subject
                 && other.cause != Cause::ReportedByOther
                 && other.start <= wrong_opinion.start
         });
-        origins.max_by_key(|(_, other)| other.start).map(|(position, other)| (position + 1, other))
+        origins.max_by_key(|(_, other)| other.start)
     }
 
     /// Whether the wrong opinion did not happen in another run with this outcome.
@@ -143,8 +144,7 @@ impl<'a> Incident<'a> {
         all_events: &RecordedEvents,
         try_setting: TrySetting<'_>,
     ) -> IncidentReport {
-        let events_of_text = context::events_of_text(self, all_events);
-        let context = IncidentContext::new(self, &events_of_text);
+        let context = IncidentContext::new(self, all_events.clone());
         let report = match self.kind {
             IncidentKind::WrongOpinion(opinion) => {
                 wrong_opinion::explain_wrong_opinion(self, opinion, &context, try_setting)
@@ -152,6 +152,7 @@ impl<'a> Incident<'a> {
             IncidentKind::Crash(crash) => crash::explain_crash(self, crash, &context),
         };
         IncidentReport {
+            events: repetitions::collapse(&event_lines::event_lines(&context), MAX_EVENT_LINES),
             diagram: Some(self.diagram(&context, all_events, &report.answer)),
             ..report
         }
@@ -231,18 +232,4 @@ fn earlier(time: Time, span: Span) -> Time {
 /// `12.345 s`.
 pub(super) fn format_time(time: Time) -> String {
     format!("{:.3} s", time.seconds())
-}
-
-/// `420.8 ms`.
-fn format_duration(span: Span) -> String {
-    hbsim_base::units::format_seconds(span.seconds())
-}
-
-/// `1 heartbeat`, `3 heartbeats`, `2 replies`.
-fn count_text(number: u32, what: &str) -> String {
-    match (number, what) {
-        (1, _) => format!("1 {what}"),
-        (_, "reply") => format!("{number} replies"),
-        _ => format!("{number} {what}s"),
-    }
 }

@@ -1,149 +1,230 @@
-//! The problems of nodes and the opinions about them, as periods of time.
+//! Turns the events of a run into the periods that charts draw for each node.
+//!
+//! There are two kinds of periods: the *states* of a node, such as crashed, paused or leader, and
+//! the *opinions* that others have of it. For example, n1 is crashed from 20 s to 30 s, and m0
+//! considers it dead from 23 s to 31 s. Times of type `f64` are in seconds.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use hbsim_base::units::{Time, TimeRange, format_number};
-use hbsim_report::chart::NodeCondition;
-use hbsim_sim::events::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
+use hbsim_base::units::{Time, TimeRange, format_number, sort_by_number};
+use hbsim_report::chart::{ConditionPeriod, NodeCondition, OpinionPeriod};
+use hbsim_sim::events::{ActiveFault, Event, Period, RecordedEvents};
 use hbsim_sim::model::{
-    Degradation, DegradedLinks, ElectionRole, FaultEffect, NodeId, Pair, PauseScope,
+    Authority, Degradation, DegradedLinks, ElectionRole, FaultEffect, NodeId, Opinion, PauseScope,
 };
+use hbsim_sim::results::History;
+use hbsim_sim::scenario::Scenario;
 
-/// A period of time in which a value applied.
-#[derive(Clone, Debug, PartialEq)]
-pub(in crate::answers) struct Lasting<X> {
+/// The name that stands in for an observer where most nodes must agree.
+pub(crate) const MAJORITY: &str = "majority";
+
+/// What happened to some nodes in one run. All lists are ordered by their start.
+pub(crate) struct NodeHistories<'a> {
+    scenario: &'a Scenario,
+    /// Everything that lasted for a while, including opinions and verdicts.
+    pub periods: Vec<Period>,
+    pub faults: Vec<NodeState>,
+    /// The periods in which a node was the leader.
+    pub terms: Vec<NodeState>,
+    /// Set if the majority decides. No node knows its verdicts, so they are not among the events.
+    pub majority: Option<History>,
+    /// The end of the recorded events.
+    pub end: Time,
+}
+
+/// A period in which a node had a fault, or was the leader.
+#[derive(Clone)]
+pub(crate) struct NodeState {
+    pub node: NodeId,
     pub from: Time,
     pub until: Time,
-    pub value: X,
-}
-
-impl<X> Lasting<X> {
-    /// The start and the end in seconds.
-    pub(super) fn seconds(&self) -> TimeRange {
-        TimeRange { from: self.from.seconds(), until: self.until.seconds() }
-    }
-}
-
-/// A problem of a node.
-#[derive(Clone, Debug, PartialEq)]
-pub(in crate::answers) struct NodeProblem {
-    pub node: NodeId,
     pub condition: NodeCondition,
-    /// The problem in words, such as `the process is paused`.
-    pub note: String,
+    /// A fault in words, such as `the process is paused`.
+    note: String,
     /// Whether an action of the cluster has caused it, such as a restart after a verdict.
-    pub by_action: bool,
+    by_action: bool,
 }
 
-/// The problems, opinions and leaders of a run, ordered by their beginning.
-#[derive(Debug, Default)]
-pub(in crate::answers) struct NodeHistories {
-    /// The problems of the requested nodes.
-    pub problems: Vec<Lasting<NodeProblem>>,
-    /// The opinions that a node is suspected or dead.
-    pub opinions: Vec<Lasting<OpinionChange>>,
-    /// The periods in which an observer had declared a subject dead for the cluster.
-    pub verdicts: Vec<Lasting<Pair>>,
-    /// The periods in which a node was the leader.
-    pub leadership: Vec<Lasting<NodeId>>,
+/// Who must consider a node dead for it to be drawn as dead, and not only as suspected.
+#[derive(PartialEq)]
+pub(crate) enum DeadFor {
+    Cluster,
+    AnyObserver,
 }
 
-impl NodeHistories {
-    /// Finds the periods in a window of time. `nodes` are those whose problems are wanted.
-    pub(in crate::answers) fn of(
-        event_log: &RecordedEvents,
+impl<'a> NodeHistories<'a> {
+    /// Finds the periods in a window of time. `nodes` are those whose faults are wanted.
+    pub(crate) fn new(
+        scenario: &'a Scenario,
+        log: &RecordedEvents,
+        history: Option<History>,
         nodes: &BTreeSet<NodeId>,
         window: TimeRange<Time>,
-    ) -> NodeHistories {
-        let mut histories = NodeHistories::default();
-        for Period { event, from, until } in event_log.periods(window.until) {
-            let from = from.max(window.from);
-            match event {
+    ) -> Self {
+        // If the log was full, nothing is known after its last event.
+        let end = match log.events.last() {
+            Some(last) if log.omitted > 0 => last.at,
+            _ => window.until,
+        };
+
+        let mut periods = log.periods(end);
+        let mut faults = Vec::new();
+        let mut terms = Vec::new();
+        for period in &mut periods {
+            period.from = period.from.max(window.from);
+            let Period { from, until, .. } = *period;
+            match &period.event {
                 // A planned stop is part of an absence, which has a period of its own.
-                Event::FaultStarted(ActiveFault {
-                    as_planned: true,
-                    effect: FaultEffect::Crash { .. },
-                    ..
-                }) => (),
+                Event::FaultStarted(fault) if fault.as_planned && period.event.is_crash() => (),
                 Event::FaultStarted(fault) => {
-                    let (condition, note) = describe(&fault);
-                    for node in affected_nodes(&fault, nodes) {
-                        let value = NodeProblem {
-                            node,
-                            condition,
-                            note: note.clone(),
-                            by_action: fault.by_action,
-                        };
-                        histories.problems.push(Lasting { from, until, value });
+                    let by_action = fault.by_action;
+                    for node in affected_nodes(fault, nodes) {
+                        let (condition, note) = describe(fault);
+                        faults.push(NodeState { node, from, until, condition, note, by_action });
                     }
                 }
-                Event::OpinionChanged(value) => {
-                    histories.opinions.push(Lasting { from, until, value })
-                }
-                Event::DeclaredDead(value) => {
-                    histories.verdicts.push(Lasting { from, until, value })
-                }
-                Event::ElectionRoleChanged { node: value, role: ElectionRole::Leader } => {
-                    histories.leadership.push(Lasting { from, until, value });
+                &Event::ElectionRoleChanged { node, role: ElectionRole::Leader } => {
+                    terms.push(NodeState {
+                        node,
+                        from,
+                        until,
+                        condition: NodeCondition::Leader,
+                        note: String::new(),
+                        by_action: false,
+                    });
                 }
                 _ => (),
             }
         }
-        histories
+
+        let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
+        let majority = if is_by_majority { history } else { None };
+        NodeHistories { scenario, periods, faults, terms, majority, end }
     }
+
+    /// The faults and terms of a node that overlap the window, ordered by their start.
+    pub(crate) fn states(&self, node: NodeId, window: TimeRange) -> Vec<ConditionPeriod> {
+        let mut states = Vec::new();
+        for state in self.faults.iter().chain(&self.terms).filter(|state| state.node == node) {
+            let NodeState { from, until, condition, note, by_action, .. } = state.clone();
+            let TimeRange { from, until } = in_seconds(from, until);
+            if from < window.until && until > window.from {
+                states.push(ConditionPeriod { from, until, condition, by_action, note });
+            }
+        }
+        sort_by_number(&mut states, |state| state.from);
+        states
+    }
+
+    /// The periods in which a node was not trusted, if they overlap the window. The verdicts of
+    /// the cluster come before the opinions of single observers.
+    pub(crate) fn opinions(
+        &self,
+        node: NodeId,
+        window: TimeRange,
+        dead_for: DeadFor,
+    ) -> Vec<OpinionPeriod> {
+        // An opinion can begin before the window, so earlier faults matter, too.
+        let mut absences = self.states(node, TimeRange { from: 0.0, ..window });
+        absences.retain(is_absence);
+
+        let mut opinions = Vec::new();
+        let mut add = |observer, from, until, dead| {
+            let TimeRange { from, until } = in_seconds(from, until);
+            if from < window.until && until > window.from {
+                let wrong = !is_gone_at(&absences, from);
+                opinions.push(OpinionPeriod { observer, from, until, dead, wrong });
+            }
+        };
+
+        if let Some(history) = &self.majority {
+            for period in history.marked_down(node) {
+                add(MAJORITY.to_owned(), period.start, period.end.min(self.end), true);
+            }
+        }
+
+        // Where the first observer decides, a verdict would only repeat its opinion.
+        let opinions_are_verdicts = self.scenario.topology_properties().authority.counts_opinions()
+            && self.majority.is_none();
+        for period in &self.periods {
+            if let Event::DeclaredDead(pair) = period.event
+                && pair.subject == node
+                && !opinions_are_verdicts
+            {
+                add(self.scenario.node_name(pair.observer), period.from, period.until, true);
+            }
+        }
+
+        let is_one_observer_enough = opinions_are_verdicts || dead_for == DeadFor::AnyObserver;
+        for period in &self.periods {
+            if let Event::OpinionChanged(change) = period.event
+                && change.pair.subject == node
+            {
+                let dead = change.opinion == Opinion::Dead && is_one_observer_enough;
+                add(self.scenario.node_name(change.pair.observer), period.from, period.until, dead);
+            }
+        }
+        opinions
+    }
+}
+
+pub(crate) fn in_seconds(from: Time, until: Time) -> TimeRange {
+    TimeRange { from: from.seconds(), until: until.seconds() }
+}
+
+fn is_absence(state: &ConditionPeriod) -> bool {
+    matches!(state.condition, NodeCondition::Crashed | NodeCondition::Away)
+}
+
+/// Whether a node with these states is gone at the time of a verdict, so that the verdict is right.
+/// A restart that the verdict itself has caused does not count.
+pub(super) fn is_gone_at(states: &[ConditionPeriod], verdict: f64) -> bool {
+    states.iter().any(|state| {
+        let is_caused_by_verdict = state.by_action && state.from == verdict;
+        is_absence(state) && (state.from..state.until).contains(&verdict) && !is_caused_by_verdict
+    })
 }
 
 /// The condition of a node that is affected by a fault, and a note about it.
 fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
+    use NodeCondition::{Away, Crashed, Degraded, Partitioned, Paused};
+
     let (condition, note) = match &fault.effect {
-        FaultEffect::Leave { .. } => {
-            (NodeCondition::Away, "the node drains its requests, and stops as planned")
-        }
-        FaultEffect::NotJoined => (NodeCondition::Away, "the node has not joined yet"),
-        FaultEffect::Hang if fault.as_planned => {
-            (NodeCondition::Away, "the application is starting")
-        }
-        FaultEffect::Crash { .. } => (NodeCondition::Crashed, "the process is gone"),
-        FaultEffect::Hang => {
-            (NodeCondition::Crashed, "the application hangs, but the process runs")
-        }
+        FaultEffect::Leave { .. } => (Away, "the node drains its requests, and stops as planned"),
+        FaultEffect::NotJoined => (Away, "the node has not joined yet"),
+        FaultEffect::Hang if fault.as_planned => (Away, "the application is starting"),
+        FaultEffect::Crash { .. } => (Crashed, "the process is gone"),
+        FaultEffect::Hang => (Crashed, "the application hangs, but the process runs"),
         FaultEffect::Pause(pause) => match pause.scope {
-            PauseScope::Process => (NodeCondition::Paused, "the process is paused"),
-            PauseScope::Io => {
-                (NodeCondition::Paused, "input and output are blocked, but timers go on")
-            }
-            PauseScope::Application => {
-                (NodeCondition::Paused, "the application is paused, but the process runs")
-            }
+            PauseScope::Process => (Paused, "the process is paused"),
+            PauseScope::Io => (Paused, "input and output are blocked, but timers go on"),
+            PauseScope::Application => (Paused, "the application is paused, but the process runs"),
         },
-        FaultEffect::Partition(partition) if partition.channel.is_some() => {
-            (NodeCondition::Degraded, "one of its channels is blocked")
-        }
-        FaultEffect::Partition(_) => {
-            (NodeCondition::Partitioned, "messages from or to other nodes are blocked")
-        }
-        FaultEffect::SlowProcessing(_) => {
-            (NodeCondition::Degraded, "the node handles messages slowly")
-        }
-        FaultEffect::Surge { .. } => (NodeCondition::Degraded, "clients send more requests"),
+        FaultEffect::Partition(partition) => match partition.channel {
+            Some(_) => (Degraded, "one of its channels is blocked"),
+            None => (Partitioned, "messages from or to other nodes are blocked"),
+        },
+        FaultEffect::SlowProcessing(_) => (Degraded, "the node handles messages slowly"),
+        FaultEffect::Surge { .. } => (Degraded, "clients send more requests"),
         FaultEffect::ClockDrift { ppm } => {
-            let direction = if *ppm < 0.0 { "slow" } else { "fast" };
-            let note = format!("its clock runs {} ppm {direction}", format_number(ppm.abs()));
-            return (NodeCondition::Degraded, note);
+            return (Degraded, format!("its clock runs {}", drift_text(*ppm)));
         }
         FaultEffect::Degradation(degradation) => {
-            return (
-                NodeCondition::Degraded,
-                format!("its links {}", degradation_text(degradation)),
-            );
+            return (Degraded, format!("its links {}", degradation_text(degradation)));
         }
     };
     (condition, note.to_owned())
 }
 
+/// How a clock runs: `100 ppm fast`.
+pub(crate) fn drift_text(ppm: f64) -> String {
+    let direction = if ppm < 0.0 { "slow" } else { "fast" };
+    format!("{} ppm {direction}", format_number(ppm.abs()))
+}
+
 /// What degraded links do: `lose another 5 % of messages and take 2 times as long`.
-pub(in crate::answers) fn degradation_text(degradation: &Degradation) -> String {
+pub(crate) fn degradation_text(degradation: &Degradation) -> String {
     let mut effects = Vec::new();
     if degradation.loss > 0.0 {
         effects.push(format!(
@@ -163,24 +244,24 @@ pub(in crate::answers) fn degradation_text(degradation: &Degradation) -> String 
 /// Those of `nodes` that are affected by a fault.
 fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
     if let FaultEffect::Partition(partition) = &fault.effect {
-        return partition
-            .cut_off(fault.node)
-            .into_iter()
-            .filter(|node| nodes.contains(node))
-            .collect();
+        let mut cut_off = partition.cut_off(fault.node);
+        cut_off.retain(|node| nodes.contains(node));
+        return cut_off;
     }
 
-    let contains =
-        |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
     let is_affected = |node: &NodeId| match &fault.effect {
         FaultEffect::Degradation(degradation) => match &degradation.links {
             // An empty list stands for the node that the fault is about.
             DegradedLinks::ToAndFrom(ranges) if ranges.is_empty() => fault.node == Some(*node),
-            DegradedLinks::ToAndFrom(ranges) => contains(ranges, *node),
-            DegradedLinks::Between(from, to) => contains(from, *node) || contains(to, *node),
+            DegradedLinks::ToAndFrom(ranges) => is_among(*node, ranges),
+            DegradedLinks::Between(from, to) => is_among(*node, from) || is_among(*node, to),
         },
         FaultEffect::Surge { .. } => true,
         _ => fault.node == Some(*node),
     };
     nodes.iter().copied().filter(is_affected).collect()
+}
+
+pub(crate) fn is_among(node: NodeId, ranges: &[Range<u32>]) -> bool {
+    ranges.iter().any(|range| range.contains(&node.0))
 }

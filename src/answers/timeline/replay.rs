@@ -1,8 +1,8 @@
-//! All that is needed to draw each moment of a part of a run. Times are in seconds.
+//! Records a part of one run, so that a program such as the playground can animate it.
 //!
 //! [`Replay::new`] takes a finished run, and chooses the time and the nodes to show. The caller
 //! repeats the run with [`Replay::event_filter`], and [`Replay::report`] turns the events into a
-//! [`Recording`], which is written as JSON.
+//! [`Recording`], which is written as JSON. Its times are in seconds.
 //!
 //! The recording has the faults and verdicts of all *listed* nodes. For a few *detailed* nodes, it
 //! also has the heartbeats and the opinions of single observers.
@@ -15,12 +15,12 @@ use hbsim_base::units::{Time, TimeRange, counted, short_duration};
 use hbsim_report::Report;
 use hbsim_report::chart::{ConditionPeriod, OpinionPeriod};
 use hbsim_sim::events::{Event, EventFilter, RecordedEvents, TimedEvent};
-use hbsim_sim::model::{NodeId, NodeRole, Opinion, Routing, Watches};
+use hbsim_sim::model::{NodeId, NodeRole, Opinion, Pair, Routing, Watches};
 use hbsim_sim::results::{History, Load, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 
-use super::{NodeHistories, Timeline, is_gone_at};
+use super::node_histories::{DeadFor, NodeHistories, in_seconds, is_gone_at};
 use crate::answers::Summary;
 use crate::answers::setup::capitalised;
 use selection::{Fate, Selection, fate};
@@ -159,13 +159,10 @@ impl<'a> Replay<'a> {
         let scenario = self.scenario;
         let summary = Summary::of(scenario, std::slice::from_ref(&self.record));
 
-        // If the log was full, the recording ends with its last event.
         let mut window = self.selection.window;
-        if log.omitted > 0
-            && let Some(last) = log.events.last()
-        {
-            window.until = last.at;
-        }
+        let histories = NodeHistories::new(scenario, log, None, &self.selection.listed, window);
+        // If the log was full, the recording ends early.
+        window.until = histories.end;
 
         let mut metrics = BTreeMap::new();
         for &metric in Metric::ALL {
@@ -191,7 +188,7 @@ impl<'a> Replay<'a> {
             ),
             clients: scenario.clients.map(|clients| clients.routing()),
             members: scenario.cluster().members,
-            nodes: self.nodes(log, history, window),
+            nodes: self.nodes(&histories, history, window),
             message_share: self.selection.message_share,
             messages: Vec::new(),
             heartbeats: Vec::new(),
@@ -206,21 +203,15 @@ impl<'a> Replay<'a> {
             .with_object(&recording)
     }
 
-    fn nodes(&self, log: &RecordedEvents, history: &History, window: TimeRange<Time>) -> Vec<Node> {
+    fn nodes(
+        &self,
+        histories: &NodeHistories<'_>,
+        history: &History,
+        window: TimeRange<Time>,
+    ) -> Vec<Node> {
         let scenario = self.scenario;
         let Selection { listed, detailed, .. } = &self.selection;
-        let histories = NodeHistories::of(log, listed, window);
-        let seconds = TimeRange { from: window.from.seconds(), until: window.until.seconds() };
-        // This timeline draws nothing. It only supplies the states and the opinions of each node.
-        let timeline = Timeline {
-            scenario,
-            run: self.record.number,
-            nodes: Vec::new(),
-            histories,
-            majority: None,
-            end: seconds.until,
-            last_heartbeats: None,
-        };
+        let seconds = in_seconds(window.from, window.until);
         let mut waits = self.waits(history, window);
 
         // A large cluster may only follow a sample of its nodes, each of which stands for a group.
@@ -233,7 +224,7 @@ impl<'a> Replay<'a> {
 
         let mut nodes = Vec::new();
         for &node in listed {
-            let states = timeline.states(node, seconds);
+            let states = histories.states(node, seconds);
             let is_detailed = detailed.contains(&node);
             let followed = *stand_ins.get(&node).unwrap_or(&node);
             nodes.push(Node {
@@ -243,7 +234,11 @@ impl<'a> Replay<'a> {
                 is_detailed,
                 verdicts: verdicts(history, followed, &states, seconds),
                 states,
-                opinions: if is_detailed { timeline.opinions(node, seconds) } else { Vec::new() },
+                opinions: if is_detailed {
+                    histories.opinions(node, seconds, DeadFor::Cluster)
+                } else {
+                    Vec::new()
+                },
                 waits: waits.remove(&node).unwrap_or_default(),
             });
         }
@@ -271,16 +266,19 @@ impl<'a> Replay<'a> {
     }
 
     fn wrong_opinions(&self, window: TimeRange<Time>) -> Vec<WrongOpinion> {
-        let all = self.record.outcome.wrong_opinions.iter().zip(1..);
-        all.filter(|(wrong, _)| self.selection.detailed.contains(&wrong.pair.subject))
-            .filter(|(wrong, _)| (window.from..window.until).contains(&wrong.start))
-            .map(|(wrong, number)| WrongOpinion {
-                number,
-                observer: self.scenario.node_name(wrong.pair.observer),
-                subject: self.scenario.node_name(wrong.pair.subject),
-                at: wrong.start,
-            })
-            .collect()
+        let mut shown = Vec::new();
+        for (number, opinion) in (1..).zip(&self.record.outcome.wrong_opinions) {
+            let Pair { observer, subject } = opinion.pair;
+            let at = opinion.start;
+            if self.selection.detailed.contains(&subject)
+                && (window.from..window.until).contains(&at)
+            {
+                let observer = self.scenario.node_name(observer);
+                let subject = self.scenario.node_name(subject);
+                shown.push(WrongOpinion { number, observer, subject, at });
+            }
+        }
+        shown
     }
 }
 

@@ -1,5 +1,6 @@
 //! Chooses the nodes that a timeline shows.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -92,13 +93,13 @@ fn distinct(nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
     nodes.filter(|node| known.insert(*node)).take(MAX_LANES).collect()
 }
 
-/// The nodes that were most often wrongly considered dead.
+/// The nodes that were wrongly considered dead, the most frequent first.
 fn most_often_wrongly_suspected(outcome: &Outcome) -> Vec<NodeId> {
     let mut counts: BTreeMap<NodeId, u64> = BTreeMap::new();
     for wrong_opinion in &outcome.wrong_opinions {
         *counts.entry(wrong_opinion.pair.subject).or_default() += 1;
     }
-    let mut counts: Vec<(NodeId, u64)> = counts.into_iter().collect();
-    counts.sort_by_key(|(node, count)| (std::cmp::Reverse(*count), *node));
-    counts.into_iter().map(|(node, _)| node).take(MAX_LANES).collect()
+    let mut nodes = Vec::from_iter(counts.keys().copied());
+    nodes.sort_by_key(|node| Reverse(counts[node]));
+    nodes
 }

@@ -172,15 +172,22 @@ fn filtered_log_has_the_same_opinions() {
     );
     let from = Time::ZERO;
     let until = Time::ZERO + scenario.duration;
-    let opinions = |selects: EventSelector| -> Vec<Lasting<OpinionChange>> {
+    let opinions = |selects: EventSelector| -> Vec<(Time, Time, OpinionChange)> {
         let event_filter = Some(EventFilter { from, until, max_events: usize::MAX, selects });
         let event_log = run_in_detail(&scenario, 0, event_filter, &RunControl::default())
             .expect("an outcome")
             .event_log;
-        let mut opinions =
-            NodeHistories::of(&event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
-        opinions.retain(|range| range.value.pair.subject == NodeId(1));
-        opinions.sort_by_key(|range| (range.from, range.value.pair.observer));
+        let window = TimeRange { from, until };
+        let histories = NodeHistories::new(&scenario, &event_log, None, &BTreeSet::new(), window);
+        let mut opinions = Vec::new();
+        for period in histories.periods {
+            if let Event::OpinionChanged(change) = period.event
+                && change.pair.subject == NodeId(1)
+            {
+                opinions.push((period.from, period.until, change));
+            }
+        }
+        opinions.sort_by_key(|(from, _, change)| (*from, change.pair.observer));
         opinions
     };
     let all = opinions(Arc::new(|_| true));

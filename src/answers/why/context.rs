@@ -1,107 +1,56 @@
 //! Narrows the events of a run down to those that explain an incident.
 //!
-//! The events pass four filters, in this order:
+//! A run records what [`event_filter`] selects: the faults, the opinions about the subject, and its
+//! messages. The diagram draws on all of these. The text is only about the subject and one
+//! observer, so [`IncidentContext`] leaves out the faults and most messages of third nodes.
 //!
-//! 1. [`filter_of_recording`] selects what the run records: all that the text needs, and some more
-//!    for the diagram, which is drawn from these events.
-//! 2. After the run, [`events_of_text`] drops what only the diagram needs. It applies
-//!    `filter_of_text`, which the first filter is built on.
-//! 3. [`IncidentContext::new`] finds the observer, which for a crash only the events can tell. Its
-//!    closure `concerns` keeps what concerns the subject and that observer.
-//! 4. If the silence that led to the suspicion is known, `drop_events_before_watching` keeps only
-//!    the faults from the time before the observer began to watch the subject.
-//!
-//! The sentences rely on the result. For example, they never check whom an opinion is about.
-//!
-//! | kind of event | recorded (filter 1) | in the context (after filter 3) |
-//! |---|---|---|
-//! | opinion, verdict, other event of a pair | about the subject, by any observer | the same |
-//! | fault | all | if it affects the subject, the observer or their link |
-//! | delayed action, role in an election | all | of the subject or the observer |
-//! | message | of the subject, or between monitors | between the subject and the observer |
-//! | role message that the subject receives | all | all, for a wrong opinion |
-//! | failed message of either node | if `any_loss_matters` | the same |
-//! | new deadline | none | none |
-//!
-//! A *role message* says which monitor is active ([`ROLE_MESSAGE`]).
-//!
-//! For a crash without an observer, the context has all messages of the subject.
+//! For example, if m0 has wrongly considered n3 dead, the context has a pause of m0 but no pause of
+//! n4, and the heartbeats from n3 to m0 but not those to m1. It has the opinions of both monitors.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hbsim_base::units::{Time, TimeRange};
 use hbsim_sim::events::{
-    ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence,
-    TimedEvent,
+    ActiveFault, Event, EventFilter, MessageInfo, MessageStep, OpinionChange, Period, ROLE_MESSAGE,
+    RecordedEvents, Silence, TimedEvent,
 };
 use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Partitions};
-use hbsim_sim::results::{Cause, WrongOpinion};
+use hbsim_sim::results::{Cause, CrashRecord};
 use hbsim_sim::scenario::Scenario;
 
-use super::{Incident, IncidentKind, crash, window};
+use super::{Incident, IncidentKind, window};
+use crate::answers::timeline::node_histories::is_among;
 
-/// Selects the events of the text, and those that only the diagram shows: the other messages of
-/// the subject, reports between monitors, and a little time after the verdict.
-pub(super) fn filter_of_recording(incident: &Incident<'_>) -> EventFilter {
-    let of_text = filter_of_text(incident);
+/// Selects the events that the text or the diagram needs.
+pub(super) fn event_filter(incident: &Incident<'_>) -> EventFilter {
     let cluster = incident.scenario.cluster();
     let subject = incident.subject();
-    let selects = move |event: &Event| {
-        if let Event::Message { message, .. } = event {
-            let ends = [message.from, message.to];
-            let is_between_monitors = !ends.iter().any(|node| cluster.is_member(*node));
-            if ends.contains(&subject) || is_between_monitors {
-                return true;
-            }
-        }
-        (of_text.selects)(event)
-    };
-    let until = of_text.until.max(window::of_diagram(incident).until);
-    EventFilter { from: of_text.from, until, max_events: usize::MAX, selects: Arc::new(selects) }
-}
-
-/// Selects the events that the text needs: all faults, the opinions about the subject,
-/// and the messages between it and its observer.
-fn filter_of_text(incident: &Incident<'_>) -> EventFilter {
-    let relays_heartbeats = incident.scenario.topology_properties().heartbeats.are_relayed;
-    let subject = incident.subject();
-    // Where other nodes pass heartbeats on, the loss of a message to or from a third node can
-    // cause a wrong opinion, too.
-    let (observer, any_loss_matters) = match incident.kind {
-        IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => {
-            (Some(pair.observer), relays_heartbeats && *cause != Cause::ReportedByOther)
-        }
-        // Only the events will show who detected the crash, so any node may be the observer.
-        IncidentKind::Crash(_) => (None, false),
-    };
-
+    let indirect_observer = indirect_observer(incident);
     let selects = move |event: &Event| match event {
         Event::Message { message, step, .. } => {
-            let involves = |node| message.from == node || message.to == node;
-            let is_direct = involves(subject) && observer.is_none_or(involves);
-            // The subject may send its heartbeats to another monitor after such a message.
-            let is_role = message.kind == ROLE_MESSAGE
-                && message.to == subject
-                && *step == MessageStep::Received;
-            // The lost message may have contained a heartbeat of the subject.
-            let is_loss = any_loss_matters
-                && step.is_failure()
-                && (involves(subject) || observer.is_some_and(involves));
-            is_direct || is_role || is_loss
+            let is_between_monitors =
+                !cluster.is_member(message.from) && !cluster.is_member(message.to);
+            let may_be_missed =
+                step.is_failure() && indirect_observer.is_some_and(|node| involves(message, node));
+            involves(message, subject) || is_between_monitors || may_be_missed
         }
         Event::DeadlineSet { .. } => false,
         _ => event.subject().is_none_or(|node| node == subject),
     };
+
     let TimeRange { from, until } = window::of_text(incident);
+    let until = until.max(window::of_diagram(incident).until);
     EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(selects) }
 }
 
-/// The recorded events without those that only the diagram shows.
-pub(super) fn events_of_text(incident: &Incident<'_>, recorded: &RecordedEvents) -> RecordedEvents {
-    let EventFilter { until, selects, .. } = filter_of_text(incident);
-    let mut of_text = recorded.clone();
-    of_text.events.retain(|logged| logged.at <= until && selects(&logged.event));
-    of_text
+/// The observer of a wrong opinion, if it has missed heartbeats that other nodes pass on. Then even
+/// a failed message from or to a third node can be the cause.
+fn indirect_observer(incident: &Incident<'_>) -> Option<NodeId> {
+    let IncidentKind::WrongOpinion(opinion) = incident.kind else { return None };
+    let are_relayed = incident.scenario.topology_properties().heartbeats.are_relayed;
+    (are_relayed && opinion.cause != Cause::ReportedByOther).then_some(opinion.pair.observer)
 }
 
 /// What happened to the subject and the observer of an incident.
@@ -110,9 +59,8 @@ pub(super) struct IncidentContext<'a> {
     /// `None` for a crash whose events show no observer.
     pub observer: Option<NodeId>,
     pub subject: NodeId,
-    /// The events in the table above. If `silence` is known, only faults are kept from the time
-    /// before the observer began to watch the subject.
-    pub events: Vec<&'a TimedEvent>,
+    /// All opinions and verdicts in here are about the subject, but can be those of any observer.
+    pub events: Vec<TimedEvent>,
     /// How long faults, opinions and so on lasted; until [`Time::NEVER`] if their end is not
     /// recorded.
     pub periods: Vec<Period>,
@@ -123,25 +71,23 @@ pub(super) struct IncidentContext<'a> {
 }
 
 impl<'a> IncidentContext<'a> {
-    /// `event_log` is the result of [`events_of_text`].
-    pub(super) fn new(
-        incident: &Incident<'a>,
-        event_log: &'a RecordedEvents,
-    ) -> IncidentContext<'a> {
+    pub(super) fn new(incident: &Incident<'a>, mut log: RecordedEvents) -> Self {
         let scenario = incident.scenario;
-        let subject = incident.subject();
+        let end = window::of_text(incident).until;
+        log.events.retain(|logged| logged.at <= end);
 
         // Who declared the subject dead, and when.
         let (observer, declared) = match incident.kind {
             IncidentKind::WrongOpinion(opinion) => (Some(opinion.pair.observer), opinion.start),
             IncidentKind::Crash(crash) => {
-                let observer = crash::detecting_observer(crash, event_log)
-                    .or_else(|| crash::crashed_observer(scenario, event_log));
-                (observer, crash.first_detected.unwrap_or(Time::NEVER))
+                (observer_of(crash, scenario, &log), crash.first_detected.unwrap_or(Time::NEVER))
             }
         };
+        let subject = incident.subject();
+        let is_wrong_opinion = matches!(incident.kind, IncidentKind::WrongOpinion(_));
+        let indirect_observer = indirect_observer(incident);
 
-        let concerns = |event: &Event| match event {
+        let is_relevant = |event: &Event| match event {
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
                 concerns_pair(fault, observer, subject, scenario)
             }
@@ -150,18 +96,19 @@ impl<'a> IncidentContext<'a> {
             | Event::ElectionRoleChanged { node, .. } => {
                 *node == subject || Some(*node) == observer
             }
-            // For a crash, `filter_of_text` did not know the observer, and kept the messages
-            // between the subject and any node. So only the observer is left to check. For a wrong
-            // opinion, that filter has already chosen the right messages.
-            Event::Message { message, .. } if matches!(incident.kind, IncidentKind::Crash(_)) => {
-                observer.is_none_or(|node| message.from == node || message.to == node)
+            Event::Message { message, .. } if is_between(message, subject, observer) => true,
+            // A message from or to a third node only matters if it can have cost the observer a
+            // heartbeat: by failing, or by sending the subject to another monitor.
+            Event::Message { message, step, .. } if step.is_failure() => indirect_observer
+                .is_some_and(|node| involves(message, node) || involves(message, subject)),
+            Event::Message { message, step, .. } => {
+                is_wrong_opinion && announces_monitor(message, *step, subject)
             }
             _ => true,
         };
-        let events = event_log.all().filter(|logged| concerns(&logged.event)).collect();
-        let mut periods = event_log.periods(Time::NEVER);
-        periods.retain(|period| concerns(&period.event));
-
+        let events = log.all().filter(|logged| is_relevant(&logged.event)).cloned().collect();
+        let mut periods = log.periods(Time::NEVER);
+        periods.retain(|period| is_relevant(&period.event));
         let mut context = IncidentContext {
             scenario,
             observer,
@@ -173,17 +120,12 @@ impl<'a> IncidentContext<'a> {
         };
 
         // The last suspicion before the verdict is the one that led to it.
-        for logged in &context.events {
-            if let Event::OpinionChanged(change) = logged.event
-                && Some(change.pair.observer) == observer
-                && change.opinion == Opinion::Suspected
-                && logged.at <= declared
-            {
-                context.suspected = Some(logged.at);
+        for (at, change) in context.opinions_until(declared) {
+            if context.is_observer(change.pair.observer) && change.opinion == Opinion::Suspected {
+                context.suspected = Some(at);
                 context.silence = change.silence;
             }
         }
-
         if let Some(silence) = context.silence {
             context.drop_events_before_watching(silence.since);
         }
@@ -194,13 +136,40 @@ impl<'a> IncidentContext<'a> {
     /// Drops the events before the last such start up to `time`, except for the faults.
     fn drop_events_before_watching(&mut self, time: Time) {
         let is_start =
-            |logged: &&TimedEvent| logged.at <= time && self.starts_watching(&logged.event);
+            |logged: &TimedEvent| logged.at <= time && self.starts_watching(&logged.event);
         let Some(start) = self.events.iter().rposition(is_start) else { return };
 
         let while_watching = self.events.split_off(start);
         self.events
             .retain(|logged| matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_)));
         self.events.extend(while_watching);
+    }
+
+    /// When any observer changed its opinion of the subject, up to and including `time`.
+    pub(super) fn opinions_until(&self, time: Time) -> Vec<(Time, OpinionChange)> {
+        let mut opinions = Vec::new();
+        for logged in &self.events {
+            if let Event::OpinionChanged(change) = logged.event
+                && logged.at <= time
+            {
+                opinions.push((logged.at, change));
+            }
+        }
+        opinions
+    }
+
+    /// Each step of each message, such as its sending or its loss, with the time of the step.
+    pub(super) fn message_steps(&self) -> impl Iterator<Item = (Time, MessageInfo, MessageStep)> {
+        self.events.iter().filter_map(|logged| match logged.event {
+            Event::Message { message, step, .. } => Some((logged.at, message, step)),
+            _ => None,
+        })
+    }
+
+    /// Whether a node other than the observer tells the subject which monitor is active.
+    pub(super) fn announces_other_monitor(&self, message: &MessageInfo, step: MessageStep) -> bool {
+        announces_monitor(message, step, self.subject)
+            && self.observer.is_some_and(|observer| observer != message.from)
     }
 
     pub(super) fn name(&self, node: NodeId) -> String {
@@ -252,6 +221,52 @@ impl<'a> IncidentContext<'a> {
     }
 }
 
+/// The observer that first detected a crash, or else the one that most likely should have.
+fn observer_of(crash: &CrashRecord, scenario: &Scenario, log: &RecordedEvents) -> Option<NodeId> {
+    let mut received: BTreeMap<NodeId, usize> = BTreeMap::new();
+    for logged in &log.events {
+        match logged.event {
+            Event::OpinionChanged(change)
+                if change.opinion == Opinion::Dead && Some(logged.at) == crash.first_detected =>
+            {
+                return Some(change.pair.observer);
+            }
+            Event::Message { message, step: MessageStep::Received, .. }
+                if message.from == crash.node =>
+            {
+                *received.entry(message.to).or_default() += 1;
+            }
+            _ => (),
+        }
+    }
+
+    // Nobody has detected it, so take the node that received most messages from the crashed one.
+    if let Some((node, _)) = received.into_iter().min_by_key(|(_, count)| Reverse(*count)) {
+        return Some(node);
+    }
+
+    // Nobody has received any, perhaps because a monitor or a coordinator has crashed, too.
+    let crashed = log.all().filter_map(|logged| match &logged.event {
+        Event::FaultStarted(fault) if is_crash(&fault.effect) => fault.node,
+        _ => None,
+    });
+    crashed.filter(|node| !scenario.cluster().is_member(*node)).last()
+}
+
+fn involves(message: &MessageInfo, node: NodeId) -> bool {
+    message.from == node || message.to == node
+}
+
+/// Whether a message goes from one of the two to the other. An unknown observer can be any node.
+pub(super) fn is_between(message: &MessageInfo, subject: NodeId, observer: Option<NodeId>) -> bool {
+    involves(message, subject) && observer.is_none_or(|node| involves(message, node))
+}
+
+/// Whether the subject learns which monitor is active. Its heartbeats may go elsewhere after that.
+fn announces_monitor(message: &MessageInfo, step: MessageStep, subject: NodeId) -> bool {
+    message.kind == ROLE_MESSAGE && step == MessageStep::Received && message.to == subject
+}
+
 pub(super) fn is_crash(effect: &FaultEffect) -> bool {
     matches!(effect, FaultEffect::Crash { .. })
 }
@@ -264,9 +279,7 @@ pub(super) fn concerns_pair(
     scenario: &Scenario,
 ) -> bool {
     let pair = [Some(subject), observer];
-    let contains = |ranges: &[std::ops::Range<u32>], node: Option<NodeId>| {
-        node.is_some_and(|node| ranges.iter().any(|range| range.contains(&node.0)))
-    };
+    let has_observer = |nodes| observer.is_some_and(|node| is_among(node, nodes));
     match &fault.effect {
         FaultEffect::Partition(partition) => {
             // Ask the model of the network whether this partition alone separates the two.
@@ -279,10 +292,10 @@ pub(super) fn concerns_pair(
         FaultEffect::Degradation(degradation) => match &degradation.links {
             // Without a list of nodes, the fault got its node when it started.
             DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => pair.contains(&fault.node),
-            DegradedLinks::ToAndFrom(nodes) => pair.into_iter().any(|node| contains(nodes, node)),
+            DegradedLinks::ToAndFrom(nodes) => is_among(subject, nodes) || has_observer(nodes),
             DegradedLinks::Between(from, to) => {
-                contains(from, Some(subject)) && contains(to, observer)
-                    || contains(from, observer) && contains(to, Some(subject))
+                (is_among(subject, from) && has_observer(to))
+                    || (has_observer(from) && is_among(subject, to))
             }
         },
         FaultEffect::Surge { .. } => scenario.load().is_some(),

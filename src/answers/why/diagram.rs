@@ -17,8 +17,8 @@ use hbsim_sim::scenario::Scenario;
 
 use super::format_time;
 use super::packets::Packet;
-use crate::answers::Timeline;
 use crate::answers::charts::time_axis;
+use crate::answers::timeline::node_histories::{DeadFor, MAJORITY, NodeHistories, in_seconds};
 
 /// If there would be more lanes, the nodes that are not involved share one lane.
 const MAX_LANES: usize = 5;
@@ -41,8 +41,7 @@ pub(super) struct Diagram<'a> {
 impl Diagram<'_> {
     pub(super) fn chart(&self, title: &str) -> Chart {
         // If there are too many packets, the diagram begins after those that are left out.
-        let mut window =
-            TimeRange { from: self.window.from.seconds(), until: self.window.until.seconds() };
+        let mut window = in_seconds(self.window.from, self.window.until);
         let (omitted, packets) =
             self.packets.split_at(self.packets.len().saturating_sub(MAX_ARROWS));
         if let Some(last) = omitted.last() {
@@ -87,18 +86,28 @@ impl Diagram<'_> {
 
     /// The faults and roles of the nodes, and their opinions of the subject.
     fn lanes(&self, nodes: Vec<NodeId>, window: TimeRange) -> Vec<Lane> {
-        let history = self.history.cloned();
-        let timeline =
-            Timeline::new(self.scenario, self.run, nodes.clone(), self.event_log, history);
-        let mut lanes = timeline.lanes_among_nodes(window);
+        let scenario = self.scenario;
+        let whole_run = TimeRange { from: Time::ZERO, until: Time::ZERO + scenario.duration };
+        let shown = BTreeSet::from_iter(nodes.clone());
+        let histories =
+            NodeHistories::new(scenario, self.event_log, self.history.cloned(), &shown, whole_run);
+        let has_lane = |name: &str| nodes.iter().any(|node| scenario.node_name(*node) == name);
 
-        // A lane shows the opinions about its node, but only those about the subject matter.
         let subject = nodes[nodes.len() - 1];
-        for (lane, node) in lanes.iter_mut().zip(nodes) {
-            if node != subject {
-                lane.opinions.clear();
+        let mut lanes = Vec::new();
+        for &node in &nodes {
+            let states = histories.states(node, window);
+            let mut lane = Lane { name: scenario.node_name(node), states, ..Lane::default() };
+            if node == subject {
+                // The text says "declares dead" even of a single observer, so the diagram does too.
+                lane.opinions = histories.opinions(node, window, DeadFor::AnyObserver);
+                lane.opinions.retain(|one| one.observer == MAJORITY || has_lane(&one.observer));
+                // What is drawn as dead comes last, so that it covers the suspicions.
+                lane.opinions.sort_by_key(|one| one.dead);
+            } else {
                 lane.timeout = self.timeout(node, subject);
             }
+            lanes.push(lane);
         }
         lanes
     }

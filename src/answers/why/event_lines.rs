@@ -10,15 +10,14 @@
 use std::collections::BTreeSet;
 
 use hbsim_base::units::{Time, format_number};
-use hbsim_sim::events::{
-    ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
-};
-use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, PauseScope};
+use hbsim_sim::events::{ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, Silence};
+use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
 use hbsim_sim::scenario::Scenario;
 
+use super::context::is_between;
 use super::repetitions::{EventLine, IMPORTANT};
 use super::{IncidentContext, format_duration, format_time};
-use crate::answers::timeline::degradation_text;
+use crate::answers::timeline::node_histories::{degradation_text, drift_text};
 
 /// The lines for all events.
 pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {
@@ -27,13 +26,13 @@ pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {
 }
 
 /// Converts events to lines.
-struct EventDescriber<'s, 'a> {
-    context: &'s IncidentContext<'a>,
+struct EventDescriber<'a> {
+    context: &'a IncidentContext<'a>,
     /// The positions of the events that an earlier line already describes.
     described: BTreeSet<usize>,
 }
 
-impl EventDescriber<'_, '_> {
+impl EventDescriber<'_> {
     /// The line of the event at this position; `None` if it needs none.
     fn line(&mut self, position: usize) -> Option<EventLine> {
         if self.described.contains(&position) {
@@ -42,66 +41,60 @@ impl EventDescriber<'_, '_> {
         let context = self.context;
         let at = context.events[position].at;
         let event = &context.events[position].event;
-        let name = |node: NodeId| context.name(node);
         let subject = context.subject_name();
-        // The group and the text for what an observer does. Only lines about other observers than
-        // that of the incident can be collapsed.
-        let of_observer = |observer: NodeId, text: String| {
-            let group =
-                if context.is_observer(observer) { IMPORTANT } else { "event at another observer" };
-            (group, format!("{} {text}", name(observer)))
+        // Only lines about other observers than that of the incident can be collapsed.
+        let by_observer = |pair: &Pair, action: String| {
+            let is_ours = context.is_observer(pair.observer);
+            let group = if is_ours { IMPORTANT } else { "event at another observer" };
+            (group, format!("{} {action}", context.name(pair.observer)))
         };
+        let by_node = |node: &NodeId, action: &str| format!("{} {action}", context.name(*node));
 
         let (group, text) = match event {
             Event::Message { message, step, .. } => {
-                return self.message_line(position, message, *step);
+                return Some(self.message_line(position, message, *step));
             }
-            Event::DeadlineSet { .. } | Event::Printed { .. } => return None,
-            Event::ActionDelayed(node) => {
-                ("delayed action", format!("{} cannot act, because it is paused", name(*node)))
-            }
-            Event::ActionQueued(node) => (
-                "delayed action",
-                format!("{} cannot send yet, because requests come first", name(*node)),
-            ),
-            Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
-                let starts = matches!(event, Event::FaultStarted(_));
-                (IMPORTANT, self.fault(fault, starts))
-            }
-            Event::WatchingStarted(pair) => {
-                of_observer(pair.observer, format!("starts to watch {subject}"))
-            }
-            Event::WatchingEnded(pair) => {
-                of_observer(pair.observer, format!("stops watching {subject}"))
-            }
-            Event::ConnectionClosed(pair) => of_observer(
-                pair.observer,
-                format!("learns that its connection to {subject} is closed"),
-            ),
             Event::OpinionChanged(change) => return Some(self.opinion_line(position, change)),
-            Event::VerdictDelayed(pair) => of_observer(
-                pair.observer,
+            Event::DeadlineSet { .. } | Event::Printed { .. } => return None,
+
+            Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
+                let observer =
+                    context.observer.map_or("other nodes".to_owned(), |node| context.name(node));
+                let link = format!("between {observer} and {subject}");
+                (IMPORTANT, fault_text(context.scenario, fault, event, link))
+            }
+            Event::ActionDelayed(node) => {
+                ("delayed action", by_node(node, "cannot act, because it is paused"))
+            }
+            Event::ActionQueued(node) => {
+                ("delayed action", by_node(node, "cannot send yet, because requests come first"))
+            }
+            Event::ElectionRoleChanged { node, role } => {
+                ("change of role", by_node(node, role_text(*role)))
+            }
+
+            Event::WatchingStarted(pair) => by_observer(pair, format!("starts to watch {subject}")),
+            Event::WatchingEnded(pair) => by_observer(pair, format!("stops watching {subject}")),
+            Event::ConnectionClosed(pair) => {
+                by_observer(pair, format!("learns that its connection to {subject} is closed"))
+            }
+            Event::VerdictDelayed(pair) => by_observer(
+                pair,
                 format!("must wait before it declares {subject} dead, because of verdict.limit"),
             ),
+            Event::DeclaredDead(pair) => {
+                by_observer(pair, format!("declares {subject} dead for the cluster"))
+            }
+            Event::DeclaredAlive(pair) => {
+                by_observer(pair, format!("declares {subject} alive again for the cluster"))
+            }
             Event::HeartbeatReceived { pair, sent } => {
                 // A heartbeat that came directly already has the line of its message.
-                if self.came_directly(position, pair.subject, pair.observer)
-                    || !context.is_observer(pair.observer)
-                {
+                if !context.is_observer(pair.observer) || self.came_directly(position, pair) {
                     return None;
                 }
-                let text = format!("learns that {subject} was alive at {}", format_time(*sent));
-                ("heartbeat through another node", format!("{} {text}", name(pair.observer)))
-            }
-            Event::DeclaredDead(pair) => {
-                of_observer(pair.observer, format!("declares {subject} dead for the cluster"))
-            }
-            Event::DeclaredAlive(pair) => of_observer(
-                pair.observer,
-                format!("declares {subject} alive again for the cluster"),
-            ),
-            Event::ElectionRoleChanged { node, role } => {
-                ("change of role", format!("{} {}", name(*node), role_text(*role)))
+                let action = format!("learns that {subject} was alive at {}", format_time(*sent));
+                ("heartbeat through another node", by_node(&pair.observer, &action))
             }
         };
 
@@ -109,15 +102,15 @@ impl EventDescriber<'_, '_> {
         Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
     }
 
-    /// Whether a message from `subject` has reached `observer` at the same moment as the event at
-    /// this position, and before it.
-    fn came_directly(&self, position: usize, subject: NodeId, observer: NodeId) -> bool {
+    /// Whether the heartbeat at this position follows a message that came straight from the
+    /// subject, at the same moment.
+    fn came_directly(&self, position: usize, pair: &Pair) -> bool {
         let events = &self.context.events;
         let at = events[position].at;
         events[..position].iter().rev().take_while(|logged| logged.at == at).any(|logged| {
             matches!(logged.event,
                 Event::Message { message, step: MessageStep::Received, .. }
-                if message.from == subject && message.to == observer)
+                if message.from == pair.subject && message.to == pair.observer)
         })
     }
 
@@ -127,52 +120,51 @@ impl EventDescriber<'_, '_> {
         position: usize,
         message: &MessageInfo,
         step: MessageStep,
-    ) -> Option<EventLine> {
+    ) -> EventLine {
         let context = self.context;
         let at = context.events[position].at;
         let [from, to] = [message.from, message.to].map(|node| context.name(node));
-        if announces_other_monitor(context, message, step) {
+        if context.announces_other_monitor(message, step) {
             let text = format!("{to} learns from {from} which monitor is active");
-            return Some(EventLine { at, group: "change of role", key: from, text });
+            return EventLine { at, group: "change of role", key: from, text };
         }
 
         let channels = &context.scenario.network.channels;
-        let channel = channels.get(usize::from(message.channel)).filter(|_| channels.len() > 1);
-        let over = channel.map_or(String::new(), |channel| format!(" over {}", channel.name));
+        let over = match channels.get(usize::from(message.channel)) {
+            Some(channel) if channels.len() > 1 => format!(" over {}", channel.name),
+            _ => String::new(),
+        };
         let kind = kind_text(message.kind);
         let hangs = message.to == context.subject && context.subject_hangs(at);
+        let fate = |step| match step {
+            MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
+            _ => step_text(step, &to),
+        };
 
-        let (last_step, text) = if step == MessageStep::Sent {
-            // The result of sending is part of the same line, unless something important happens in
-            // between.
-            let sending = format!("{from} sends {} to {to}{over}", with_article(message.kind));
-            match self.take_result_of_sending(position, message) {
-                None => (step, sending),
-                Some((arrived, MessageStep::Received)) => {
-                    let latency = format_duration(arrived - at);
-                    (MessageStep::Received, format!("{sending}; it arrives {latency} later"))
-                }
-                Some((_, result)) => {
-                    (result, format!("{sending}: it {}", step_text(result, &to, hangs)))
+        let mut last_step = step;
+        let mut text;
+        if step == MessageStep::Sent {
+            let article = if kind.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
+            text = format!("{from} sends {article} {kind} to {to}{over}");
+            if let Some((later, result)) = self.take_result_of_sending(position, message) {
+                last_step = result;
+                if result == MessageStep::Received {
+                    text += &format!("; it arrives {} later", format_duration(later - at));
+                } else {
+                    text += &format!(": it {}", fate(result));
                 }
             }
         } else {
             let sent = format_time(message.sent);
-            (
-                step,
-                format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)),
-            )
-        };
+            text = format!("the {kind} of {sent} from {from}{over} {}", fate(step));
+        }
 
         // Messages from or to third nodes count as repetitions, whoever these nodes are.
-        let involves = |node| message.from == node || message.to == node;
-        let is_between_pair = involves(context.subject) && context.observer.is_none_or(involves);
-        let key = if is_between_pair {
-            format!("{last_step:?} {kind} {from} {to}{over}")
-        } else {
-            format!("{last_step:?} {kind}")
-        };
-        Some(EventLine { at, group: group_of(last_step), key, text })
+        let mut key = format!("{last_step:?} {kind}");
+        if is_between(message, context.subject, context.observer) {
+            key += &format!(" {from} {to}{over}");
+        }
+        EventLine { at, group: group_of(last_step), key, text }
     }
 
     /// The next event of a message that is sent now, if the observer does not change its opinion
@@ -208,7 +200,28 @@ impl EventDescriber<'_, '_> {
         let who = context.name(observer);
         let subject = context.subject_name();
 
-        let (opinion, is_for_cluster) = self.take_conclusions(position, change);
+        // An observer can suspect the subject, consider it dead and declare that for the cluster,
+        // all at the same moment. The line only names the last of these steps.
+        let mut opinion = change.opinion;
+        let mut is_for_cluster = false;
+        for (next, logged) in context.events.iter().enumerate().skip(position + 1) {
+            if logged.at != at {
+                break;
+            }
+            match logged.event {
+                Event::OpinionChanged(OpinionChange { pair, opinion: Opinion::Dead, .. })
+                    if pair.observer == observer =>
+                {
+                    opinion = Opinion::Dead;
+                }
+                Event::DeclaredDead(pair) if pair.observer == observer => {
+                    is_for_cluster = true;
+                }
+                _ => continue,
+            }
+            self.described.insert(next);
+        }
+
         let action = match opinion {
             Opinion::Trusted => format!("trusts {subject} again"),
             Opinion::Suspected => format!("suspects {subject}"),
@@ -230,35 +243,6 @@ impl EventDescriber<'_, '_> {
         let group =
             if context.is_observer(observer) { IMPORTANT } else { "opinion of another observer" };
         EventLine { at, group, key: format!("{opinion:?} {}", change.reported_by.is_some()), text }
-    }
-
-    /// An observer can suspect the subject, consider it dead and declare that for the cluster at
-    /// the same moment. Returns the opinion that it has after these steps, and whether it has
-    /// declared that for the cluster. Marks the later steps as described.
-    fn take_conclusions(&mut self, position: usize, change: &OpinionChange) -> (Opinion, bool) {
-        let context = self.context;
-        let at = context.events[position].at;
-        let observer = change.pair.observer;
-        let mut opinion = change.opinion;
-        let mut is_for_cluster = false;
-        for (next, logged) in context.events.iter().enumerate().skip(position + 1) {
-            if logged.at != at {
-                break;
-            }
-            match logged.event {
-                Event::OpinionChanged(OpinionChange { pair, opinion: Opinion::Dead, .. })
-                    if pair.observer == observer =>
-                {
-                    opinion = Opinion::Dead;
-                }
-                Event::DeclaredDead(pair) if pair.observer == observer => {
-                    is_for_cluster = true;
-                }
-                _ => continue,
-            }
-            self.described.insert(next);
-        }
-        (opinion, is_for_cluster)
     }
 
     /// Why a detector suspects the subject. Its timeout ran from `since` to `deadline`, and has no
@@ -283,20 +267,13 @@ impl EventDescriber<'_, '_> {
             format!("it received no heartbeat for {silent}, and the timeout is {timeout}")
         }
     }
-
-    fn fault(&self, fault: &ActiveFault, starts: bool) -> String {
-        let context = self.context;
-        let observer = context.observer.map_or("other nodes".to_owned(), |node| context.name(node));
-        let link = format!("between {observer} and {}", context.subject_name());
-        fault_text(context.scenario, fault, starts, link)
-    }
 }
 
-/// Says that a fault starts or ends. `link` names the place of a fault of the network.
+/// Describes the event with which a fault starts or ends. `link` is where a network fault is.
 pub(super) fn fault_text(
     scenario: &Scenario,
     fault: &ActiveFault,
-    starts: bool,
+    event: &Event,
     mut link: String,
 ) -> String {
     let node = fault.node.map(|node| scenario.node_name(node)).unwrap_or_default();
@@ -304,58 +281,40 @@ pub(super) fn fault_text(
         link += &format!(" on {}", scenario.network.channels[usize::from(channel)].name);
     }
 
-    match (&fault.effect, starts) {
-        (FaultEffect::Crash { .. }, true) if fault.by_action => {
-            format!("an action kills {node}")
-        }
-        (FaultEffect::Crash { .. }, true) if fault.as_planned => format!("{node} stops"),
-        (FaultEffect::Crash { .. }, false) if fault.as_planned => format!("{node} starts"),
-        (FaultEffect::Hang, true) if fault.as_planned => {
-            format!("the application of {node} is starting")
-        }
-        (FaultEffect::Hang, false) if fault.as_planned => {
-            format!("the application of {node} has started")
-        }
-        (FaultEffect::Leave { .. }, true) => format!("{node} begins to leave"),
-        (FaultEffect::NotJoined, true) => format!("{node} is no member yet"),
-        (FaultEffect::Leave { .. } | FaultEffect::NotJoined, false) => format!("{node} joins"),
-        (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
-        (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
-        (FaultEffect::Hang, true) => format!("{node} hangs"),
-        (FaultEffect::Hang, false) => format!("{node} works again"),
-        (FaultEffect::Pause(pause), true) if pause.scope == PauseScope::Io => {
-            format!("{node} is blocked in input and output")
-        }
-        (FaultEffect::Pause(pause), false) if pause.scope == PauseScope::Io => {
-            format!("{node} can send and receive again")
-        }
-        (FaultEffect::Pause(pause), _) => {
-            let is_application = pause.scope == PauseScope::Application;
-            let who = if is_application { format!("the application of {node}") } else { node };
-            format!("{who} {}", if starts { "is paused" } else { "resumes" })
-        }
-        (FaultEffect::SlowProcessing(_), true) => format!("{node} becomes slow"),
-        (FaultEffect::SlowProcessing(_), false) => format!("{node} is no longer slow"),
-        (FaultEffect::Surge { factor }, true) => {
+    let starts = matches!(event, Event::FaultStarted(_));
+    let either = |start, end| if starts { start } else { end };
+    let of_node = |start, end| format!("{node} {}", either(start, end));
+    let of_application = |start, end| format!("the application of {node} {}", either(start, end));
+    match &fault.effect {
+        FaultEffect::Crash { .. } if fault.by_action && starts => format!("an action kills {node}"),
+        FaultEffect::Crash { .. } if fault.as_planned => of_node("stops", "starts"),
+        FaultEffect::Crash { .. } => of_node("crashes", "restarts"),
+        FaultEffect::Hang if fault.as_planned => of_application("is starting", "has started"),
+        FaultEffect::Hang => of_node("hangs", "works again"),
+        FaultEffect::Leave { .. } => of_node("begins to leave", "joins"),
+        FaultEffect::NotJoined => of_node("is no member yet", "joins"),
+        FaultEffect::Pause(pause) => match pause.scope {
+            PauseScope::Process => of_node("is paused", "resumes"),
+            PauseScope::Application => of_application("is paused", "resumes"),
+            PauseScope::Io => {
+                of_node("is blocked in input and output", "can send and receive again")
+            }
+        },
+        FaultEffect::SlowProcessing(_) => of_node("becomes slow", "is no longer slow"),
+        FaultEffect::Surge { factor } if starts => {
             format!("clients start to send {} times as many requests", format_number(*factor))
         }
-        (FaultEffect::Surge { .. }, false) => "the surge of requests ends".to_owned(),
-        (FaultEffect::ClockDrift { ppm }, true) => {
-            let direction = if *ppm < 0.0 { "slow" } else { "fast" };
-            format!(
-                "the clock of {node} starts to run {} ppm {direction}",
-                format_number(ppm.abs())
-            )
+        FaultEffect::Surge { .. } => "the surge of requests ends".to_owned(),
+        FaultEffect::ClockDrift { ppm } if starts => {
+            format!("the clock of {node} starts to run {}", drift_text(*ppm))
         }
-        (FaultEffect::ClockDrift { .. }, false) => {
-            format!("the clock of {node} is correct again")
-        }
-        (FaultEffect::Partition(_), true) => format!("a partition {link} starts"),
-        (FaultEffect::Partition(_), false) => format!("the partition {link} ends"),
-        (FaultEffect::Degradation(degradation), true) => {
+        FaultEffect::ClockDrift { .. } => format!("the clock of {node} is correct again"),
+        FaultEffect::Partition(_) if starts => format!("a partition {link} starts"),
+        FaultEffect::Partition(_) => format!("the partition {link} ends"),
+        FaultEffect::Degradation(degradation) if starts => {
             format!("the links {link} {}", degradation_text(degradation))
         }
-        (FaultEffect::Degradation(_), false) => format!("the links {link} are normal again"),
+        FaultEffect::Degradation(_) => format!("the links {link} are normal again"),
     }
 }
 
@@ -367,21 +326,8 @@ pub(super) fn role_text(role: ElectionRole) -> &'static str {
     }
 }
 
-/// Whether the subject learns from this message that another node is the active monitor.
-pub(super) fn announces_other_monitor(
-    context: &IncidentContext<'_>,
-    message: &MessageInfo,
-    step: MessageStep,
-) -> bool {
-    message.kind == ROLE_MESSAGE
-        && step == MessageStep::Received
-        && message.to == context.subject
-        && context.observer.is_some_and(|observer| observer != message.from)
-}
-
-/// What happens to a message, as the rest of a sentence about it. `to` is the name of its receiver,
-/// and `hangs` says whether that node hangs.
-pub(super) fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
+/// What happens to a message, as the rest of a sentence about it. `to` is the name of its receiver.
+pub(super) fn step_text(step: MessageStep, to: &str) -> String {
     match step {
         MessageStep::Sent => "is sent".to_owned(),
         MessageStep::SentAgain => "is sent again".to_owned(),
@@ -393,7 +339,6 @@ pub(super) fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
         }
         MessageStep::ConnectionStalled => "must wait, because its connection is stalled".to_owned(),
         MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
-        MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
         MessageStep::ReceiverPaused => format!("must wait, because {to} is paused"),
         MessageStep::Queued => format!("must wait in the queue of {to}"),
         MessageStep::QueueFull => format!("is dropped, because the queue of {to} is full"),
@@ -425,10 +370,4 @@ fn group_of(step: MessageStep) -> &'static str {
 /// The name of a message kind in a sentence.
 pub(super) fn kind_text(kind: &str) -> String {
     kind.replace('_', " ")
-}
-
-/// `a heartbeat`, `an offer`.
-fn with_article(kind: &str) -> String {
-    let article = if kind.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
-    format!("{article} {}", kind_text(kind))
 }

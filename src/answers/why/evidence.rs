@@ -8,7 +8,6 @@
 //! a [`Line`]. If there are too many lines, the last ones of each kind are kept: of 200 heartbeats
 //! and one early vote, the report shows the vote and the last 49 heartbeats.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
@@ -68,6 +67,8 @@ pub(crate) struct Evidence<'a> {
     at: Time,
     /// The time whose events are listed.
     window: TimeRange<Time>,
+    /// The diagram goes on a little longer than the list.
+    end_of_diagram: Time,
 }
 
 /// An event that could be shown.
@@ -76,33 +77,11 @@ struct Line {
     position: usize,
     at: Time,
     text: String,
-    /// The nodes of its event: two for a packet or an opinion, and otherwise at most one.
-    parties: Vec<Party>,
+    /// The nodes of its event: two for a packet or an opinion, and otherwise at most one. Nodes
+    /// that are not involved are `None`, so that they all count as the same.
+    nodes: Vec<Option<NodeId>>,
     /// Whether it is something that the protocol has printed.
     is_printed: bool,
-}
-
-/// A node of an event. Those that are not involved are not told apart.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Party {
-    Involved(NodeId),
-    Other,
-}
-
-/// Decides which lines are kept: those with the lowest ranks. The fields count in their order.
-///
-/// Binary packets are all different, so each is the last of its kind. The two fields in the middle
-/// keep them from pushing out faults, roles, and what the nodes involved tell each other.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
-    /// How many later lines are of the same kind.
-    later_of_same_kind: usize,
-    /// Whether the line has two nodes, and not both are involved.
-    is_with_third_node: bool,
-    /// Faults and roles have at most one node, and so come before packets.
-    node_count: usize,
-    /// In a tie, the later line wins.
-    recency: Reverse<usize>,
 }
 
 impl<'a> Evidence<'a> {
@@ -121,15 +100,27 @@ impl<'a> Evidence<'a> {
         let interval = scenario.heartbeat_timing().interval;
         let timeout = Span::from_seconds(scenario.time_scale().longest_timeout).max(interval);
         let length = timeout.scaled(TIMEOUTS_BEFORE);
-        // What matters about a crash happens afterwards.
-        let window = match case {
-            Case::Crash(crash) => TimeRange {
-                from: earlier(at, timeout),
-                until: crash.declared.unwrap_or(at + length).min(Time::ZERO + scenario.duration),
-            },
-            _ => TimeRange { from: earlier(at, length), until: at },
+        let end_of_run = Time::ZERO + scenario.duration;
+        let (from, until) = match case {
+            // What matters about a crash happens afterwards.
+            Case::Crash(crash) => {
+                (earlier(at, timeout), crash.declared.unwrap_or(at + length).min(end_of_run))
+            }
+            _ => (earlier(at, length), at),
         };
-        Evidence { scenario, run, case, nodes, at, window }
+        let end_of_diagram = match case {
+            Case::Exception(_) => until,
+            _ => end_of_run.min(until + (until - from).scaled(SHARE_AFTER)),
+        };
+        Evidence {
+            scenario,
+            run,
+            case,
+            nodes,
+            at,
+            window: TimeRange { from, until },
+            end_of_diagram,
+        }
     }
 
     /// Selects the packets of the nodes involved, the opinions about them, and all that concerns a
@@ -140,21 +131,11 @@ impl<'a> Evidence<'a> {
             Event::Message { .. } => event.nodes().any(|(_, node)| nodes.contains(&node)),
             _ => event.subject().is_none_or(|subject| nodes.contains(&subject)),
         };
-        let until = self.end_of_diagram();
         EventFilter {
             from: self.window.from,
-            until,
+            until: self.end_of_diagram,
             max_events: usize::MAX,
             selects: Arc::new(selects),
-        }
-    }
-
-    fn end_of_diagram(&self) -> Time {
-        let TimeRange { from, until } = self.window;
-        match self.case {
-            Case::Exception(_) => until,
-            _ => (until + (until - from).scaled(SHARE_AFTER))
-                .min(Time::ZERO + self.scenario.duration),
         }
     }
 
@@ -165,7 +146,8 @@ impl<'a> Evidence<'a> {
         history: Option<&History>,
         trace_command: &str,
     ) -> IncidentReport {
-        let events = Vec::from_iter(event_log.all().filter(|one| one.at <= self.window.until));
+        let TimeRange { from, until } = self.window;
+        let events = Vec::from_iter(event_log.all().filter(|one| one.at <= until));
         let packets = packets_in(events.iter().copied());
 
         let all_lines = self.lines(&events, &packets);
@@ -176,8 +158,8 @@ impl<'a> Evidence<'a> {
         let mut description = format!(
             "These are the packets from and to {} between {} and {}, and the events around them.",
             list_text(&names),
-            format_time(self.window.from),
-            format_time(self.window.until),
+            format_time(from),
+            format_time(until),
         );
         if lines.len() < total {
             description += &format!(
@@ -194,7 +176,7 @@ impl<'a> Evidence<'a> {
             packets: &packets_to_draw(packets, &lines, event_log),
             event_log,
             history,
-            window: TimeRange { until: self.end_of_diagram(), ..self.window },
+            window: TimeRange { from, until: self.end_of_diagram },
             origin: self.at,
         };
         let mut chart = diagram.chart(&answer);
@@ -202,7 +184,7 @@ impl<'a> Evidence<'a> {
 
         // Only the list has lines from before the window.
         let mut title = description;
-        if lines.first().is_some_and(|line| line.at < self.window.from) {
+        if lines.first().is_some_and(|line| line.at < from) {
             title += " Earlier lines say what was already in effect.";
         }
 
@@ -216,8 +198,8 @@ impl<'a> Evidence<'a> {
                 .collect(),
             trace_command: format!(
                 "{trace_command} --from {}s --until {}s",
-                self.window.from.seconds().floor(),
-                self.window.until.seconds().ceil()
+                from.seconds().floor(),
+                until.seconds().ceil()
             ),
             diagram: Some(chart),
             ..IncidentReport::default()
@@ -239,15 +221,12 @@ impl<'a> Evidence<'a> {
                 packet_texts.remove(&position).or_else(|| self.event_text(logged, &partners));
             let Some(text) = text else { continue };
 
-            let parties = logged.event.nodes().map(|(_, node)| self.party(node)).collect();
+            let if_involved = |(_, node)| self.nodes.contains(&node).then_some(node);
+            let nodes = logged.event.nodes().map(if_involved).collect();
             let is_printed = matches!(logged.event, Event::Printed { .. });
-            lines.push(Line { position, at: logged.at, text, parties, is_printed });
+            lines.push(Line { position, at: logged.at, text, nodes, is_printed });
         }
         lines
-    }
-
-    fn party(&self, node: NodeId) -> Party {
-        if self.nodes.contains(&node) { Party::Involved(node) } else { Party::Other }
     }
 
     /// The first sentence, which says what has gone wrong.
@@ -272,7 +251,11 @@ impl<'a> Evidence<'a> {
             ),
             Case::Crash(crash) => {
                 // A hang also has a crash record, so only the events tell the two apart.
-                let hangs = !has_crash_event(events, crash);
+                let hangs = !events.iter().any(|TimedEvent { at, event }| {
+                    *at == crash.at
+                        && event.is_crash()
+                        && event.nodes().any(|(_, node)| node == crash.node)
+                });
                 crash_text(crash, &name(crash.node), hangs, Time::ZERO + self.scenario.duration)
             }
         }
@@ -297,8 +280,7 @@ impl<'a> Evidence<'a> {
                 if !self.nodes.iter().any(concerns) {
                     return None;
                 }
-                let starts = matches!(event, Event::FaultStarted(_));
-                Some(fault_text(self.scenario, fault, starts, self.links_of(fault)))
+                Some(fault_text(self.scenario, fault, event, self.links_of(fault)))
             }
             Event::ElectionRoleChanged { node, role } if partners.contains(&node) => {
                 Some(format!("{} {}", name(node), role_text(role)))
@@ -367,22 +349,15 @@ impl<'a> Evidence<'a> {
 /// The diagram draws those of `packets` that have a line. It ends a little later than the list, so
 /// they are read again from the whole log, which may know what became of a packet on its way.
 fn packets_to_draw(
-    packets: Vec<Packet>,
+    mut packets: Vec<Packet>,
     lines: &[Line],
     event_log: &RecordedEvents,
 ) -> Vec<Packet> {
-    let mut listed = packets;
-    listed.retain(|packet| lines.iter().any(|line| line.position == packet.position));
+    packets.retain(|packet| lines.iter().any(|line| line.position == packet.position));
 
     let mut drawn = packets_in(event_log.events.iter());
-    drawn.retain(|packet| listed.iter().any(|one| one.message == packet.message));
+    drawn.retain(|packet| packets.iter().any(|one| one.message == packet.message));
     drawn
-}
-
-fn has_crash_event(events: &[&TimedEvent], crash: &CrashRecord) -> bool {
-    events.iter().any(|TimedEvent { at, event }| {
-        *at == crash.at && event.is_crash() && event.nodes().any(|(_, node)| node == crash.node)
-    })
 }
 
 /// Drops the printed lines for which there is no room. Each can be a kind of its own, so
@@ -394,7 +369,7 @@ fn limit_printed_lines(lines: Vec<Line>) -> Vec<Line> {
 
     // The lines of the nodes involved move to the end, from which lines are taken. The sort is
     // stable, so later lines are taken before earlier ones. A printed line has exactly one node.
-    printed.sort_by_key(|line| line.parties[0] != Party::Other);
+    printed.sort_by_key(|line| line.nodes[0].is_some());
     kept.extend(printed.into_iter().rev().take(room));
     kept.sort_by_key(|line| line.position);
     kept
@@ -408,17 +383,17 @@ fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
     let mut counts = BTreeMap::new();
     let mut ranked = Vec::new();
     for line in lines.into_iter().rev() {
-        let kind = (line.parties.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
-        let later_ones: &mut usize = counts.entry(kind).or_default();
-        let rank = Rank {
-            later_of_same_kind: *later_ones,
-            is_with_third_node: line.parties.len() > 1 && line.parties.contains(&Party::Other),
-            node_count: line.parties.len(),
-            recency: Reverse(line.position),
-        };
+        let kind = (line.nodes.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
+        let later_of_same_kind: &mut usize = counts.entry(kind).or_default();
+
+        // Binary packets are all different, so each is the last of its kind. Then faults and roles
+        // come first, which have at most one node, and packets of third nodes come last.
+        let is_with_third_node = line.nodes.len() > 1 && line.nodes.contains(&None);
+        let rank = (*later_of_same_kind, is_with_third_node, line.nodes.len());
         ranked.push((rank, line));
-        *later_ones += 1;
+        *later_of_same_kind += 1;
     }
+    // The sort is stable, so the later line wins a tie.
     ranked.sort_by_key(|(rank, _)| *rank);
 
     let mut lines = Vec::from_iter(ranked.into_iter().take(MAX_LINES).map(|(_, line)| line));

@@ -63,7 +63,7 @@ impl Packet {
             }
             // The event is the same for a pause and a hang.
             MessageStep::ReceiverPaused => format!("waits until {to} reads it"),
-            step => step_text(step, &to, false),
+            step => step_text(step, &to),
         };
         format!("{from} → {to} {} {fate}", truncated(&self.contents, SHOWN_CHARS))
     }

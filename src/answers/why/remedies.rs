@@ -1,19 +1,21 @@
-//! Remedies for partitions and overload, which a longer timeout would only hide.
+//! Remedies for partitions, paused observers and overload, which a longer timeout would only hide.
 //!
 //! Each function proposes a setting, and lets `try_setting` repeat the run with it. The result is
 //! `None` if the setting does not apply to the scenario, or does not help.
 
-use hbsim_sim::model::{DetectionModel, rounded_up};
+use hbsim_base::units::Time;
+use hbsim_sim::events::Period;
+use hbsim_sim::model::{DetectionModel, in_one_unit, rounded_up};
 use hbsim_sim::results::Outcome;
 
-use super::{Incident, Outcomes, TrySetting};
+use super::{Incident, Outcomes, TrySetting, format_duration};
 
 /// A setting that helps in this run.
 pub(super) struct Remedy {
     /// What it achieves.
-    pub(super) text: String,
+    pub text: String,
     /// In the syntax of `--set`.
-    pub(super) setting: String,
+    pub setting: String,
 }
 
 /// A quorum that keeps the smaller side of a partition from acting.
@@ -43,6 +45,27 @@ pub(super) fn quorum(incident: &Incident<'_>, try_setting: TrySetting<'_>) -> Op
         }
         _ => None,
     }
+}
+
+/// A guard of half the length of the observer's pause.
+pub(super) fn pause_guard(
+    incident: &Incident<'_>,
+    pause: &Period,
+    try_setting: TrySetting<'_>,
+) -> Option<Remedy> {
+    if pause.until == Time::NEVER || incident.scenario.detector.is_disabled() {
+        return None;
+    }
+
+    let length = pause.until - pause.from;
+    let guard = in_one_unit(rounded_up(length.fraction(0.5)));
+    let text = format!(
+        "A local_pause_guard shorter than {}, such as {guard}, would have prevented the wrong \
+         opinion.",
+        format_duration(length)
+    );
+    let setting = format!("verdict.local_pause_guard={guard}");
+    incident.is_prevented_by(&setting, try_setting).then_some(Remedy { text, setting })
 }
 
 /// Heartbeats that do not wait behind requests.

@@ -10,7 +10,6 @@ use hbsim_base::units::Time;
 use super::{IncidentEvent, format_time};
 
 /// A line about an event, before repetitions are collapsed.
-#[derive(Clone, Debug)]
 pub(super) struct EventLine {
     pub at: Time,
     /// What the event counts as in a summary, such as `lost message`, or [`IMPORTANT`].

@@ -11,7 +11,7 @@ use crate::analysis::settings::Setting;
 use crate::answers::setup::list_text;
 
 /// The explanation of an incident. Its fields are also the JSON of `why`.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Default, Serialize)]
 pub(crate) struct IncidentReport {
     /// What happened and why, in one or two sentences.
     pub answer: String,
@@ -123,34 +123,33 @@ impl IncidentReport {
 
     /// The events with their times. The column of relative times only exists with a `reference`.
     fn events_table(&self) -> ReportTable {
-        let row = |[time, relative]: [String; 2], text: &str| match self.reference {
-            Some(_) => vec![time, relative, text.to_owned()],
-            None => vec![time, text.to_owned()],
-        };
         // A `#` marks a column of numbers.
-        let headings =
-            ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
-        let rows = self.events.iter().map(|event| row(self.time_cells(event.at), &event.text));
-        ReportTable {
-            ends_in_sentences: true,
-            ..ReportTable::new(&row(headings, ""), rows.collect())
+        let mut headings = vec!["#time".to_owned(), String::new()];
+        if let Some((name, _)) = self.reference {
+            headings.insert(1, format!("#{name}"));
         }
-    }
 
-    /// The time of an event, and the time relative to the reference.
-    fn time_cells(&self, at: Option<Time>) -> [String; 2] {
-        let Some(at) = at else { return ["…".to_owned(), String::new()] };
-        let relative = self.reference.map(|(_, reference)| {
-            // Adding zero turns -0.000 into +0.000.
-            let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
-            format!("{:+.3} s", milliseconds / 1e3)
-        });
-        [format_time(at), relative.unwrap_or_default()]
+        let mut rows = Vec::new();
+        for IncidentEvent { at, text } in &self.events {
+            let mut row = vec![at.map_or("…".to_owned(), format_time), text.clone()];
+            if let Some((_, reference)) = self.reference {
+                row.insert(1, at.map_or(String::new(), |at| relative_time(at, reference)));
+            }
+            rows.push(row);
+        }
+        ReportTable { ends_in_sentences: true, ..ReportTable::new(&headings, rows) }
     }
 }
 
+/// `+1.250 s`
+fn relative_time(at: Time, reference: Time) -> String {
+    // Adding zero turns -0.000 into +0.000.
+    let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
+    format!("{:+.3} s", milliseconds / 1e3)
+}
+
 /// An event, or a summary of several events.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Serialize)]
 pub(crate) struct IncidentEvent {
     /// The time; `None` for a summary.
     #[serde(rename = "time_s")]
@@ -160,7 +159,6 @@ pub(crate) struct IncidentEvent {
 }
 
 /// Changes that help together. Each is the argument of one `--set`, as it is typed in a shell.
-#[derive(Clone, Debug)]
 pub(crate) struct Suggestion(pub Vec<String>);
 
 impl Suggestion {
