@@ -8,12 +8,11 @@
 //!
 //! The *exposure* of a rate is what its events are divided by, such as the simulated node-days.
 
-use hbsim_base::statistics;
 use hbsim_base::statistics::special::student_quantile;
-use hbsim_base::statistics::{Estimate, Interval};
+use hbsim_base::statistics::{Estimate, Interval, expected_total_interval};
 use hbsim_base::units::{counted, format_number, format_seconds};
 use hbsim_report::{Block, Report, ReportTable, serialize_precisely};
-use hbsim_sim::results::{DetectedBy, Metric, MetricFormula, RunRecord};
+use hbsim_sim::results::{DetectedBy, Estimates, Metric, MetricFormula, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::theory::{
     ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
@@ -22,33 +21,7 @@ use serde::Serialize;
 
 use super::setup::{cluster_text, conditions_text};
 use super::uncertainty::with_interval;
-use super::{Summary, predicted_detection};
-
-/// The claims of theory about a scenario and, if it was simulated, the measured values.
-pub(crate) struct Explanation<'a> {
-    scenario: &'a Scenario,
-    claims: Vec<(TheoryClaim, Option<SimulatedValue>)>,
-    simulated: bool,
-}
-
-/// The measured value for a claim.
-struct SimulatedValue {
-    value: Option<f64>,
-    /// At 95 % confidence.
-    interval: Option<Interval>,
-    agreement: Agreement,
-}
-
-/// Whether the runs agree with a claim.
-#[derive(Clone, Debug, PartialEq)]
-enum Agreement {
-    Agrees,
-    Disagrees,
-    /// The runs cannot decide it, for this reason.
-    CannotTell(String),
-    /// Theory gives no number, or no run measures it.
-    NothingToCompare,
-}
+use super::{conditions_notes, predicted_detection};
 
 /// The probability of rejecting a correct claim, over both sides of the interval.
 const FALSE_DISAGREEMENT_PROBABILITY: f64 = 1e-4;
@@ -61,166 +34,146 @@ const ROUNDING_ERROR_S: f64 = 4e-9;
 /// The relative rounding error of any value.
 const RELATIVE_ROUNDING_ERROR: f64 = 1e-9;
 
-impl<'a> Explanation<'a> {
-    /// The claims of theory, without simulation.
-    pub(crate) fn of(scenario: &'a Scenario) -> Explanation<'a> {
-        let claims = theory_claims(scenario, &[]);
-        let claims = claims.into_iter().map(|claim| (claim, None)).collect();
-        Explanation { scenario, claims, simulated: false }
-    }
-
-    /// The claims of theory, compared with the results of the runs.
-    pub(crate) fn with_runs(
-        scenario: &'a Scenario,
-        summary: &Summary,
-        records: &[RunRecord],
-    ) -> Explanation<'a> {
-        let mut claims = Vec::new();
-        for claim in theory_claims(scenario, records) {
-            let simulated = SimulatedValue::of(&claim, summary, records);
-            claims.push((claim, Some(simulated)));
-        }
-        Explanation { scenario, claims, simulated: true }
-    }
-
-    /// The number of claims that the runs agree with, and the descriptions of those that they
-    /// disagree with.
-    pub(crate) fn agreements(&self) -> (usize, Vec<&str>) {
-        let mut agreeing = 0;
-        let mut disagreeing = Vec::new();
-        for (claim, simulated) in &self.claims {
-            let Some(simulated) = simulated else { continue };
-            match simulated.agreement {
-                Agreement::Agrees => agreeing += 1,
-                Agreement::Disagrees => disagreeing.push(claim.description.as_str()),
-                Agreement::CannotTell(_) | Agreement::NothingToCompare => (),
-            }
-        }
-        (agreeing, disagreeing)
-    }
-
-    /// The report.
-    pub(crate) fn report(&self) -> Report {
-        let answer = match predicted_detection(self.scenario) {
-            Some(detection) => format!("The detection time in theory: {detection}."),
-            None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
-        };
-        let setup = format!(
-            "{} The cluster runs {}.",
-            cluster_text(self.scenario),
-            conditions_text(self.scenario, false)
-        );
-        let overview = super::conditions_notes(self.scenario).chain(self.blocks()).collect();
-        Report { answer, setup, overview, title: self.scenario.name.clone(), ..Report::default() }
-            .with_object(&self.object())
-    }
-
-    /// Whether theory and simulation agree, the claims, and their formulas.
-    fn blocks(&self) -> Vec<Block> {
-        let mut columns = vec!["", "#theory"];
-        if self.simulated {
-            columns.extend(["#simulated", ""]);
-        }
-
-        let mut rows = Vec::new();
-        let mut formulas = Vec::new();
-        for topic in ClaimTopic::ALL {
-            let claims: Vec<_> =
-                self.claims.iter().filter(|(claim, _)| claim.topic == topic).collect();
-            if claims.is_empty() {
-                continue;
-            }
-
-            let mut heading = vec![String::new(); columns.len()];
-            heading[0] = topic.word().to_owned();
-            rows.push(heading);
-
-            let mut derivations = Vec::new();
-            for (claim, simulated) in claims {
-                rows.push(claim_row(claim, simulated.as_ref()));
-                derivations
-                    .push((claim.description.clone(), derivation(claim, simulated.as_ref())));
-            }
-            formulas.push(Block::Paragraph(format!("Formulas for {}:", topic.word())));
-            formulas.push(Block::Facts(derivations));
-        }
-
-        let mut blocks = vec![
-            Block::Paragraph(self.conclusion()),
-            Block::Table(ReportTable::new(&columns, rows)),
-        ];
-        blocks.extend(formulas);
-        blocks.push(Block::Note(
-            "Theory assumes that crashes happen at random times within the interval.".to_owned(),
-        ));
-        if self.simulated {
-            let rule = "A mean disagrees if it lies outside the 99.99 % interval. A limit \
-                disagrees if any value exceeds it.";
-            blocks.push(Block::Note(rule.to_owned()));
-        }
-        blocks
-    }
-
-    fn conclusion(&self) -> String {
-        let (agreed, disagreeing) = self.agreements();
-        let agreed = counted(agreed as f64, "claim");
-        if !self.simulated {
-            "Add --run to compare theory with the simulation.".to_owned()
-        } else if disagreeing.is_empty() {
-            format!("The simulation confirms {agreed} and contradicts none.")
-        } else {
-            format!(
-                "The simulation confirms {agreed} and contradicts these: {}.",
-                disagreeing.join("; ")
-            )
-        }
-    }
-
-    /// The claims as a JSON object.
-    fn object(&self) -> ExplanationJson<'_> {
-        ExplanationJson {
-            scenario: &self.scenario.name,
-            replications: self.scenario.replications,
-            simulated: self.simulated,
-            claims: self
-                .claims
-                .iter()
-                .map(|(claim, seen)| ClaimJson::of(claim, seen.as_ref()))
-                .collect(),
-        }
-    }
+/// A claim, and what the runs show of it.
+struct CheckedClaim {
+    claim: TheoryClaim,
+    /// The simulated value with its 95 % interval, if the runs give one.
+    estimate: Option<Estimate>,
+    agreement: Agreement,
 }
 
-impl SimulatedValue {
-    fn of(claim: &TheoryClaim, summary: &Summary, records: &[RunRecord]) -> SimulatedValue {
-        let detection_times =
-            |class: DetectedBy| records.iter().flat_map(move |run| class.seconds(run));
-        let extreme = match claim.observable {
-            None => return SimulatedValue::missing(Agreement::NothingToCompare),
-            Some(Observable::Metric(metric)) => {
-                let Some(estimate) = summary.estimate(metric) else {
-                    return SimulatedValue::missing(cannot_tell("no such event was seen"));
-                };
-                return SimulatedValue {
-                    value: Some(estimate.value),
-                    interval: estimate.interval,
-                    agreement: compare_with_metric(claim, metric, estimate, records),
-                };
-            }
-            Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
-            Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
-        };
+/// Whether the runs agree with a claim.
+enum Agreement {
+    Agrees,
+    Disagrees,
+    /// The runs cannot decide it, for this reason.
+    CannotTell(String),
+    /// Theory gives no number, or no run measures it.
+    NothingToCompare,
+    NotSimulated,
+}
 
-        let Some(value) = extreme else {
-            return SimulatedValue::missing(cannot_tell("no crash was detected"));
-        };
-        let agreement = agreement_of(claim, Interval { low: value, high: value });
-        SimulatedValue { value: Some(value), interval: None, agreement }
+/// The claims of theory about a scenario, compared with its runs if it was simulated.
+pub(crate) fn theory_report(scenario: &Scenario, records: Option<&[RunRecord]>) -> Report {
+    let mut claims = Vec::new();
+    if let Some(records) = records {
+        let estimates = Estimates::of(records);
+        for claim in theory_claims(scenario, records) {
+            let (estimate, agreement) = check(&claim, &estimates, records);
+            claims.push(CheckedClaim { claim, estimate, agreement });
+        }
+    } else {
+        for claim in theory_claims(scenario, &[]) {
+            claims.push(CheckedClaim { claim, estimate: None, agreement: Agreement::NotSimulated });
+        }
     }
 
-    fn missing(agreement: Agreement) -> SimulatedValue {
-        SimulatedValue { value: None, interval: None, agreement }
+    let simulated = records.is_some();
+    let answer = match predicted_detection(scenario) {
+        Some(detection) => format!("The detection time in theory: {detection}."),
+        None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
+    };
+    let conditions = conditions_text(scenario, false);
+    let setup = format!("{} The cluster runs {conditions}.", cluster_text(scenario));
+    let overview = conditions_notes(scenario).chain(blocks(&claims, simulated)).collect();
+    let json = ExplanationJson {
+        scenario: &scenario.name,
+        replications: scenario.replications,
+        simulated,
+        claims: claims.iter().map(claim_json).collect(),
+    };
+    Report { answer, setup, overview, title: scenario.name.clone(), ..Report::default() }
+        .with_object(&json)
+}
+
+/// Whether theory and simulation agree, the claims, and their formulas.
+fn blocks(claims: &[CheckedClaim], simulated: bool) -> Vec<Block> {
+    let mut columns = vec!["", "#theory"];
+    let mut conclusion = "Add --run to compare theory with the simulation.".to_owned();
+    if simulated {
+        columns.extend(["#simulated", ""]);
+        conclusion = agreement_sentence(claims);
     }
+
+    let mut rows = Vec::new();
+    let mut formulas = Vec::new();
+    for topic in ClaimTopic::ALL {
+        let claims = Vec::from_iter(claims.iter().filter(|one| one.claim.topic == topic));
+        if claims.is_empty() {
+            continue;
+        }
+
+        let mut heading = vec![String::new(); columns.len()];
+        heading[0] = topic.word().to_owned();
+        rows.push(heading);
+
+        let mut derivations = Vec::new();
+        for checked in claims {
+            rows.push(claim_row(checked));
+            derivations.push((checked.claim.description.clone(), derivation(checked)));
+        }
+        formulas.push(Block::Paragraph(format!("Formulas for {}:", topic.word())));
+        formulas.push(Block::Facts(derivations));
+    }
+
+    let mut blocks =
+        vec![Block::Paragraph(conclusion), Block::Table(ReportTable::new(&columns, rows))];
+    blocks.extend(formulas);
+    blocks.push(Block::Note(
+        "Theory assumes that crashes happen at random times within the interval.".to_owned(),
+    ));
+    if simulated {
+        let rule = "A mean disagrees if it lies outside the 99.99 % interval. A limit disagrees if \
+            any value exceeds it.";
+        blocks.push(Block::Note(rule.to_owned()));
+    }
+    blocks
+}
+
+fn agreement_sentence(claims: &[CheckedClaim]) -> String {
+    let mut confirmed = 0.0;
+    let mut contradicted = Vec::new();
+    for CheckedClaim { claim, agreement, .. } in claims {
+        match agreement {
+            Agreement::Agrees => confirmed += 1.0,
+            Agreement::Disagrees => contradicted.push(claim.description.as_str()),
+            _ => (),
+        }
+    }
+
+    let confirmed = counted(confirmed, "claim");
+    if contradicted.is_empty() {
+        return format!("The simulation confirms {confirmed} and contradicts none.");
+    }
+    format!(
+        "The simulation confirms {confirmed} and contradicts these: {}.",
+        contradicted.join("; ")
+    )
+}
+
+/// Measures what a claim is about, and compares the two.
+fn check(
+    claim: &TheoryClaim,
+    estimates: &Estimates,
+    records: &[RunRecord],
+) -> (Option<Estimate>, Agreement) {
+    let detection_times =
+        |class: DetectedBy| records.iter().flat_map(move |run| class.seconds(run));
+    let extreme = match claim.observable {
+        None => return (None, Agreement::NothingToCompare),
+        Some(Observable::Metric(metric)) => {
+            let Some(estimate) = estimates.get(metric) else {
+                return (None, cannot_tell("no such event was seen"));
+            };
+            return (Some(estimate), compare_with_metric(claim, metric, estimate, records));
+        }
+        Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
+        Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
+    };
+
+    let Some(value) = extreme else { return (None, cannot_tell("no crash was detected")) };
+    let agreement = agreement_of(claim, Interval { low: value, high: value });
+    (Some(Estimate { value, interval: None }), agreement)
 }
 
 fn cannot_tell(why: &str) -> Agreement {
@@ -288,7 +241,7 @@ fn wide_interval(
 ) -> Option<Interval> {
     let tail = FALSE_DISAGREEMENT_PROBABILITY / 2.0;
     if let Some(events) = event_counts(metric.formula(), records) {
-        let total = statistics::expected_total_interval(&events, tail)?;
+        let total = expected_total_interval(&events, tail)?;
         let exposure: f64 = events.iter().map(|(_, exposure)| exposure).sum();
         return Some(match metric.formula() {
             MetricFormula::RareCount(_) => total,
@@ -338,7 +291,7 @@ fn agreement_of(claim: &TheoryClaim, Interval { low, high }: Interval) -> Agreem
 }
 
 /// The claim and its value. If it was simulated, also the measured value and whether both agree.
-fn claim_row(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> Vec<String> {
+fn claim_row(CheckedClaim { claim, estimate, agreement }: &CheckedClaim) -> Vec<String> {
     let format = |value: f64| format_value(claim.unit, value);
     let theory = match claim.value {
         PredictedValue::Exactly(value) => format(value),
@@ -346,36 +299,31 @@ fn claim_row(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> Vec<Str
         PredictedValue::AtMost(value) => format!("≤ {}", format(value)),
         PredictedValue::Unknown(_) => "unknown".to_owned(),
     };
-    let mut row = vec![format!("  {}", claim.description), theory];
-    if let Some(SimulatedValue { value, agreement, .. }) = simulated {
-        let agreement = match agreement {
-            Agreement::Agrees => "agrees",
-            Agreement::Disagrees => "DISAGREES",
-            Agreement::CannotTell(_) if claim.value.number().is_some() => "cannot tell",
-            Agreement::CannotTell(_) | Agreement::NothingToCompare => "",
-        };
-        row.extend([value.map(format).unwrap_or_default(), agreement.to_owned()]);
-    }
-    row
+    let description = format!("  {}", claim.description);
+    let agreement = match agreement {
+        Agreement::NotSimulated => return vec![description, theory],
+        Agreement::Agrees => "agrees",
+        Agreement::Disagrees => "DISAGREES",
+        Agreement::CannotTell(_) if claim.value.number().is_some() => "cannot tell",
+        Agreement::CannotTell(_) | Agreement::NothingToCompare => "",
+    };
+    let simulated = estimate.map_or(String::new(), |estimate| format(estimate.value));
+    vec![description, theory, simulated, agreement.to_owned()]
 }
 
 /// The formula with its numbers, or why there is none, and how sure the simulation is.
-fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String {
+fn derivation(CheckedClaim { claim, estimate, agreement }: &CheckedClaim) -> String {
     let formula = match &claim.value {
         PredictedValue::Unknown(why) => format!("no formula: {why}"),
         _ if claim.numbers.is_empty() => claim.formula.clone(),
         _ => format!("{} = {}", claim.formula, claim.numbers),
     };
-    match simulated {
-        Some(SimulatedValue { agreement: Agreement::CannotTell(why), .. }) => {
-            format!("{formula}; cannot tell: {why}")
-        }
-        Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
-            if value.is_finite() =>
-        {
-            let simulated = with_interval(Estimate { value, interval }, |value| {
-                format_value(claim.unit, value)
-            });
+    if let Agreement::CannotTell(why) = agreement {
+        return format!("{formula}; cannot tell: {why}");
+    }
+    match *estimate {
+        Some(estimate) if estimate.interval.is_some() && estimate.value.is_finite() => {
+            let simulated = with_interval(estimate, |value| format_value(claim.unit, value));
             format!("{formula}; simulated: {simulated}")
         }
         _ => formula,
@@ -425,45 +373,43 @@ struct ClaimJson<'a> {
     note: &'a str,
 }
 
-impl<'a> ClaimJson<'a> {
-    fn of(claim: &'a TheoryClaim, simulated: Option<&'a SimulatedValue>) -> ClaimJson<'a> {
-        let (relation, reason) = match &claim.value {
-            PredictedValue::Exactly(_) => ("is", ""),
-            PredictedValue::AtLeast(_) => ("at least", ""),
-            PredictedValue::AtMost(_) => ("at most", ""),
-            PredictedValue::Unknown(why) => ("not known", why.as_str()),
-        };
-        let (agreement, note) = match simulated.map(|simulated| &simulated.agreement) {
-            None => (None, ""),
-            Some(Agreement::Agrees) => (Some("agrees"), ""),
-            Some(Agreement::Disagrees) => (Some("disagrees"), ""),
-            Some(Agreement::CannotTell(why)) => (Some("cannot tell"), why.as_str()),
-            Some(Agreement::NothingToCompare) => (Some("cannot tell"), ""),
-        };
-        let interval = simulated.and_then(|simulated| simulated.interval);
-        ClaimJson {
-            topic: claim.topic.word(),
-            claim: &claim.description,
-            formula: &claim.formula,
-            numbers: &claim.numbers,
-            relation,
-            value: claim.value.number(),
-            unit: match claim.unit {
-                ValueUnit::Seconds => "seconds",
-                ValueUnit::Number => "number",
-                ValueUnit::Share => "share",
-            },
-            reason,
-            metric: claim.observable.map(|observable| match observable {
-                Observable::Metric(metric) => metric.name(),
-                Observable::ShortestDetection(_) => "the shortest detection",
-                Observable::LongestDetection(_) => "the longest detection",
-            }),
-            simulated: simulated.and_then(|simulated| simulated.value),
-            low: interval.map(|interval| interval.low),
-            high: interval.map(|interval| interval.high),
-            agreement,
-            note,
-        }
+fn claim_json(CheckedClaim { claim, estimate, agreement }: &CheckedClaim) -> ClaimJson<'_> {
+    let (relation, reason) = match &claim.value {
+        PredictedValue::Exactly(_) => ("is", ""),
+        PredictedValue::AtLeast(_) => ("at least", ""),
+        PredictedValue::AtMost(_) => ("at most", ""),
+        PredictedValue::Unknown(why) => ("not known", why.as_str()),
+    };
+    let (agreement, note) = match agreement {
+        Agreement::NotSimulated => (None, ""),
+        Agreement::Agrees => (Some("agrees"), ""),
+        Agreement::Disagrees => (Some("disagrees"), ""),
+        Agreement::CannotTell(why) => (Some("cannot tell"), why.as_str()),
+        Agreement::NothingToCompare => (Some("cannot tell"), ""),
+    };
+    let interval = estimate.and_then(|estimate| estimate.interval);
+    ClaimJson {
+        topic: claim.topic.word(),
+        claim: &claim.description,
+        formula: &claim.formula,
+        numbers: &claim.numbers,
+        relation,
+        value: claim.value.number(),
+        unit: match claim.unit {
+            ValueUnit::Seconds => "seconds",
+            ValueUnit::Number => "number",
+            ValueUnit::Share => "share",
+        },
+        reason,
+        metric: claim.observable.map(|observable| match observable {
+            Observable::Metric(metric) => metric.name(),
+            Observable::ShortestDetection(_) => "the shortest detection",
+            Observable::LongestDetection(_) => "the longest detection",
+        }),
+        simulated: estimate.map(|estimate| estimate.value),
+        low: interval.map(|interval| interval.low),
+        high: interval.map(|interval| interval.high),
+        agreement,
+        note,
     }
 }

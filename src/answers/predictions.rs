@@ -1,4 +1,5 @@
-//! A table of what theory predicts for several scenarios.
+//! What theory predicts without a simulation: a table with the detection times and costs of several
+//! real systems, or the detection time of one scenario, such as "2 s to 3 s, mean 2.5 s".
 
 use std::collections::BTreeMap;
 
@@ -10,67 +11,58 @@ use hbsim_sim::results::DetectedBy;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::theory::{PredictedValue, Prediction, timeout_range};
 
-/// What theory predicts for a scenario, and its main parameters.
-pub(crate) struct SystemPrediction {
-    name: String,
-    nodes: u32,
-    interval: Span,
-    /// The shortest and the longest timeout.
-    timeout: Option<MinMax<Span>>,
-    prediction: Prediction,
-    evidence: String,
-}
+use super::summary::number_cell;
 
-impl SystemPrediction {
-    /// Predicts the behaviour of a scenario. `name` is shown in the table.
-    pub(crate) fn of(name: &str, scenario: &Scenario) -> SystemPrediction {
-        SystemPrediction {
-            name: name.to_owned(),
-            nodes: scenario.members.node_count(),
-            interval: scenario.heartbeat_timing().interval,
-            timeout: timeout_range(scenario),
-            prediction: Prediction::of(scenario),
-            evidence: scenario.evidence.clone(),
-        }
-    }
+/// A table with a row for each of these names and scenarios.
+pub(crate) fn predictions_report(systems: &[(&str, Scenario)]) -> Report {
+    let mut rows = Vec::new();
+    let mut data_rows = Vec::new();
+    let mut names_by_evidence: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (name, scenario) in systems {
+        let nodes = scenario.members.node_count();
+        let interval = scenario.heartbeat_timing().interval;
+        let timeout = timeout_range(scenario);
+        let Prediction { earliest, mean, latest, messages_per_s, .. } = &Prediction::of(scenario);
 
-    /// Its row in the table for people.
-    fn report_cells(&self) -> Vec<String> {
-        let timeout = self
-            .timeout
-            .map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
-        let Prediction { earliest, mean, latest, messages_per_s, .. } = &self.prediction;
-        vec![
-            self.name.clone(),
-            format_number(f64::from(self.nodes)),
-            self.interval.to_string(),
-            timeout,
+        // The row for people.
+        rows.push(vec![
+            name.to_string(),
+            format_number(nodes.into()),
+            interval.to_string(),
+            timeout.map_or(UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max)),
             format_prediction(earliest, BoundDirection::Lower, format_seconds),
             format_prediction(mean, BoundDirection::Neither, format_seconds),
             format_prediction(latest, BoundDirection::Upper, format_seconds),
             format_prediction(messages_per_s, BoundDirection::Neither, format_number),
-        ]
+        ]);
+
+        // The row for CSV and JSON.
+        let mut cells = vec![
+            name.to_string(),
+            nodes.to_string(),
+            precise_number(interval.seconds()),
+            number_cell(timeout.map(|timeout| timeout.min.seconds())),
+            number_cell(timeout.map(|timeout| timeout.max.seconds())),
+        ];
+        for value in [earliest, mean, latest, messages_per_s] {
+            cells.push(number_cell(value.number()));
+            cells.push(value_kind(value).to_owned());
+        }
+        cells.push(scenario.evidence.clone());
+        data_rows.push(cells);
+
+        names_by_evidence.entry(&scenario.evidence).or_default().push(name);
     }
 
-    /// Its row in CSV and JSON.
-    fn data_cells(&self) -> Vec<String> {
-        let end =
-            |end: Option<Span>| end.map_or_else(String::new, |end| precise_number(end.seconds()));
-        let mut row = vec![
-            self.name.clone(),
-            self.nodes.to_string(),
-            precise_number(self.interval.seconds()),
-            end(self.timeout.map(|timeout| timeout.min)),
-            end(self.timeout.map(|timeout| timeout.max)),
-        ];
-        let Prediction { earliest, mean, latest, messages_per_s, .. } = &self.prediction;
-        for value in [earliest, mean, latest, messages_per_s] {
-            row.push(precise_number(value.number().unwrap_or(f64::NAN)));
-            row.push(value_kind(value).to_owned());
-        }
-        row.push(self.evidence.clone());
-        row
+    // Below the table, the systems are grouped by what their presets are based on.
+    let mut groups = String::new();
+    for (evidence, names) in names_by_evidence.iter().rev() {
+        push_wrapped(&mut groups, "", &format!("{evidence}: {}", names.join(" ")));
     }
+
+    let table = ReportTable::new(&HEADINGS, rows);
+    let blocks = vec![Block::Table(table), Block::Lines(LEGEND.to_owned()), Block::Lines(groups)];
+    Report { data: DataTable::new(&DATA_COLUMNS, data_rows), ..Report::of_blocks(blocks) }
 }
 
 /// Which bound the values of a column are.
@@ -141,44 +133,16 @@ pub(crate) fn predicted_detection(scenario: &Scenario) -> Option<String> {
     Some(format!("{limits}{mean}{observer}"))
 }
 
-/// The table with a row for each scenario.
-pub(crate) fn predictions_report(all: &[SystemPrediction]) -> Report {
-    let columns = [
-        "scenario",
-        "#nodes",
-        "#heartbeat\ninterval",
-        "#timeout",
-        "#detection\nbest",
-        "#mean",
-        "#worst",
-        "#messages\nper s",
-    ];
-    let table =
-        ReportTable::new(&columns, all.iter().map(SystemPrediction::report_cells).collect());
-    let data =
-        DataTable::new(&DATA_COLUMNS, all.iter().map(SystemPrediction::data_cells).collect());
-    Report {
-        data,
-        ..Report::of_blocks(vec![
-            Block::Table(table),
-            Block::Lines(LEGEND.to_owned()),
-            by_evidence(all),
-        ])
-    }
-}
-
-/// The names of the systems, grouped by what their presets are based on.
-fn by_evidence(all: &[SystemPrediction]) -> Block {
-    let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for system in all {
-        groups.entry(&system.evidence).or_default().push(&system.name);
-    }
-    let mut lines = String::new();
-    for (evidence, names) in groups.iter().rev() {
-        push_wrapped(&mut lines, "", &format!("{evidence}: {}", names.join(" ")));
-    }
-    Block::Lines(lines)
-}
+const HEADINGS: [&str; 8] = [
+    "scenario",
+    "#nodes",
+    "#heartbeat\ninterval",
+    "#timeout",
+    "#detection\nbest",
+    "#mean",
+    "#worst",
+    "#messages\nper s",
+];
 
 const DATA_COLUMNS: [&str; 14] = [
     "scenario",

@@ -291,28 +291,26 @@ const FURTHER_COLUMNS: &[ResultColumn] = &[
 /// last, so that the option moves none of the usual columns. A column of `--show` can be among
 /// these last ones, and then does move.
 static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|| {
-    let mut others = Vec::new();
-    for metric in Metric::ALL.iter().copied() {
-        others.push(Value(metric));
+    let mut all = Vec::from_iter(CORE_COLUMNS.iter().map(|column| (*column, Presence::Always)));
+    all.extend(FURTHER_COLUMNS.iter().map(|column| (*column, Presence::WithValue)));
+
+    let mut add_if_missing = |column| {
+        if !CORE_COLUMNS.contains(&column) && !FURTHER_COLUMNS.contains(&column) {
+            all.push((column, Presence::OnRequest));
+        }
+    };
+    for &metric in Metric::ALL {
+        add_if_missing(Value(metric));
         if metric.formula().is_estimate() {
-            others.extend([Low(metric), High(metric)]);
+            add_if_missing(Low(metric));
+            add_if_missing(High(metric));
         }
     }
-    others.push(RunsDigest);
-    others.retain(|column| !CORE_COLUMNS.contains(column) && !FURTHER_COLUMNS.contains(column));
-
-    let mut all = Vec::new();
-    for (columns, presence) in [
-        (CORE_COLUMNS, Presence::Always),
-        (FURTHER_COLUMNS, Presence::WithValue),
-        (&others, Presence::OnRequest),
-    ] {
-        all.extend(columns.iter().map(|column| (*column, presence)));
-    }
+    add_if_missing(RunsDigest);
     all
 });
 
-fn number_cell(number: Option<f64>) -> String {
+pub(super) fn number_cell(number: Option<f64>) -> String {
     number.map_or(String::new(), precise_number)
 }
 

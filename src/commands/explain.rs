@@ -5,7 +5,7 @@ use hbsim_report::Report;
 
 use super::simulation::simulate_all;
 use super::{ScenarioInput, Session};
-use crate::answers::{Explanation, Summary};
+use crate::answers::theory_report;
 
 pub(super) fn explain(
     input: &ScenarioInput,
@@ -17,11 +17,6 @@ pub(super) fn explain(
         return Err(error);
     }
 
-    let explanation = if simulate {
-        let records = simulate_all(&scenario, None, session)?;
-        Explanation::with_runs(&scenario, &Summary::of(&scenario, &records), &records)
-    } else {
-        Explanation::of(&scenario)
-    };
-    Ok(Report { warnings: scenario.warnings(), ..explanation.report() })
+    let records = if simulate { Some(simulate_all(&scenario, None, session)?) } else { None };
+    Ok(Report { warnings: scenario.warnings(), ..theory_report(&scenario, records.as_deref()) })
 }

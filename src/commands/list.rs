@@ -5,7 +5,7 @@ use hbsim_report::{Block, DataTable, Report, push_wrapped};
 use hbsim_sim::scenario::{Conditions, Scenario};
 
 use super::ScenarioInput;
-use crate::answers::{SystemPrediction, predictions_report};
+use crate::answers::predictions_report;
 use crate::built_in::{BuiltIn, OUTAGES, SWEEPS, SYSTEMS, examples_by_heading, presets_of};
 
 /// Sets the names apart from their headings.
@@ -64,8 +64,11 @@ pub(super) fn list_built_in() -> Result<Report, Error> {
 }
 
 pub(super) fn list_systems() -> Result<Report, Error> {
-    let predict = |system: &BuiltIn| Ok(SystemPrediction::of(system.name(), &read(system)?));
-    Ok(predictions_report(&SYSTEMS.iter().map(predict).collect::<Result<Vec<_>, Error>>()?))
+    let mut systems = Vec::new();
+    for system in SYSTEMS {
+        systems.push((system.name(), read(system)?));
+    }
+    Ok(predictions_report(&systems))
 }
 
 fn read(built_in: &BuiltIn) -> Result<Scenario, Error> {
