@@ -12,7 +12,9 @@
 use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
 use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
-use hbsim_sim::results::{CrashOutcome, DetectedBy, Metric, MetricFormula, RunRecord, Statistic};
+use hbsim_sim::results::{
+    CrashOutcome, DetectedBy, Estimates, Metric, MetricFormula, RunRecord, Statistic,
+};
 use hbsim_sim::scenario::{Affected, Expectation, Scenario};
 
 use super::Summary;
@@ -76,6 +78,227 @@ impl ExpectationResult {
     }
 }
 
+/// Checks an expectation against the results.
+pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
+    let metric = expectation.metric;
+    let format = match metric {
+        // Four digits would round five nines to 1.
+        Metric::Availability => precise_number,
+        _ if metric.is_duration() => format_seconds,
+        _ => format_number,
+    };
+    let mut goal = expectation_text(expectation, format);
+    if metric.formula().is_total() && summary.replications > 1 {
+        goal += " in all runs";
+    }
+
+    // An omission is something that the real system does, but hbsim does not. If it only affects
+    // the recovery, it only matters for goals about clients. Any other matters for all goals.
+    let is_not_simulated = summary
+        .preset_omissions
+        .iter()
+        .any(|omission| omission.affects != Affected::Recovery || metric.is_about_clients());
+    let mut result = String::new();
+    let (grade, note) = if is_not_simulated {
+        (Grade::NotShown, "it depends on something that is not simulated".to_owned())
+    } else if let Some(estimate) = summary.estimate(metric) {
+        result = match estimate.value {
+            f64::INFINITY if is_detection_time(metric) => "never".to_owned(),
+            _ if metric.formula().is_estimate() => with_interval(estimate, format),
+            exact => format(exact),
+        };
+        grade_estimate(expectation, estimate, summary)
+    } else if let Some(note) = why_missed_by_unnoticed_crash(expectation, summary) {
+        (Grade::Missed, note)
+    } else {
+        (Grade::NotShown, why_no_value(metric, summary).to_owned())
+    };
+    ExpectationResult { metric, grade, goal, result, note }
+}
+
+/// Returns the grade, and a note if the value alone does not show why the goal is not met.
+fn grade_estimate(
+    expectation: &Expectation,
+    Estimate { value, interval }: Estimate,
+    summary: &Summary,
+) -> (Grade, String) {
+    let metric = expectation.metric;
+    let below = expectation.below.map(|limit| limit.as_number());
+    let above = expectation.above.map(|limit| limit.as_number());
+
+    // Undetected crashes make a detection time infinite.
+    if let MetricFormula::DetectionTime(observers, _) = metric.formula()
+        && let Some(limit) = below
+        && value.is_infinite()
+    {
+        if let [Finding::Undetected(crashes)] = summary.findings[..]
+            && crashes.longest.seconds() < limit
+        {
+            let note = "the runs end sooner after a crash than the limit: use a longer duration";
+            return (Grade::NotShown, note.to_owned());
+        }
+        let note = match observers {
+            DetectedBy::Authority => undetected_text(&summary.estimates),
+            _ => "these observers never detected some of the crashes".to_owned(),
+        };
+        return (Grade::Missed, note);
+    }
+
+    // Some failures miss the goal although they do not show in its value.
+    let hidden_failure = why_missed_by_stuck_nodes(expectation, summary)
+        .or_else(|| why_missed_by_unnoticed_crash(expectation, summary));
+    if let Some(note) = hidden_failure {
+        return (Grade::Missed, note);
+    }
+
+    // An exact value decides by itself.
+    let is_within_limits =
+        |low, high| below.is_none_or(|limit| high < limit) && above.is_none_or(|limit| low > limit);
+    let is_value_met = is_within_limits(value, value);
+    let is_exact = !metric.formula().is_estimate() || (value.is_infinite() && interval.is_none());
+    if is_exact {
+        return (if is_value_met { Grade::Met } else { Grade::Missed }, String::new());
+    }
+
+    // An estimate only decides if its whole interval is on one side of the limit.
+    let Some(Interval { low, high }) = interval else {
+        return (Grade::NotShown, why_no_interval(metric, value, summary.replications).to_owned());
+    };
+    if is_within_limits(low, high) {
+        return (Grade::Met, String::new());
+    }
+    if below.is_some_and(|limit| low >= limit) || above.is_some_and(|limit| high <= limit) {
+        return (Grade::Missed, String::new());
+    }
+    if below.is_some() && high == f64::INFINITY {
+        return (Grade::NotShown, why_no_upper_end(metric, &summary.estimates));
+    }
+
+    // More runs do not help with a total, because the total grows with them.
+    let is_total = matches!(metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
+    let advice = if is_total || !is_value_met { "" } else { "; more replications would narrow it" };
+    (Grade::NotShown, format!("its 95 % interval contains the limit{advice}"))
+}
+
+fn is_detection_time(metric: Metric) -> bool {
+    matches!(metric.formula(), MetricFormula::DetectionTime(..))
+}
+
+/// Explains why the runs give no value for a metric.
+fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
+    let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
+    let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
+    if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
+        "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
+         an expectation for false_positives_per_run"
+    } else if is_detection_time(metric)
+        && summary.estimates.total(Metric::AlreadyDead) > 0.0
+        && summary.estimates.total(Metric::Detected) == 0.0
+    {
+        "there is nothing to measure, because each node was marked down before it crashed"
+    } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
+        "there is nothing to measure, because each node was back before it was noticed"
+    } else if is_by_cause && summary.estimate(Metric::FalsePositivesLatency).is_none() {
+        // Every built-in topology counts the cause "latency", so this is the user's own protocol.
+        "hbsim knows no causes in a protocol of your own: set a goal for false_positives_per_run"
+    } else {
+        "there is nothing to measure, because it never happened or cannot happen here"
+    }
+}
+
+/// Says why a goal about false positives is missed if living nodes stay marked down. Such a node
+/// has few false positives, but only because it never comes back.
+fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Option<String> {
+    let Expectation { metric, below, above, .. } = expectation;
+    let limits_false_positives = match metric.formula() {
+        MetricFormula::Rate(_) => below.is_some(),
+        MetricFormula::Recurrence(_) => above.is_some(),
+        _ => matches!(metric, Metric::FalsePositives | Metric::WrongOpinions) && below.is_some(),
+    };
+    let stuck = summary.estimates.total(Metric::StuckDown);
+    (limits_false_positives && stuck > 0.0).then(|| {
+        let stuck = format_number(stuck);
+        format!("living nodes were marked down most of the time ({stuck} in all runs)")
+    })
+}
+
+/// Says why a goal for the detection time is missed if a crash lasted longer than the limit without
+/// being noticed. The detection time itself leaves out such crashes. `None` in all other cases.
+fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
+    let is_about_detection = is_detection_time(expectation.metric)
+        || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
+    let longest = summary.estimates.value(Metric::UnnoticedMax)?;
+    let limit = expectation.below?.as_number();
+    (is_about_detection && longest > limit)
+        .then(|| format!("a crash lasted {} without being noticed", format_seconds(longest)))
+}
+
+/// Explains why there is no interval, and what to do about it.
+fn why_no_interval(metric: Metric, value: f64, runs: u32) -> &'static str {
+    match metric.formula() {
+        _ if runs == 1 => "one run gives no interval: use more replications",
+        MetricFormula::Accuracy(_) if value == 1.0 => {
+            "no wrong opinion was seen, so their duration is unknown: simulate longer, or set an \
+             expectation for wrong_opinions_per_pair_day"
+        }
+        _ if metric == Metric::TwoLeaders && value == 0.0 => {
+            "it never happened, but no simulation can prove that it never will"
+        }
+        MetricFormula::Sum(_) | MetricFormula::Share(_) if value == 0.0 => {
+            "it never happened, so its extent is unknown: simulate longer, or set an expectation \
+             for a rate, such as false_positives_per_node_day"
+        }
+        _ => "events occurred in only one run, which gives no interval: use more replications",
+    }
+}
+
+/// Explains why there is no upper limit, and what to do about it.
+fn why_no_upper_end(metric: Metric, estimates: &Estimates) -> String {
+    match metric.formula() {
+        MetricFormula::Recurrence(_) => {
+            "it never happened, so there is no upper limit: simulate longer".to_owned()
+        }
+        MetricFormula::DetectionTime(_, Statistic::Quantile(level)) if level < 1.0 => {
+            let needed = observations_to_bound(level) as f64;
+            let reason = if estimates.total(Metric::Detected) < needed {
+                format!("an upper limit needs at least {} detected crashes", format_number(needed))
+            } else if estimates.total(Metric::Undetected) > 0.0 {
+                format!("it has no upper limit, because {}", undetected_text(estimates))
+            } else {
+                format!(
+                    "an upper limit needs {} independent crashes, and crashes of the same run \
+                     count less",
+                    format_number(needed)
+                )
+            };
+            format!("{reason}: use more replications")
+        }
+        MetricFormula::DetectionTime(..) => {
+            "the longest observed time is no upper limit: set an expectation for a quantile, \
+             such as detection_s_p99"
+                .to_owned()
+        }
+        _ => "the longest observed time is no upper limit: set an expectation for the mean"
+            .to_owned(),
+    }
+}
+
+fn undetected_text(estimates: &Estimates) -> String {
+    let undetected = format_number(estimates.total(Metric::Undetected));
+    let crashes = format_number(estimates.total(Metric::Crashes));
+    format!("the cluster never detected {undetected} of {crashes} crashes")
+}
+
+fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> String {
+    let mut limits = Vec::new();
+    for (side, limit) in [("above", expectation.above), ("below", expectation.below)] {
+        if let Some(limit) = limit {
+            limits.push(format!("{side} {}", format(limit.as_number())));
+        }
+    }
+    format!("{} {}", expectation.metric.name(), limits.join(" and "))
+}
+
 /// Adds to a report whether the goals of its scenario are met. `why_command` asks about that
 /// scenario.
 pub(crate) fn add_goals(
@@ -101,24 +324,8 @@ pub(crate) fn add_goals(
             if are_all_met { lesson_of(&scenario.name) } else { vec![scenario.suggestion.clone()] };
         report.grade.extend(texts.into_iter().map(Block::Paragraph));
     }
-    let cases = cases_to_explain(results, scenario, records, why_command);
-    report.grade.extend(cases.iter().cloned().map(Block::Lines));
 
-    for result in results {
-        let is_important = result.grade != Grade::Met;
-        report.remarks.push(Remark { is_important, ..Remark::for_data(result.text()) });
-    }
-    report.remarks.extend(cases.into_iter().map(Remark::for_data));
-}
-
-/// For each upper limit that is not met, points to the first incident that `why` can explain.
-/// Goals with the same incident share one text.
-fn cases_to_explain(
-    results: &[ExpectationResult],
-    scenario: &Scenario,
-    records: &[RunRecord],
-    why_command: &str,
-) -> Vec<String> {
+    // For each upper limit that is not met, point to the first incident that `why` can explain.
     let mut cases = Vec::new();
     for (result, expectation) in results.iter().zip(&scenario.expectations) {
         if result.grade == Grade::Met || expectation.below.is_none() {
@@ -131,7 +338,13 @@ fn cases_to_explain(
             cases.push(case);
         }
     }
-    cases
+    report.grade.extend(cases.iter().cloned().map(Block::Lines));
+
+    for result in results {
+        let is_important = result.grade != Grade::Met;
+        report.remarks.push(Remark { is_important, ..Remark::for_data(result.text()) });
+    }
+    report.remarks.extend(cases.into_iter().map(Remark::for_data));
 }
 
 /// When a run first had a failure that counts against this metric, and the command that shows it.
@@ -186,275 +399,13 @@ fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
 }
 
 fn table_of(results: &[ExpectationResult]) -> ReportTable {
-    let row = |ExpectationResult { grade, goal, result, .. }: &ExpectationResult| {
-        vec![grade.mark().to_owned(), goal.clone(), result.clone()]
-    };
-    let table = ReportTable::new(&["", "goal", "result"], results.iter().map(row).collect());
-    let mut table = ReportTable { key_columns: 1, ..table };
+    let mut table = ReportTable::new(&["", "goal", "result"], Vec::new());
+    table.key_columns = 1;
+    for ExpectationResult { grade, goal, result, .. } in results {
+        table.rows.push(vec![grade.mark().to_owned(), goal.clone(), result.clone()]);
+    }
     table.add_notes(results.iter().map(|result| result.note.clone()));
     table
-}
-
-/// Checks an expectation against the results.
-pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
-    let metric = expectation.metric;
-    let format = match metric {
-        // Four digits would round five nines to 1.
-        Metric::Availability => precise_number,
-        _ if metric.is_duration() => format_seconds,
-        _ => format_number,
-    };
-    let mut goal = expectation_text(expectation, format);
-    if metric.formula().is_total() && summary.replications > 1 {
-        goal += " in all runs";
-    }
-
-    // An omission is something that the real system does, but hbsim does not. If it only affects
-    // the recovery, it only matters for goals about clients. Any other matters for all goals.
-    let is_not_simulated = summary
-        .preset_omissions
-        .iter()
-        .any(|omission| omission.affects != Affected::Recovery || metric.is_about_clients());
-    let mut result = String::new();
-    let (grade, note) = if is_not_simulated {
-        (Grade::NotShown, "it depends on something that is not simulated".to_owned())
-    } else if let Some(estimate) = summary.estimate(metric) {
-        result = match estimate.value {
-            f64::INFINITY if is_detection_time(metric) => "never".to_owned(),
-            _ if metric.formula().is_estimate() => with_interval(estimate, format),
-            exact => format(exact),
-        };
-        ExpectationCheck { expectation, estimate, metric, summary }.evaluate()
-    } else if let Some(note) = why_missed_by_unnoticed_crash(expectation, summary) {
-        (Grade::Missed, note)
-    } else {
-        (Grade::NotShown, why_no_value(metric, summary).to_owned())
-    };
-    ExpectationResult { metric, grade, goal, result, note }
-}
-
-fn is_detection_time(metric: Metric) -> bool {
-    matches!(metric.formula(), MetricFormula::DetectionTime(..))
-}
-
-/// Explains why the runs give no value for a metric.
-fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
-    let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
-    let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
-    if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
-        "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
-         an expectation for false_positives_per_run"
-    } else if is_detection_time(metric)
-        && summary.estimates.total(Metric::AlreadyDead) > 0.0
-        && summary.estimates.total(Metric::Detected) == 0.0
-    {
-        "there is nothing to measure, because each node was marked down before it crashed"
-    } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
-        "there is nothing to measure, because each node was back before it was noticed"
-    } else if is_by_cause && summary.estimate(Metric::FalsePositivesLatency).is_none() {
-        // Every built-in topology counts the cause "latency", so this is the user's own protocol.
-        "hbsim knows no causes in a protocol of your own: set a goal for false_positives_per_run"
-    } else {
-        "there is nothing to measure, because it never happened or cannot happen here"
-    }
-}
-
-/// Says why a goal for the detection time is missed if a crash lasted longer than the limit without
-/// being noticed. The detection time itself leaves out such crashes. `None` in all other cases.
-fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
-    let is_about_detection = is_detection_time(expectation.metric)
-        || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
-    let longest = summary.estimates.value(Metric::UnnoticedMax)?;
-    let limit = expectation.below?.as_number();
-    (is_about_detection && longest > limit)
-        .then(|| format!("a crash lasted {} without being noticed", format_seconds(longest)))
-}
-
-/// An expectation and the estimate that it is checked against.
-struct ExpectationCheck<'a> {
-    expectation: &'a Expectation,
-    estimate: Estimate,
-    metric: Metric,
-    summary: &'a Summary,
-}
-
-impl ExpectationCheck<'_> {
-    /// Returns the grade. If the value alone does not show why the goal is not met, the text says
-    /// so.
-    fn evaluate(&self) -> (Grade, String) {
-        if self.estimate.value.is_infinite() && self.do_runs_end_too_soon() {
-            let note = "the runs end sooner after a crash than the limit: use a longer duration";
-            return (Grade::NotShown, note.to_owned());
-        }
-        // Some failures miss the goal whatever its interval is.
-        if let Some(reason) = self
-            .why_missed_by_stuck_nodes()
-            .or_else(|| self.why_missed_by_undetected_crashes())
-            .or_else(|| why_missed_by_unnoticed_crash(self.expectation, self.summary))
-        {
-            return (Grade::Missed, reason);
-        }
-
-        // An exact value decides by itself.
-        let Estimate { value, interval } = self.estimate;
-        let is_value_met = self.is_within_limits(Interval { low: value, high: value });
-        let is_exact =
-            !self.metric.formula().is_estimate() || (value.is_infinite() && interval.is_none());
-        if is_exact {
-            return (if is_value_met { Grade::Met } else { Grade::Missed }, String::new());
-        }
-
-        // An estimate only decides if its whole interval is on one side of the limit.
-        let Some(interval) = interval else { return (Grade::NotShown, self.why_no_interval()) };
-        if self.is_within_limits(interval) {
-            return (Grade::Met, String::new());
-        }
-        if self.is_beyond_a_limit(interval) {
-            return (Grade::Missed, String::new());
-        }
-        if self.expectation.below.is_some() && interval.high == f64::INFINITY {
-            return (Grade::NotShown, self.why_no_upper_end());
-        }
-
-        // More runs do not help with a total, because the total grows with them.
-        let is_total =
-            matches!(self.metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
-        let advice =
-            if is_total || !is_value_met { "" } else { "; more replications would narrow it" };
-        (Grade::NotShown, format!("its 95 % interval contains the limit{advice}"))
-    }
-
-    /// Whether the whole interval is beyond a limit.
-    fn is_beyond_a_limit(&self, Interval { low, high }: Interval) -> bool {
-        let Expectation { below, above, .. } = self.expectation;
-        below.is_some_and(|limit| low >= limit.as_number())
-            || above.is_some_and(|limit| high <= limit.as_number())
-    }
-
-    /// Whether the whole interval is within the limits.
-    fn is_within_limits(&self, Interval { low, high }: Interval) -> bool {
-        let Expectation { below, above, .. } = self.expectation;
-        below.is_none_or(|limit| high < limit.as_number())
-            && above.is_none_or(|limit| low > limit.as_number())
-    }
-
-    fn count(&self, metric: Metric) -> f64 {
-        self.summary.estimates.total(metric)
-    }
-
-    /// Says why a goal about false positives is missed if living nodes stay marked down. Such a
-    /// node has few false positives, but only because it never comes back.
-    fn why_missed_by_stuck_nodes(&self) -> Option<String> {
-        let limits_false_positives = match self.metric.formula() {
-            MetricFormula::Rate(_) => self.expectation.below.is_some(),
-            MetricFormula::Recurrence(_) => self.expectation.above.is_some(),
-            _ => {
-                matches!(self.metric, Metric::FalsePositives | Metric::WrongOpinions)
-                    && self.expectation.below.is_some()
-            }
-        };
-        let stuck = self.count(Metric::StuckDown);
-        (limits_false_positives && stuck > 0.0).then(|| {
-            format!(
-                "living nodes were marked down most of the time ({} in all runs)",
-                format_number(stuck)
-            )
-        })
-    }
-
-    /// Whether all undetected crashes could still have been detected within the limit.
-    fn do_runs_end_too_soon(&self) -> bool {
-        match (&self.summary.findings[..], self.expectation.below) {
-            ([Finding::Undetected(crashes)], Some(limit)) => {
-                is_detection_time(self.metric) && crashes.longest.seconds() < limit.as_number()
-            }
-            _ => false,
-        }
-    }
-
-    /// Explains a detection time that misses its upper limit because it is infinite.
-    fn why_missed_by_undetected_crashes(&self) -> Option<String> {
-        let MetricFormula::DetectionTime(observers, _) = self.metric.formula() else { return None };
-        let is_missed = self.expectation.below.is_some() && self.estimate.value.is_infinite();
-        is_missed.then(|| match observers {
-            DetectedBy::Authority => self.undetected_text(),
-            _ => "these observers never detected some of the crashes".to_owned(),
-        })
-    }
-
-    fn undetected_text(&self) -> String {
-        let undetected = format_number(self.count(Metric::Undetected));
-        let crashes = format_number(self.count(Metric::Crashes));
-        format!("the cluster never detected {undetected} of {crashes} crashes")
-    }
-
-    /// Explains why there is no interval, and what to do about it.
-    fn why_no_interval(&self) -> String {
-        match self.metric.formula() {
-            _ if self.summary.replications == 1 => {
-                "one run gives no interval: use more replications".to_owned()
-            }
-            MetricFormula::Accuracy(_) if self.estimate.value == 1.0 => {
-                "no wrong opinion was seen, so their duration is unknown: simulate longer, or set \
-                 an expectation for wrong_opinions_per_pair_day"
-                    .to_owned()
-            }
-            _ if self.metric == Metric::TwoLeaders && self.estimate.value == 0.0 => {
-                "it never happened, but no simulation can prove that it never will".to_owned()
-            }
-            MetricFormula::Sum(_) | MetricFormula::Share(_) if self.estimate.value == 0.0 => {
-                "it never happened, so its extent is unknown: simulate longer, or set an \
-                 expectation for a rate, such as false_positives_per_node_day"
-                    .to_owned()
-            }
-            _ => "events occurred in only one run, which gives no interval: use more replications"
-                .to_owned(),
-        }
-    }
-
-    /// Explains why there is no upper limit, and what to do about it.
-    fn why_no_upper_end(&self) -> String {
-        match self.metric.formula() {
-            MetricFormula::Recurrence(_) => {
-                "it never happened, so there is no upper limit: simulate longer".to_owned()
-            }
-            MetricFormula::DetectionTime(_, Statistic::Quantile(level)) if level < 1.0 => {
-                let needed = observations_to_bound(level) as f64;
-                let reason = if self.count(Metric::Detected) < needed {
-                    format!(
-                        "an upper limit needs at least {} detected crashes",
-                        format_number(needed)
-                    )
-                } else if self.count(Metric::Undetected) > 0.0 {
-                    format!("it has no upper limit, because {}", self.undetected_text())
-                } else {
-                    format!(
-                        "an upper limit needs {} independent crashes, and crashes of the same run \
-                         count less",
-                        format_number(needed)
-                    )
-                };
-                format!("{reason}: use more replications")
-            }
-            MetricFormula::DetectionTime(..) => {
-                "the longest observed time is no upper limit: set an expectation for a quantile, \
-                 such as detection_s_p99"
-                    .to_owned()
-            }
-            _ => "the longest observed time is no upper limit: set an expectation for the mean"
-                .to_owned(),
-        }
-    }
-}
-
-fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> String {
-    let mut limits = Vec::new();
-    for (side, limit) in [("above", expectation.above), ("below", expectation.below)] {
-        if let Some(limit) = limit {
-            limits.push(format!("{side} {}", format(limit.as_number())));
-        }
-    }
-    format!("{} {}", expectation.metric.name(), limits.join(" and "))
 }
 
 #[cfg(test)]
