@@ -1,26 +1,11 @@
 //! Several results side by side: the settings of a sweep, or the rows of a comparison.
 //!
-//! Nothing is ranked: the rows keep the order in which they were asked for. This file has the rows,
-//! and assembles the report from [`sentences`], [`tables`], [`notes`] and [`charts`]. [`columns`]
-//! says which metrics are shown, and [`keys`] what tells the rows apart.
+//! An [`Alternative`] is one row of the table. In a sweep over timeouts, the *key* `timeout` tells
+//! the rows apart, and the *label* of a row for that key is a value such as `3s`. Nothing is
+//! ranked: the rows keep the order in which they were asked for.
 //!
-//! - An [`Alternative`] is a row. In a sweep over timeouts, its *key* is `timeout`, and its *label*
-//!   for that key is a value such as `3s`.
-//! - A *finding* is something that went wrong in its runs. Its *mark* is the word for it in the
-//!   table, such as `overload`.
-//! - The *chosen* metrics are those that the user has asked for with `--show`.
-//!
-//! A table only has room for [`MAX_ROWS`] rows, and a row can lack runs. So there are three sets:
-//!
-//! | set of [`Alternatives`] | without runs | beyond the table | used for                         |
-//! |-------------------------|--------------|------------------|----------------------------------|
-//! | `all`                   | yes          | yes              | cells, counts in the answer      |
-//! | `simulated()`           | no           | yes              | charts, what rows have in common |
-//! | `visible_rows()`        | no           | no               | most rules for columns and notes |
-//!
-//! `has_any` looks at all rows, and `shared` and `first_in_all_rows` at the simulated ones. Rows
-//! beyond the table only keep the chosen and the charted metrics, so to these three functions any
-//! other metric seems to be missing there.
+//! This file has the rows, and assembles the report from [`sentences`], [`tables`], [`notes`] and
+//! [`charts`]. [`columns`] says which metrics are shown.
 
 mod charts;
 pub(super) mod columns;
@@ -60,20 +45,15 @@ pub(crate) const MAX_ROWS: usize = 200;
 /// The mark of the setting that the file itself has.
 const OWN_SETTING: &str = "▸";
 
-/// A setting with its results. There are three kinds of rows:
-///
-/// | kind                                    | has a scenario | has runs |
-/// |-----------------------------------------|----------------|----------|
-/// | simulated                               | yes            | yes      |
-/// | its messages are too large to be sent   | yes            | no       |
-/// | made by [`Alternative::without_result`] | no             | no       |
+/// A setting with its results. A sweep has thousands of these, so they only keep what is shown of a
+/// scenario and its summary.
 #[derive(Default)]
 pub(crate) struct Alternative {
     /// Its value of each key; empty for a key that does not apply.
-    pub(super) labels: Vec<String>,
+    pub labels: Vec<String>,
     /// Whether it is the setting that the file itself has.
     pub is_own: bool,
-    /// Only a row without a scenario has this reason. All fields below are then empty or zero.
+    /// Set by [`Self::without_result`]. All fields below are then empty or zero.
     why_no_result: Option<String>,
 
     // From its scenario.
@@ -88,12 +68,13 @@ pub(crate) struct Alternative {
     nodes: u32,
     duration: Span,
     /// The measured time of one run, added up over the nodes.
-    pub(super) node_seconds: f64,
+    pub node_seconds: f64,
 
     // From the summary of its runs.
+    /// Zero if its messages are too large to be sent.
     runs: u32,
-    rare_faults: Box<[RareFault]>,
-    /// The first of its findings.
+    rare_faults: Vec<RareFault>,
+    /// The first thing that went wrong in its runs, such as overload.
     finding: Option<Finding>,
     /// Why the interval of its false positives is wide.
     burst: Option<String>,
@@ -108,7 +89,7 @@ pub(crate) struct Alternative {
 impl Alternative {
     pub(crate) fn new(labels: Vec<String>, scenario: &Scenario, summary: &Summary) -> Alternative {
         let mut estimates = Vec::new();
-        for metric in Metric::ALL.iter().copied() {
+        for &metric in Metric::ALL {
             // Totals are shown per run, because rows can have different numbers of runs.
             let divisor = if metric.formula().is_total() { summary.replications } else { 1 };
             if let Some(estimate) = summary.estimate_for_display(metric) {
@@ -131,7 +112,7 @@ impl Alternative {
             duration: scenario.duration,
             runs: summary.replications,
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
-            rare_faults: summary.rare_faults.clone().into(),
+            rare_faults: summary.rare_faults.clone(),
             finding: summary.findings.first().copied(),
             burst: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
@@ -146,8 +127,8 @@ impl Alternative {
         Alternative { labels, why_no_result: Some(note), ..Alternative::default() }
     }
 
-    /// Saves memory, because a sweep keeps thousands of alternatives. A row beyond the end of the
-    /// table only needs the metrics that charts draw.
+    /// Saves memory: a row beyond the end of the table only needs the metrics that charts draw. Any
+    /// other metric then seems to have no value in that row.
     pub(crate) fn keep_what_is_shown(&mut self, row: usize, chosen: &[Metric]) {
         if row >= MAX_ROWS {
             let is_drawn =
@@ -161,14 +142,15 @@ impl Alternative {
     pub(super) fn alone(mut self, chosen: &[Metric]) -> Vec<Block> {
         // A single scenario has a table of its own for its goals.
         self.goals.clear();
-        let table = Alternatives { noun: "scenario", keys: Vec::new(), all: vec![self], chosen };
+        let table = Alternatives {
+            noun: "scenario",
+            keys: Vec::new(),
+            all: vec![self],
+            chosen: chosen.to_vec(),
+        };
         let notes = column_notes(&table, &main_columns(&table)).join(" ");
         let charts = bar_charts(&table).into_iter().map(Block::Chart);
         [main_table(&table), Block::Note(notes)].into_iter().chain(charts).collect()
-    }
-
-    fn has_scenario(&self) -> bool {
-        self.why_no_result.is_none()
     }
 
     fn has_runs(&self) -> bool {
@@ -251,16 +233,16 @@ impl Alternative {
 }
 
 /// At least one alternative, and the keys that tell them apart.
-pub(super) struct Alternatives<'a> {
+pub(crate) struct Alternatives {
     /// What a sentence calls a row.
-    pub(super) noun: &'static str,
-    pub(super) keys: Vec<Key>,
-    pub(super) all: Vec<Alternative>,
-    /// The metrics that the user has asked for. They replace the usual columns and charts.
-    pub(super) chosen: &'a [Metric],
+    pub noun: &'static str,
+    pub keys: Vec<Key>,
+    pub all: Vec<Alternative>,
+    /// The metrics of `--show`. They replace the usual columns and charts.
+    pub chosen: Vec<Metric>,
 }
 
-impl Alternatives<'_> {
+impl Alternatives {
     /// The table and the charts. The answer has the findings and the goals, and then the caller's
     /// `lines`. Its `notes` go below the table.
     pub(super) fn report(&self, lines: Vec<String>, notes: Vec<String>) -> Report {
@@ -297,7 +279,7 @@ impl Alternatives<'_> {
         .with_subtitle(&subtitle)
     }
 
-    /// One finding for each mark that occurs, in their fixed order.
+    /// One finding of each kind that occurs, in the order of [`Finding`].
     fn findings(&self) -> Vec<Finding> {
         let mut findings: Vec<Finding> = Vec::new();
         for finding in self.all.iter().filter_map(|one| one.finding) {
@@ -328,12 +310,15 @@ impl Alternatives<'_> {
 
     /// The largest share by which an end of an interval in this column differs from its value.
     fn largest_error(&self, column: Column) -> f64 {
-        let estimates =
-            self.visible_rows().map(|one| one.estimate(column.metric)).filter(Option::is_some);
-        let error = |Bounds { low, value, high }| (high - value).max(value - low) / value;
-        estimates.map(Bounds::from).map(error).fold(0.0, f64::max)
+        let mut largest = 0.0_f64;
+        for estimate in self.visible_rows().filter_map(|one| one.estimate(column.metric)) {
+            let Bounds { low, value, high } = Some(estimate).into();
+            largest = largest.max((high - value).max(value - low) / value);
+        }
+        largest
     }
 
+    /// Whether the metric is above zero in any row.
     pub(super) fn has_any(&self, metric: Metric) -> bool {
         self.all.iter().any(|one| one.has(metric))
     }

@@ -24,7 +24,6 @@ const LARGE_RATIO: f64 = 2.0;
 const ROUNDING: f64 = 1e-9;
 
 /// Something in which scenarios can differ.
-#[derive(Clone, Copy)]
 struct Aspect {
     metric: Metric,
     noun: &'static str,
@@ -69,7 +68,7 @@ pub(crate) fn comparison_report(
     }
 
     let keys = vec![Key::new("scenario", 0, &all)];
-    let scenarios = Alternatives { noun: "scenario", keys, all, chosen };
+    let scenarios = Alternatives { noun: "scenario", keys, all, chosen: chosen.to_vec() };
     let aspects = aspects_of(&scenarios);
 
     let crashes = remark_on_crashes(results);
@@ -123,7 +122,7 @@ fn detected_share(result: &CellResult) -> f64 {
 }
 
 /// What is compared: false positives, and detection times and failed requests if there are any.
-fn aspects_of(scenarios: &Alternatives<'_>) -> Vec<Aspect> {
+fn aspects_of(scenarios: &Alternatives) -> Vec<Aspect> {
     // A larger cluster or a longer run has more false positives, with the same settings.
     let rate = Metric::FalsePositivesPerNodeDay;
     let false_positives = if scenarios.shared(|one| one.node_seconds).is_some() {
@@ -281,37 +280,36 @@ fn table_of_differences(results: &[CellResult], aspects: &[Aspect]) -> ReportTab
 /// Says whether the same nodes crash at the same times in all scenarios. Only then does chance
 /// cancel out between their runs. As for a difference, only the runs that both have are compared.
 fn remark_on_crashes(results: &[CellResult]) -> Remark {
+    if results.len() == 1 {
+        return Remark::for_data("There is only one scenario, so there is nothing to compare.");
+    }
+    let simulated = Vec::from_iter(results.iter().filter(|one| !one.records.is_empty()));
+    let [first, others @ ..] = &simulated[..] else {
+        return Remark::for_data("No scenario has a result.");
+    };
+
     let crashes = |one: &CellResult, runs: usize| {
         let all = one.records.iter().take(runs).flat_map(|run| &run.outcome.crashes);
         Vec::from_iter(all.map(|crash| (crash.node, crash.at)))
     };
-    let simulated = Vec::from_iter(results.iter().filter(|one| !one.records.is_empty()));
-    let reference = simulated.first().copied().unwrap_or(&results[0]);
-    let different = simulated.iter().skip(1).find(|other| {
-        crashes(other, reference.records.len()) != crashes(reference, other.records.len())
-    });
+    let mut common_runs = first.records.len();
+    for other in others {
+        let runs = first.records.len().min(other.records.len());
+        if crashes(first, runs) != crashes(other, runs) {
+            let text = format!(
+                "The crashes of {} and {} differ, so small differences are harder to show.",
+                other.scenario.name, first.scenario.name
+            );
+            return Remark { is_important: true, ..Remark::for_data(text) };
+        }
+        common_runs = common_runs.min(runs);
+    }
 
-    let common_runs = simulated.iter().map(|one| one.records.len()).min().unwrap_or(0);
-    let common_crashes = crashes(reference, common_runs).len();
+    if simulated.iter().all(|one| crashes(one, one.records.len()).is_empty()) {
+        return Remark::for_data("There are no crashes to detect.");
+    }
+    let common_crashes = counted(crashes(first, common_runs).len() as f64, "crash");
     let has_further_runs = simulated.iter().any(|one| one.records.len() > common_runs);
     let scope = if has_further_runs { " in the runs that all have" } else { "" };
-
-    let text = match different {
-        None if results.len() == 1 => {
-            "There is only one scenario, so there is nothing to compare.".to_owned()
-        }
-        None if reference.records.is_empty() => "No scenario has a result.".to_owned(),
-        None if simulated.iter().all(|one| crashes(one, one.records.len()).is_empty()) => {
-            "There are no crashes to detect.".to_owned()
-        }
-        None => format!(
-            "All scenarios have the same {}{scope}.",
-            counted(common_crashes as f64, "crash")
-        ),
-        Some(other) => format!(
-            "The crashes of {} and {} differ, so small differences are harder to show.",
-            other.scenario.name, reference.scenario.name
-        ),
-    };
-    Remark { is_important: different.is_some(), ..Remark::for_data(text) }
+    Remark::for_data(format!("All scenarios have the same {common_crashes}{scope}."))
 }

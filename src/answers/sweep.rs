@@ -68,7 +68,7 @@ pub(crate) fn sweep_report(
         notes.push("Overload is not simulated, because there is no cluster.capacity.".to_owned());
     }
 
-    let settings = Alternatives { noun: "setting", keys, all: cells, chosen };
+    let settings = Alternatives { noun: "setting", keys, all: cells, chosen: chosen.to_vec() };
     let mut report = settings.report(Vec::new(), notes);
     let places = places_text(first).map(|places| format!("In the first setting, {places}."));
     report.details.push(caveats(first, Vec::from_iter(places)));
@@ -120,8 +120,10 @@ impl CellColumns {
     /// The columns for a sweep over `keys`. `labels` has their values in each cell.
     pub(crate) fn new(keys: &[String], labels: impl Iterator<Item = Vec<String>>) -> CellColumns {
         let mut has_duration = vec![false; keys.len()];
-        for (key, label) in labels.flat_map(|labels| labels.into_iter().enumerate()) {
-            has_duration[key] |= seconds(&label).is_some();
+        for labels_of_cell in labels {
+            for (key, label) in labels_of_cell.iter().enumerate() {
+                has_duration[key] |= seconds(label).is_some();
+            }
         }
 
         let taken = Summary::empty_table(&[], &[]).names();

@@ -38,19 +38,15 @@ pub(crate) struct TopologiesReport<'a> {
 
 impl TopologiesReport<'_> {
     pub(crate) fn report(&self) -> Report {
-        let summaries = Vec::from_iter(
-            self.rows.iter().map(|row| Summary::of(&row.result.scenario, &row.result.records)),
-        );
-
+        let mut summaries = Vec::new();
         let mut all = Vec::new();
         let mut places = Vec::new();
         let mut commands = String::new();
         let mut digest = Digest::default();
-        for (ComparedTopology { variant, changes, result, .. }, summary) in
-            self.rows.iter().zip(&summaries)
-        {
+        for ComparedTopology { variant, changes, result, .. } in self.rows {
+            let summary = Summary::of(&result.scenario, &result.records);
             let name = variant.name;
-            let mut one = Alternative::new(vec![name.to_owned()], &result.scenario, summary);
+            let mut one = Alternative::new(vec![name.to_owned()], &result.scenario, &summary);
             one.is_own = variant.is_own();
             all.push(one);
 
@@ -59,9 +55,10 @@ impl TopologiesReport<'_> {
             }
             commands += &((self.command_for)(changes).replace(" --set ", " \\\n  --set ") + "\n");
             digest.add_digest(summary.digest);
+            summaries.push(summary);
         }
         let keys = vec![Key::new("topology", 0, &all)];
-        let topologies = Alternatives { noun: "design", keys, all, chosen: self.shown };
+        let topologies = Alternatives { noun: "design", keys, all, chosen: self.shown.to_vec() };
 
         let own = &self.rows[0].result.scenario;
         let mut overview = self.scorecard(&topologies);
@@ -135,7 +132,7 @@ impl TopologiesReport<'_> {
     }
 
     /// The table and its notes. It has more metrics than topologies, so the metrics are its rows.
-    fn scorecard(&self, topologies: &Alternatives<'_>) -> Vec<Block> {
+    fn scorecard(&self, topologies: &Alternatives) -> Vec<Block> {
         let mut columns = main_columns(topologies);
         if self.shown.is_empty() {
             columns.retain(|column| !COSTS.contains(column));

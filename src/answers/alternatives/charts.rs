@@ -1,23 +1,15 @@
-//! The charts of alternatives follow one rule: a number is the x axis, a kind is the colour, and
-//! further keys make panels. The trade-off differs: there each design is a curve along its
-//! timeouts.
+//! The charts of a sweep or a comparison: one for each metric, the *trade-off* of false positives
+//! against detection time, and a heat map.
 //!
-//! An *alternative* is a row of the table, and a *key* is something in which the rows differ. Take
-//! a sweep over 5 timeouts, 2 topologies and 3 rates of loss. The timeout is the number with most
-//! values, so it becomes the x axis. The topology is a word, so it becomes the colour. The loss
-//! remains, and makes 3 *panels*: small charts with 2 *lines* of 5 alternatives each. A [`Layout`]
-//! holds these decisions.
+//! An *alternative* is a row of the table, and a *key* is something in which the rows differ. A
+//! [`Layout`] decides how each key is drawn. Take a sweep over 5 timeouts, 2 topologies and 3 rates
+//! of loss:
 //!
-//! The *trade-off* is the chart of false positives against detection time. A *design* is what the
-//! alternatives of one line have in common, such as `gossip`.
+//! - The timeout is the number with most values, so it *varies* along the lines, as their x axis.
+//! - The topology is a word, so it becomes the colour.
+//! - The loss remains, and makes 3 *panels*: small charts with 2 lines of 5 alternatives each.
 //!
-//! The *varied keys* are the numbers that change along the lines. They decide what is drawn:
-//!
-//! | varied keys                  | [`Shape`] for one metric | a design in the trade-off |
-//! |------------------------------|--------------------------|---------------------------|
-//! | the best applies to all rows | curves along that key    | a curve                   |
-//! | it only applies to some rows | bars                     | a curve                   |
-//! | none, as no key is a number  | bars                     | a single point            |
+//! Without a number that can be the x axis of all alternatives, each of them gets a bar instead.
 
 use std::cmp::Reverse;
 
@@ -47,9 +39,6 @@ const MAX_GRID_VALUES: usize = 24;
 /// If the busiest node has this share of all messages, its chart would repeat that of the messages.
 const NEARLY_ALL: f64 = 0.85;
 
-/// For [`Layout::new`], if no key needs to vary along the lines more than another.
-const NO_PREFERRED_KEY: fn(&Key) -> bool = |_| false;
-
 /// What is drawn unless the user chooses, with the names of these charts.
 pub(super) const COLUMNS: [(&str, Column); 6] = [
     ("failed-requests", FAILED_REQUESTS[0]),
@@ -62,115 +51,30 @@ pub(super) const COLUMNS: [(&str, Column); 6] = [
 
 /// A chart for each chosen metric. Without a choice: the trade-off, clients, false positives,
 /// detection time and messages. A heat map follows if two numbers were swept.
-pub(super) fn all(table: &Alternatives<'_>) -> Vec<Chart> {
+pub(super) fn all(table: &Alternatives) -> Vec<Chart> {
     let mut charts = Vec::new();
     let has_detections = table.all.iter().any(|one| one.finite_estimate(DETECTION).is_some());
     if table.chosen.is_empty() && has_detections && table.has_any(FALSE_POSITIVES.metric) {
         charts.push(Layout::for_trade_off(table).trade_off());
     }
-    let layout = Layout::new(table, NO_PREFERRED_KEY);
-    charts.extend(layout.charts(layout.best_shape()));
+    charts.extend(Layout::new(table, numeric_keys(table)).charts());
     charts.extend(heat_map(table));
     charts
 }
 
 /// The charts of single metrics, with a bar for each alternative.
-pub(in crate::answers) fn bar_charts(table: &Alternatives<'_>) -> Vec<Chart> {
-    Layout::new(table, NO_PREFERRED_KEY).charts(Shape::Bars)
-}
-
-/// The false positives or the first chosen metric over two numbers, such as interval and
-/// timeout.
-fn heat_map(table: &Alternatives<'_>) -> Option<Chart> {
-    let [down, across] = &table.keys[..] else { return None };
-    if !table.keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES) {
-        return None;
-    }
-
-    let coloured =
-        table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
-    if !table.has_any(coloured.metric) {
-        return None;
-    }
-
-    let mut cells = Vec::new();
-    for one in &table.all {
-        if let Some(estimate) = one.finite_estimate(coloured)
-            && let Some(row) = down.index_of(one)
-            && let Some(column) = across.index_of(one)
-        {
-            let text = coloured.format(estimate.value);
-            cells.push(HeatmapCell {
-                row,
-                column,
-                value: round_for_chart(estimate.value),
-                text: if one.finding.is_some() { text + "*" } else { text },
-                tooltip: tooltip(table, one, &[DETECTION, coloured]),
-            });
-        }
-    }
-
-    let [y, x] = [down, across]
-        .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
-    let marks = Vec::from_iter(table.findings().iter().map(|finding| finding.mark()));
-    let mut colour = axis(table, coloured);
-    if !marks.is_empty() {
-        colour.label += &format!("; * means {}", marks.join(" or "));
-    }
-    Some(Chart::new(
-        "heat-map",
-        format!("{} by {} and {}", coloured.title(), y.label, x.label),
-        text_alternative(table, coloured),
-        Drawing::Heatmap { x, y, colour, cells },
-    ))
-}
-
-/// The axis of a metric. It is logarithmic if the values need that.
-fn axis(table: &Alternatives<'_>, column: Column) -> NumberAxis {
-    let axis = if column.metric.is_duration() {
-        time_axis(column.label())
-    } else {
-        number_axis(column.label())
-    };
-    axis.fitted_to(
-        table.all.iter().filter_map(|one| one.finite_estimate(column)).map(|one| one.value),
-    )
-}
-
-/// The text alternative of a chart: the lowest and the highest value.
-fn text_alternative(table: &Alternatives<'_>, column: Column) -> String {
-    let mut values = Vec::from_iter(table.all.iter().filter_map(|one| one.value(column.metric)));
-    sort_by_number(&mut values, |value| *value);
-    let range = match values.first().zip(values.last()) {
-        Some((low, high)) => range_text(*low, *high, |value| column.format(value)),
-        None => "see the table".to_owned(),
-    };
-    format!("{}: {range}.", column.title())
-}
-
-fn tooltip(table: &Alternatives<'_>, one: &Alternative, columns: &[Column]) -> String {
-    let mut text = name_of(&table.keys, one);
-    for column in columns {
-        text += &format!("\n{}: {}", column.label(), one.cell(*column));
-    }
-    text
-}
-
-/// How the chart of one metric draws the alternatives.
-#[derive(Clone, Copy)]
-enum Shape<'a> {
-    /// A curve for each line, with this key as the x axis.
-    Curves(&'a Key),
-    /// A bar for each alternative.
-    Bars,
+pub(crate) fn bar_charts(table: &Alternatives) -> Vec<Chart> {
+    Layout { x_axis: None, ..Layout::new(table, numeric_keys(table)) }.charts()
 }
 
 /// What each key becomes in a chart.
 struct Layout<'a> {
-    table: &'a Alternatives<'a>,
+    table: &'a Alternatives,
     /// The numbers that change along the lines, with the best first. No alternative has more than
     /// one of them, as with the timeout of one detector and the threshold of another.
     varied_keys: Vec<&'a Key>,
+    /// The best varied key, if all alternatives have it. Without it, a metric is drawn as bars.
+    x_axis: Option<&'a Key>,
     /// The keys that tell the lines of a panel apart.
     colour: Vec<&'a Key>,
     /// The keys that tell the panels apart.
@@ -180,41 +84,58 @@ struct Layout<'a> {
 }
 
 impl<'a> Layout<'a> {
-    /// `is_preferred` says which keys should vary along the lines, if there is a choice.
-    fn new(table: &'a Alternatives<'a>, is_preferred: fn(&Key) -> bool) -> Layout<'a> {
-        let varied_keys = varied_keys(table, is_preferred);
+    /// `numeric_keys` are the keys that could vary along the lines, with the best first.
+    fn new(table: &'a Alternatives, numeric_keys: Vec<&'a Key>) -> Self {
+        // Vary each number that shares no row with a better one.
+        let mut varied_keys: Vec<&Key> = Vec::new();
+        for key in numeric_keys {
+            let mut rows = table.all.iter().filter(|one| key.applies_to(one));
+            if !rows.any(|one| varied_keys.iter().any(|varied| varied.applies_to(one))) {
+                varied_keys.push(key);
+            }
+        }
+        let best = varied_keys.first().copied();
+        let x_axis = best.filter(|key| table.simulated().all(|one| key.applies_to(one)));
 
-        // The best key for the colour comes first. A word wins over a number; then the topology
-        // over other words; then the key with most values.
-        let mut others = Vec::from_iter(&table.keys);
-        others.retain(|key| varied_keys.iter().all(|varied| varied.name != key.name));
-        others.sort_by_key(|key| {
+        // One other key becomes the colour, and the rest make panels. For the colour, a word wins
+        // over a number; then the topology over other words; then the key with most values.
+        let mut panels = Vec::from_iter(&table.keys);
+        panels.retain(|key| varied_keys.iter().all(|varied| varied.name != key.name));
+        panels.sort_by_key(|key| {
             Reverse((!key.is_numeric, key.name == "topology", key.values.len()))
         });
+        let colour = if panels.is_empty() { Vec::new() } else { vec![panels.remove(0)] };
 
-        // The best one becomes the colour, and the rest make panels.
-        let colour = if others.is_empty() { Vec::new() } else { vec![others.remove(0)] };
-        let panels = others;
+        // If no key varies along the lines, each is a single point, so many more of them fit.
+        let max_lines = if varied_keys.is_empty() { MAX_POINTS } else { MAX_GROUPS };
+        let mut lines = Vec::new();
+        for panel in grouped(table.simulated(), &panels, MAX_GROUPS) {
+            lines.extend(grouped(panel, &colour, max_lines));
+        }
 
-        let lines = split_into_lines(table, &panels, &colour, &varied_keys);
-        Layout { table, varied_keys, colour, panels, lines }
+        // Sort the lines, and thin them out: with 2,500 points in all, each keeps every third.
+        let points: usize = lines.iter().map(Vec::len).sum();
+        let stride = points.div_ceil(MAX_POINTS);
+        for line in &mut lines {
+            if let Some(varied) = varied_keys.iter().find(|varied| varied.applies_to(line[0])) {
+                sort_by_number(line, |one| varied.number(one));
+                *line = line.iter().copied().step_by(stride).collect();
+            }
+        }
+        Layout { table, varied_keys, x_axis, colour, panels, lines }
     }
 
-    /// Designs are compared best in one picture, so this has no panels unless it has many lines.
-    fn for_trade_off(table: &'a Alternatives<'a>) -> Layout<'a> {
-        let layout = Layout::new(table, Key::is_timeout);
-        if layout.lines.len() > MAX_GROUPS {
-            return layout;
-        }
-        // The lines stay valid, because they are split by the colour and by the panels alike.
-        Layout { colour: [layout.colour, layout.panels].concat(), panels: Vec::new(), ..layout }
-    }
+    /// In the trade-off, the lines run along the timeouts if there are any. They are compared best
+    /// in one picture, so colours replace the panels unless there are too many lines.
+    fn for_trade_off(table: &'a Alternatives) -> Self {
+        let mut timeouts_first = numeric_keys(table);
+        timeouts_first.sort_by_key(|key| !key.is_timeout());
 
-    fn best_shape(&self) -> Shape<'a> {
-        match self.varied_keys.first() {
-            Some(x) if self.table.simulated().all(|one| x.applies_to(one)) => Shape::Curves(x),
-            _ => Shape::Bars,
+        let mut layout = Layout::new(table, timeouts_first);
+        if layout.lines.len() <= MAX_GROUPS {
+            layout.colour.append(&mut layout.panels);
         }
+        layout
     }
 
     /// Whether no number varies, so that each line is a single point.
@@ -231,36 +152,21 @@ impl<'a> Layout<'a> {
     }
 
     /// The name of a line. Where it is the only one, that is its topology.
-    fn design(&self, one: &Alternative) -> String {
+    fn line_name(&self, one: &Alternative) -> String {
         match name_of(self.colour.iter().copied(), one) {
             name if name.is_empty() => one.topology.to_owned(),
             name => name,
         }
     }
 
-    /// The group that gives a bar its colour: its design if a number varies, or else its kind of
-    /// detector or latency if that is compared, or else its topology. Bars have labels, so several
-    /// can share a colour.
-    fn group(&self, one: &Alternative) -> String {
-        match self.colour.first().map(|key| key.name.as_str()) {
-            Some(_) if !self.has_single_points() => self.design(one),
-            Some("detector" | "latency") => kind_in(&self.design(one)),
-            _ => one.topology.to_owned(),
-        }
-    }
-
-    fn panel(&self, one: &Alternative) -> String {
-        name_of(self.panels.iter().copied(), one)
-    }
-
     /// A chart for each chosen metric, or else for each of the usual ones.
-    fn charts(&self, shape: Shape<'_>) -> Vec<Chart> {
+    fn charts(&self) -> Vec<Chart> {
         let table = self.table;
         if !table.chosen.is_empty() {
             return table
                 .chosen
                 .iter()
-                .map(|metric| self.chart(Column::for_chart(*metric), shape))
+                .map(|metric| self.chart(Column::for_chart(*metric)))
                 .collect();
         }
 
@@ -274,11 +180,11 @@ impl<'a> Layout<'a> {
         if table.all.iter().any(spreads_messages) {
             columns.push(BUSIEST);
         }
-        columns.into_iter().map(|column| self.chart(column, shape)).collect()
+        columns.into_iter().map(|column| self.chart(column)).collect()
     }
 
     /// The chart of one metric.
-    fn chart(&self, column: Column, shape: Shape<'_>) -> Chart {
+    fn chart(&self, column: Column) -> Chart {
         let usual =
             COLUMNS.iter().find(|(_, usual)| *usual == column && self.table.chosen.is_empty());
         let name = usual.map_or(column.metric.name(), |(name, _)| name);
@@ -299,14 +205,14 @@ impl<'a> Layout<'a> {
         }
 
         let axis = axis(self.table, column);
-        let drawing = match shape {
-            Shape::Curves(x) => Drawing::Curves {
+        let drawing = match self.x_axis {
+            Some(x) => Drawing::Curves {
                 x: x.axis(),
                 y: axis,
                 curves: self.lines.iter().map(|line| self.curve(line, x, column)).collect(),
                 vertical_lines: Vec::new(),
             },
-            Shape::Bars => Drawing::ErrorBars {
+            None => Drawing::ErrorBars {
                 x: axis,
                 bars: self.lines.iter().flatten().filter_map(|one| self.bar(one, column)).collect(),
             },
@@ -343,8 +249,8 @@ impl<'a> Layout<'a> {
     fn curve_through(&self, first: &Alternative, marks: Vec<Mark>) -> Curve {
         let points = marks.iter().map(|mark| [mark.x, mark.y]).collect();
         Curve {
-            name: self.design(first),
-            panel: self.panel(first),
+            name: self.line_name(first),
+            panel: name_of(self.panels.iter().copied(), first),
             points,
             marks,
             ..Curve::default()
@@ -356,10 +262,18 @@ impl<'a> Layout<'a> {
         let name = name_of(self.colour.iter().chain(&self.varied_keys).copied(), one);
         let estimate = one.finite_estimate(column)?;
         let [low, high] = interval_ends(estimate.interval);
+
+        // The group gives a bar its colour. Bars have names, so several can share a colour.
+        let group = match self.colour.first().map(|key| key.name.as_str()) {
+            Some(_) if !self.has_single_points() => self.line_name(one),
+            // The first word is the kind: `phi` in `phi threshold=8`.
+            Some("detector" | "latency") => self.line_name(one).split(' ').take(1).collect(),
+            _ => one.topology.to_owned(),
+        };
         Some(ErrorBar {
             name: name + &mark,
-            group: self.group(one),
-            panel: self.panel(one),
+            group,
+            panel: name_of(self.panels.iter().copied(), one),
             value: round_for_chart(estimate.value),
             low,
             high,
@@ -411,7 +325,7 @@ impl<'a> Layout<'a> {
     fn point_label(&self, one: &Alternative, is_crowded: bool) -> String {
         if self.has_single_points() {
             // Many single points are told apart faster by their names than by a legend.
-            if is_crowded { self.design(one) } else { one.timeout_text() }
+            if is_crowded { self.line_name(one) } else { one.timeout_text() }
         } else if is_crowded {
             String::new()
         } else if let Some(timeout) = self.varied_timeout() {
@@ -443,82 +357,110 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// The label of a swept table begins with its kind: `phi` in `phi threshold=8`.
-fn kind_in(label: &str) -> String {
-    label.split(' ').take(1).collect()
+/// The keys that are numbers, beginning with the one that suits the x axis best.
+fn numeric_keys(table: &Alternatives) -> Vec<&Key> {
+    // The interval comes last, because it is read best as a line for each value. Otherwise, the key
+    // with most values wins; then the timeout; and in a tie the later key.
+    let mut keys = Vec::from_iter(table.keys.iter().rev().filter(|key| key.is_numeric));
+    keys.sort_by_key(|key| Reverse((!key.is_interval(), key.values.len(), key.name == "timeout")));
+    keys
 }
 
-/// The number that suits the x axis best, and those that take its place where it does not apply.
-fn varied_keys<'a>(table: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) -> Vec<&'a Key> {
-    // The best key comes first. A preferred key wins; then any key but the interval, which is read
-    // best as a line for each value; then the key with most values; then the timeout; and in a tie
-    // the later key.
-    let mut numbers = Vec::from_iter(table.keys.iter().rev().filter(|key| key.is_numeric));
-    numbers.sort_by_key(|key| {
-        Reverse((is_preferred(key), !key.is_interval(), key.values.len(), key.name == "timeout"))
-    });
-
-    // Take each key that shares no row with a better one. In a sweep over detectors, that can be
-    // the `timeout` of one detector and the `threshold` of another.
-    let mut varied_keys: Vec<&Key> = Vec::new();
-    for key in numbers {
-        let mut rows = table.all.iter().filter(|one| key.applies_to(one));
-        if !rows.any(|one| varied_keys.iter().any(|varied| varied.applies_to(one))) {
-            varied_keys.push(key);
-        }
-    }
-    varied_keys
-}
-
-/// A line for each panel and colour, with its alternatives in the order of the varied key. Leaves
-/// out the panels, lines and points for which a chart has no room.
-fn split_into_lines<'a>(
-    table: &'a Alternatives<'_>,
-    panels: &[&Key],
-    colour: &[&Key],
-    varied_keys: &[&Key],
-) -> Vec<Vec<&'a Alternative>> {
-    // If no key varies along the lines, each is a single point, so many more of them fit.
-    let max_lines = if varied_keys.is_empty() { MAX_POINTS } else { MAX_GROUPS };
-    let mut lines = Vec::new();
-    for panel in evenly_spaced(grouped(table.simulated(), panels), MAX_GROUPS) {
-        lines.extend(evenly_spaced(grouped(panel, colour), max_lines));
-    }
-
-    // With 2,500 points in all, for example, each line keeps every third.
-    let points: usize = lines.iter().map(Vec::len).sum();
-    let stride = points.div_ceil(MAX_POINTS);
-    for line in &mut lines {
-        if let Some(varied) = varied_keys.iter().find(|varied| varied.applies_to(line[0])) {
-            sort_by_number(line, |one| varied.number(one));
-            *line = line.iter().copied().step_by(stride).collect();
-        }
-    }
-    lines
-}
-
-/// The rows with the same values of these keys, in the order of their first rows.
+/// Groups the rows that have the same values of these keys, in the order of their first rows. If
+/// there are more than `limit` groups, that many are picked evenly from the first to the last.
 fn grouped<'a>(
     rows: impl IntoIterator<Item = &'a Alternative>,
     keys: &[&Key],
+    limit: usize,
 ) -> Vec<Vec<&'a Alternative>> {
     let mut groups: Vec<Vec<&Alternative>> = Vec::new();
     for row in rows {
-        match groups
-            .iter_mut()
-            .find(|group| keys.iter().all(|key| key.label(group[0]) == key.label(row)))
-        {
+        let is_alike = |other| keys.iter().all(|key| key.label(other) == key.label(row));
+        match groups.iter_mut().find(|group| is_alike(group[0])) {
             Some(group) => group.push(row),
             None => groups.push(vec![row]),
         }
     }
-    groups
-}
 
-/// At most `count` of these groups, evenly spaced from the first to the last.
-fn evenly_spaced<T: Clone>(groups: Vec<T>, count: usize) -> Vec<T> {
-    if groups.len() <= count {
+    if groups.len() <= limit {
         return groups;
     }
-    (0..count).map(|number| groups[number * (groups.len() - 1) / (count - 1)].clone()).collect()
+    (0..limit).map(|number| groups[number * (groups.len() - 1) / (limit - 1)].clone()).collect()
+}
+
+/// The false positives or the first chosen metric over two numbers, such as interval and
+/// timeout.
+fn heat_map(table: &Alternatives) -> Option<Chart> {
+    let [down, across] = &table.keys[..] else { return None };
+    if !table.keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES) {
+        return None;
+    }
+
+    let coloured =
+        table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
+    if !table.has_any(coloured.metric) {
+        return None;
+    }
+
+    let mut cells = Vec::new();
+    for one in &table.all {
+        if let Some(estimate) = one.finite_estimate(coloured)
+            && let Some(row) = down.index_of(one)
+            && let Some(column) = across.index_of(one)
+        {
+            let text = coloured.format(estimate.value);
+            cells.push(HeatmapCell {
+                row,
+                column,
+                value: round_for_chart(estimate.value),
+                text: if one.finding.is_some() { text + "*" } else { text },
+                tooltip: tooltip(table, one, &[DETECTION, coloured]),
+            });
+        }
+    }
+
+    let [y, x] = [down, across]
+        .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
+    let marks = Vec::from_iter(table.findings().iter().map(|finding| finding.mark()));
+    let mut colour = axis(table, coloured);
+    if !marks.is_empty() {
+        colour.label += &format!("; * means {}", marks.join(" or "));
+    }
+    Some(Chart::new(
+        "heat-map",
+        format!("{} by {} and {}", coloured.title(), y.label, x.label),
+        text_alternative(table, coloured),
+        Drawing::Heatmap { x, y, colour, cells },
+    ))
+}
+
+/// The axis of a metric. It is logarithmic if the values need that.
+fn axis(table: &Alternatives, column: Column) -> NumberAxis {
+    let axis = if column.metric.is_duration() {
+        time_axis(column.label())
+    } else {
+        number_axis(column.label())
+    };
+    axis.fitted_to(
+        table.all.iter().filter_map(|one| one.finite_estimate(column)).map(|one| one.value),
+    )
+}
+
+/// The text alternative of a chart: the lowest and the highest value.
+fn text_alternative(table: &Alternatives, column: Column) -> String {
+    let mut values = Vec::from_iter(table.all.iter().filter_map(|one| one.value(column.metric)));
+    sort_by_number(&mut values, |value| *value);
+    let range = match values.first().zip(values.last()) {
+        Some((low, high)) => range_text(*low, *high, |value| column.format(value)),
+        None => "see the table".to_owned(),
+    };
+    format!("{}: {range}.", column.title())
+}
+
+fn tooltip(table: &Alternatives, one: &Alternative, columns: &[Column]) -> String {
+    let mut text = name_of(&table.keys, one);
+    for column in columns {
+        text += &format!("\n{}: {}", column.label(), one.cell(*column));
+    }
+    text
 }

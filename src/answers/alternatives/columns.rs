@@ -19,7 +19,7 @@ const FAR_MORE: f64 = 2.0;
 
 /// A metric with its heading.
 #[derive(Clone, Copy, PartialEq)]
-pub(in crate::answers) struct Column {
+pub(crate) struct Column {
     pub metric: Metric,
     /// Without "per run", which all totals get.
     name: &'static str,
@@ -79,11 +79,6 @@ impl Column {
         }
     }
 
-    /// Whether [`Self::format`] chooses seconds for this value, and not milliseconds or minutes.
-    pub(super) fn writes_in_seconds(self, value: f64) -> bool {
-        self.format(value).ends_with(" s")
-    }
-
     pub(super) fn is_per_run(self) -> bool {
         self.metric.formula().is_total() || self.metric == Metric::FalsePositivesPerRun
     }
@@ -132,7 +127,7 @@ pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond, "me
 pub(super) const BUSIEST: Column =
     Column::plain(Metric::BusiestNodeMessagesPerSecond, "busiest node:\nmessages/s");
 pub(super) const BYTES: Column = Column::plain(Metric::BytesPerSecond, "bytes\nper s");
-pub(in crate::answers) const COSTS: [Column; 4] = [
+pub(crate) const COSTS: [Column; 4] = [
     MESSAGES,
     BYTES,
     BUSIEST,
@@ -149,7 +144,7 @@ const CONSEQUENCES: [Column; 5] = [
 ];
 
 /// The chosen columns, or else those for how fast, how often wrong, and at what cost.
-pub(in crate::answers) fn main_columns(table: &Alternatives<'_>) -> Vec<Column> {
+pub(crate) fn main_columns(table: &Alternatives) -> Vec<Column> {
     if !table.chosen.is_empty() {
         return table.chosen.iter().copied().map(Column::of).collect();
     }
@@ -174,7 +169,7 @@ pub(in crate::answers) fn main_columns(table: &Alternatives<'_>) -> Vec<Column> 
 }
 
 /// The detection time, and the crashes that it leaves out.
-fn detection_columns(table: &Alternatives<'_>) -> Vec<Column> {
+fn detection_columns(table: &Alternatives) -> Vec<Column> {
     let mut time = DETECTION_TIMES
         .into_iter()
         .find(|time| has_goal(table, *time))
@@ -194,10 +189,12 @@ fn detection_columns(table: &Alternatives<'_>) -> Vec<Column> {
 }
 
 /// The false positives, and what they alone would hide.
-fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
+fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
     let any_two_rows = |test: fn(&Alternative, &Alternative) -> bool| {
         table.visible_rows().any(|one| table.visible_rows().any(|other| test(one, other)))
     };
+
+    // They are counted per run, unless a goal is about their rate.
     let all_have_rate = table.first_in_all_rows(&[PER_NODE_DAY]).is_some();
     let as_rate = all_have_rate && has_goal(table, PER_NODE_DAY);
     let mut columns = vec![if as_rate { FALSE_POSITIVE_RATE } else { FALSE_POSITIVES }];
@@ -254,7 +251,7 @@ fn false_positive_columns(table: &Alternatives<'_>) -> Vec<Column> {
 }
 
 /// Failed requests and other consequences, if there are any.
-fn client_columns(table: &Alternatives<'_>) -> Vec<Column> {
+fn client_columns(table: &Alternatives) -> Vec<Column> {
     let [_, per_run] = FAILED_REQUESTS;
     let mut columns = vec![table.first_in_all_rows(&FAILED_REQUESTS).unwrap_or(per_run)];
     for column in CONSEQUENCES {
@@ -271,9 +268,10 @@ fn client_columns(table: &Alternatives<'_>) -> Vec<Column> {
 }
 
 /// The messages unless all rows have the same, and the costs that are not proportional to them.
-pub(super) fn cost_columns(table: &Alternatives<'_>) -> Vec<Column> {
+pub(super) fn cost_columns(table: &Alternatives) -> Vec<Column> {
     let mut columns = Vec::new();
     for column in COSTS {
+        // A cost is proportional to the messages if all rows have about the same cost per message.
         let per_message = table
             .visible_rows()
             .filter_map(|one| Some(one.value(column.metric)? / one.value(MESSAGES.metric)?));
@@ -294,12 +292,12 @@ pub(super) fn cost_columns(table: &Alternatives<'_>) -> Vec<Column> {
     columns
 }
 
-fn has_goal(table: &Alternatives<'_>, column: Column) -> bool {
+fn has_goal(table: &Alternatives, column: Column) -> bool {
     table.visible_rows().flat_map(|one| &one.goals).any(|goal| goal.metric == column.metric)
 }
 
 /// Whether a part is a notable share of the whole in any row.
-fn is_notable(table: &Alternatives<'_>, part: Column, whole: Column) -> bool {
+fn is_notable(table: &Alternatives, part: Column, whole: Column) -> bool {
     table
         .visible_rows()
         .any(|one| exceeds(one.value(part.metric), NOTABLE_SHARE, one.value(whole.metric)))

@@ -18,7 +18,7 @@ const MIN_LOGARITHMIC_RATIO: f64 = 10.0;
 const CROWDED_SHARE: f64 = 1.0 / 3.0;
 
 /// A key, such as `timeout` or `topology`.
-pub(in crate::answers) struct Key {
+pub(crate) struct Key {
     pub name: String,
     /// Its position among the labels of an alternative.
     position: usize,
@@ -28,7 +28,7 @@ pub(in crate::answers) struct Key {
 }
 
 impl Key {
-    pub(in crate::answers) fn new(name: &str, position: usize, rows: &[Alternative]) -> Key {
+    pub(crate) fn new(name: &str, position: usize, rows: &[Alternative]) -> Key {
         let mut seen = BTreeSet::new();
         let labels = rows.iter().map(|row| &row.labels[position]).filter(|label| !label.is_empty());
         let mut values = Vec::from_iter(labels.filter(|label| seen.insert(*label)).cloned());
@@ -57,7 +57,7 @@ impl Key {
         &row.labels[self.position]
     }
 
-    pub(in crate::answers) fn applies_to(&self, row: &Alternative) -> bool {
+    pub(crate) fn applies_to(&self, row: &Alternative) -> bool {
         !self.label(row).is_empty()
     }
 

@@ -12,8 +12,8 @@ use crate::answers::expectations::Grade;
 use crate::answers::setup::{few_runs_note, few_runs_remark, list_text};
 
 /// The `notes` of the caller, and what else changes how the table must be read.
-pub(in crate::answers) fn below_table(
-    rows: &Alternatives<'_>,
+pub(crate) fn below_table(
+    rows: &Alternatives,
     columns: &[Column],
     mut notes: Vec<String>,
 ) -> Block {
@@ -35,7 +35,7 @@ pub(in crate::answers) fn below_table(
 }
 
 /// What one must know to read these columns.
-pub(super) fn column_notes(rows: &Alternatives<'_>, columns: &[Column]) -> Vec<String> {
+pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<String> {
     let mut sentences = Vec::new();
     let is_by_majority = rows.visible_rows().any(|one| one.is_by_majority);
     if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
@@ -67,7 +67,7 @@ pub(super) fn column_notes(rows: &Alternatives<'_>, columns: &[Column]) -> Vec<S
     sentences.extend(zeros_sentence(rows, columns));
 
     let mut missing = Vec::new();
-    for &metric in rows.chosen {
+    for &metric in &rows.chosen {
         if rows.all.iter().all(|one| one.estimate(metric).is_none()) {
             missing.push(metric.name());
         }
@@ -79,7 +79,7 @@ pub(super) fn column_notes(rows: &Alternatives<'_>, columns: &[Column]) -> Vec<S
 }
 
 /// Gives the upper limits of the counts of zero in these columns, if there are such counts.
-fn zeros_sentence(rows: &Alternatives<'_>, columns: &[Column]) -> Option<String> {
+fn zeros_sentence(rows: &Alternatives, columns: &[Column]) -> Option<String> {
     // Counts per run share one upper limit for their zeros, but each rate has its own unit.
     let (per_run, rates): (Vec<Column>, Vec<Column>) =
         columns.iter().partition(|column| column.is_per_run());
@@ -97,7 +97,7 @@ fn zeros_sentence(rows: &Alternatives<'_>, columns: &[Column]) -> Option<String>
 }
 
 /// The highest upper limit among the counts of zero, rounded up; `None` if there are none.
-fn limit_of_zeros(rows: &Alternatives<'_>, columns: &[Column]) -> Option<String> {
+fn limit_of_zeros(rows: &Alternatives, columns: &[Column]) -> Option<String> {
     let estimates = columns
         .iter()
         .flat_map(|column| rows.visible_rows().filter_map(|one| one.estimate(column.metric)));
@@ -107,7 +107,7 @@ fn limit_of_zeros(rows: &Alternatives<'_>, columns: &[Column]) -> Option<String>
 }
 
 /// What the marks beside the keys mean.
-fn mark_notes(rows: &Alternatives<'_>) -> Vec<String> {
+fn mark_notes(rows: &Alternatives) -> Vec<String> {
     let mut sentences = Vec::new();
     if !rows.keys.is_empty() && rows.visible_rows().any(|one| one.is_own) {
         sentences.push(format!("{OWN_SETTING} is your setting."));
@@ -123,12 +123,12 @@ fn mark_notes(rows: &Alternatives<'_>) -> Vec<String> {
 }
 
 /// Why an interval of false positives is wide, for the first row in which it is.
-fn burst_sentence(rows: &Alternatives<'_>) -> Option<String> {
+fn burst_sentence(rows: &Alternatives) -> Option<String> {
     rows.all.iter().find_map(|one| one.burst.clone())
 }
 
 /// What readers of CSV and JSON should know about the numbers.
-pub(super) fn remarks(rows: &Alternatives<'_>) -> Vec<Remark> {
+pub(super) fn remarks(rows: &Alternatives) -> Vec<Remark> {
     let few_runs = rows.simulated().find_map(|one| few_runs_remark(one.runs));
     let sentences = rare_faults_sentence(rows).into_iter().chain(burst_sentence(rows));
     few_runs.into_iter().chain(sentences.map(Remark::for_data)).collect()

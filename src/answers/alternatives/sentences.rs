@@ -13,7 +13,7 @@ use crate::answers::rare_faults::too_short_sentence;
 use crate::answers::setup::{list_text, range_text};
 
 /// A sentence for each mark that occurs, in their fixed order.
-pub(super) fn finding_sentences(rows: &Alternatives<'_>) -> Vec<String> {
+pub(super) fn finding_sentences(rows: &Alternatives) -> Vec<String> {
     let mut sentences = Vec::new();
     for finding in rows.findings() {
         let mark = finding.mark();
@@ -24,7 +24,7 @@ pub(super) fn finding_sentences(rows: &Alternatives<'_>) -> Vec<String> {
     sentences
 }
 
-pub(super) fn goals_sentence(rows: &Alternatives<'_>) -> Option<String> {
+pub(super) fn goals_sentence(rows: &Alternatives) -> Option<String> {
     let grades = Vec::from_iter(rows.all.iter().filter_map(|one| Grade::of_all(&one.goals)));
     if grades.is_empty() {
         return None;
@@ -42,10 +42,10 @@ pub(super) fn goals_sentence(rows: &Alternatives<'_>) -> Option<String> {
 }
 
 /// What was simulated: `200 nodes, 20 runs of 30 min each, with pauses.`
-pub(in crate::answers) fn setup_sentence(rows: &Alternatives<'_>) -> String {
+pub(crate) fn setup_sentence(rows: &Alternatives) -> String {
     // `10 to 200`. The zero of a row that had no runs does not count as the lowest value.
     let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
-        let values = rows.all.iter().filter(|one| one.has_scenario()).map(value);
+        let values = rows.all.iter().filter(|one| one.why_no_result.is_none()).map(value);
         let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
         range_text(low, values.fold(0.0, f64::max), format)
     };
@@ -67,7 +67,7 @@ pub(in crate::answers) fn setup_sentence(rows: &Alternatives<'_>) -> String {
     )
 }
 
-fn different_conditions(rows: &Alternatives<'_>) -> String {
+fn different_conditions(rows: &Alternatives) -> String {
     let faults = BTreeSet::from_iter(rows.all.iter().flat_map(|one| &one.faults));
     if faults.is_empty() {
         return "in different conditions".to_owned();
@@ -76,7 +76,7 @@ fn different_conditions(rows: &Alternatives<'_>) -> String {
 }
 
 /// The cost, if it needs no column.
-pub(super) fn common_cost_sentence(rows: &Alternatives<'_>) -> Option<String> {
+pub(super) fn common_cost_sentence(rows: &Alternatives) -> Option<String> {
     if !rows.chosen.is_empty() || !cost_columns(rows).is_empty() {
         return None;
     }
@@ -90,6 +90,6 @@ pub(super) fn common_cost_sentence(rows: &Alternatives<'_>) -> Option<String> {
 }
 
 /// Names the faults for which the runs of any alternative are too short.
-pub(super) fn rare_faults_sentence(rows: &Alternatives<'_>) -> Option<String> {
+pub(super) fn rare_faults_sentence(rows: &Alternatives) -> Option<String> {
     too_short_sentence(rows.all.iter().flat_map(|one| &one.rare_faults))
 }

@@ -4,7 +4,7 @@
 //! cells are all empty is not added.
 
 use hbsim_base::units::short_number;
-use hbsim_report::{Block, ReportTable, Section, TableColumn};
+use hbsim_report::{Block, ReportTable, Section};
 use hbsim_sim::results::Metric;
 
 use super::columns::{COSTS, Column, FAILED_REQUESTS, main_columns};
@@ -13,14 +13,14 @@ use super::{Alternative, Alternatives, MAX_ROWS, OWN_SETTING};
 use crate::answers::expectations::Grade;
 
 /// The table below the answer.
-pub(super) fn main_table(rows: &Alternatives<'_>) -> Block {
+pub(super) fn main_table(rows: &Alternatives) -> Block {
     let mut table = table_of(rows, &main_columns(rows));
     table.add_notes(rows.all.iter().map(Alternative::notes));
     Block::Table(table)
 }
 
 /// The keys, the marks for goals, and these columns.
-pub(in crate::answers) fn table_of(rows: &Alternatives<'_>, columns: &[Column]) -> ReportTable {
+pub(crate) fn table_of(rows: &Alternatives, columns: &[Column]) -> ReportTable {
     let mut table = table_of_keys(rows);
     let marks = rows.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
     table.add_column("", marks.map(str::to_owned));
@@ -29,7 +29,7 @@ pub(in crate::answers) fn table_of(rows: &Alternatives<'_>, columns: &[Column]) 
 }
 
 /// All further metrics that are not the same in all rows.
-pub(super) fn details(rows: &Alternatives<'_>) -> Section {
+pub(super) fn details(rows: &Alternatives) -> Section {
     let shown = main_columns(rows);
     let mut columns = Vec::new();
     for &metric in Metric::ALL {
@@ -52,7 +52,7 @@ pub(super) fn details(rows: &Alternatives<'_>) -> Section {
 }
 
 /// A table with the keys of the first alternatives.
-fn table_of_keys(rows: &Alternatives<'_>) -> ReportTable {
+fn table_of_keys(rows: &Alternatives) -> ReportTable {
     let empty_rows = vec![Vec::new(); MAX_ROWS.min(rows.all.len())];
     let mut table = ReportTable { rows: empty_rows, ..ReportTable::default() };
     for (number, key) in (1..).zip(&rows.keys) {
@@ -88,42 +88,33 @@ fn table_of_keys(rows: &Alternatives<'_>) -> ReportTable {
 }
 
 /// Adds these columns, and the main causes beside a count that has causes.
-fn add_columns(rows: &Alternatives<'_>, table: &mut ReportTable, columns: &[Column]) {
-    for column in columns {
-        if let Some(added) = add_metric(rows, table, *column) {
-            added.omits_repeats = COSTS.contains(column);
+fn add_columns(rows: &Alternatives, table: &mut ReportTable, columns: &[Column]) {
+    for &column in columns {
+        // If any cell is in seconds, all are. Otherwise 750 ms would look longer than 2 s.
+        let mut values = rows.visible_rows().filter_map(|one| one.value(column.metric));
+        let in_seconds = values.any(|value| value > 0.0 && column.format(value).ends_with(" s"));
+        let format = |value: f64| {
+            if in_seconds && value.is_finite() {
+                format!("{} s", short_number(value))
+            } else {
+                column.format(value)
+            }
+        };
+
+        let position = table.columns.len();
+        let cells = rows.all.iter().map(|one| one.cell_with(column, format));
+        table.add_column(&format!("#{}", column.heading()), cells);
+        if let Some(added) = table.columns.get_mut(position) {
+            added.omits_repeats = COSTS.contains(&column);
             // If the table is too wide, the costs move below it together. So each column may
             // start a new part of the table, except for the costs after the first.
-            added.starts_part = !COSTS[1..].contains(column);
+            added.starts_part = !COSTS[1..].contains(&column);
         }
 
         // Failed requests only get the room for their causes if these tell rows apart.
-        let has_same_causes = rows.shared(|one| one.causes(*column)).is_some();
-        if !(FAILED_REQUESTS.contains(column) && has_same_causes) {
-            table.add_column("mostly from", rows.all.iter().map(|one| one.causes(*column)));
+        let has_same_causes = rows.shared(|one| one.causes(column)).is_some();
+        if !(FAILED_REQUESTS.contains(&column) && has_same_causes) {
+            table.add_column("mostly from", rows.all.iter().map(|one| one.causes(column)));
         }
     }
-}
-
-/// Adds the column of one metric, and returns it. `None` if no row has a value.
-fn add_metric<'t>(
-    rows: &Alternatives<'_>,
-    table: &'t mut ReportTable,
-    column: Column,
-) -> Option<&'t mut TableColumn> {
-    // If any cell is in seconds, all are. Otherwise 750 ms would look longer than 2 s.
-    let mut values = rows.visible_rows().filter_map(|one| one.value(column.metric));
-    let in_seconds = values.any(|value| value > 0.0 && column.writes_in_seconds(value));
-    let format = |value: f64| {
-        if in_seconds && value.is_finite() {
-            format!("{} s", short_number(value))
-        } else {
-            column.format(value)
-        }
-    };
-
-    let position = table.columns.len();
-    let cells = rows.all.iter().map(|one| one.cell_with(column, format));
-    table.add_column(&format!("#{}", column.heading()), cells);
-    table.columns.get_mut(position)
 }
