@@ -99,7 +99,7 @@ impl RunReport<'_> {
     /// The metrics of this scenario, with the names that `--show`, goals and the CSV have for them.
     fn metrics(&self) -> Vec<Block> {
         let mut rows = Vec::new();
-        for metric in Metric::ALL.iter().copied() {
+        for &metric in Metric::ALL {
             let Some(estimate) = self.summary.estimate_for_display(metric) else { continue };
             let format = if metric.is_duration() { format_seconds } else { format_number };
             let value = match estimate.value {

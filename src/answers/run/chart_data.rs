@@ -8,7 +8,6 @@ use hbsim_sim::results::{Cause, RunRecord, RunSink};
 use hbsim_sim::scenario::Scenario;
 
 /// Wrong opinions and messages of several runs per time bin.
-#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ChartData {
     /// The length of a bin.
     pub(super) bin_width: Span,

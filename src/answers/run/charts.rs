@@ -175,13 +175,14 @@ fn planned_faults(report: &RunReport<'_>) -> Vec<VerticalLine> {
             continue;
         };
         let periods =
-            || timing.planned_periods().take_while(|one| one.start < report.scenario.duration);
-        if periods().nth(MAX_SHADED_PERIODS).is_some() {
+            timing.planned_periods().take_while(|one| one.start < report.scenario.duration);
+        let periods = Vec::from_iter(periods.take(MAX_SHADED_PERIODS + 1));
+        if periods.len() > MAX_SHADED_PERIODS {
             continue;
         }
 
         let mut label = faults_noun(fault).to_owned();
-        for period in periods() {
+        for period in periods {
             // A crash without a restart is a line. A shade would hide all later faults.
             let is_moment = fault.stops_nodes() && timing.duration().is_none();
             lines.push(VerticalLine {

@@ -243,21 +243,18 @@ fn leaders_fact(report: &RunReport<'_>) -> Option<String> {
         0.0 => "never two at once".to_owned(),
         total => format!("two at once for {}", report.time_per_fault(total)),
     };
-    Some(match leaderless_by_faults(report) {
-        0.0 => two,
-        total => format!("missing for {}; {two}", report.time_per_fault(total)),
-    })
-}
 
-/// The time without a leader. If only crashes can cause it, the first election is left out,
-/// because no crash has caused that election.
-fn leaderless_by_faults(report: &RunReport<'_>) -> f64 {
-    report.sum_over_runs(|run| {
+    // A time per crash leaves out the first election, because no crash has caused it.
+    let leaderless = report.sum_over_runs(|run| {
         let leadership = run.leadership();
         let at_start =
             if report.only_crashes_matter() { leadership.first_election_nanos } else { 0 };
         leadership.leaderless_nanos.saturating_sub(at_start) as f64 / 1e9
-    })
+    });
+    if leaderless == 0.0 {
+        return Some(two);
+    }
+    Some(format!("missing for {}; {two}", report.time_per_fault(leaderless)))
 }
 
 fn collapse_fact(report: &RunReport<'_>) -> Option<String> {

@@ -84,15 +84,15 @@ fn unwatched_sentence(report: &RunReport<'_>) -> Option<String> {
 
 fn killed_sentence(report: &RunReport<'_>) -> Option<String> {
     let share = most_of_node_time(report, Metric::RestartDowntime)?;
-    let sentence = format!("Restarts or fencing keep the nodes down for {share} of the time.");
-    match report.scenario.actions.and_then(|actions| actions.fail_over) {
-        None => Some(sentence),
+    let mut sentence = format!("Restarts or fencing keep the nodes down for {share} of the time.");
+    if report.scenario.actions.is_some_and(|actions| actions.fail_over.is_some()) {
         // The nodes that a monitor watches are old leaders, which are meant to stay down.
-        Some(_) if report.scenario.cluster().non_members() > 0 => None,
-        Some(_) => Some(format!(
-            "{sentence} The figures for clients assume standbys that are not among them."
-        )),
+        if report.scenario.cluster().non_members() > 0 {
+            return None;
+        }
+        sentence += " The figures for clients assume standbys that are not among them.";
     }
+    Some(sentence)
 }
 
 /// Says so if the majority decides, but the cluster is split into minorities.
@@ -122,14 +122,11 @@ fn no_majority_sentence(report: &RunReport<'_>) -> Option<String> {
 /// Says how a global monitor reacts when a region stops reporting, if that happens at least once
 /// per run on average.
 fn silent_region_sentence(report: &RunReport<'_>) -> Option<String> {
+    // A group that only misses a few reports is of no consequence.
+    let is_harmless =
+        report.scenario.members.regions.is_empty() && report.total(Metric::Undetected) == 0.0;
     let reaction = match report.reaction_to_silence()? {
-        // A group that misses a few reports is of no consequence.
-        SilentRegion::Keep
-            if report.scenario.members.regions.is_empty()
-                && report.total(Metric::Undetected) == 0.0 =>
-        {
-            return None;
-        }
+        SilentRegion::Keep if is_harmless => return None,
         SilentRegion::Keep => "keeps its nodes marked up",
         SilentRegion::Dead => "declares its nodes dead",
     };
