@@ -3,9 +3,11 @@
 //! - [`settings`] lists the intervals and timeouts that a search can try.
 //! - [`search`] finds the first of them that is large enough.
 //! - [`topologies`] compares topologies at the same detection time.
+//! - [`workers`] are the threads that simulate for a search.
 //!
 //! Its results are data, and `answers` makes reports of them.
 
 pub(crate) mod search;
 pub(crate) mod settings;
 pub(crate) mod topologies;
+pub(crate) mod workers;

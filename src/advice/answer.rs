@@ -1,7 +1,7 @@
 //! Puts the result of `hbsim tune` into words, such as "Use a timeout of 9 s. That meets both
 //! goals, with a margin of 20 %." [`Advice::report`] assembles the parts:
 //!
-//! - The *answer* states the [`Conclusion`]. The [`warnings`](mod@warnings) follow it directly.
+//! - The *answer* says whether the goals are met. The [`warnings`](mod@warnings) follow it.
 //! - The [`options`](mod@options) are compromises, which are offered if no setting meets all goals.
 //! - The *assumptions* behind the tables are listed among the details.
 //!
@@ -27,6 +27,7 @@ use hbsim_sim::scenario::{Affected, Scenario};
 
 use super::cascade::CascadeRisk;
 use super::count::Count;
+use super::curves::{HarmCurve, OtherTimeout};
 use super::goals::{GoalKind, SurvivalGoal};
 use super::node_fault::NodeFault;
 use super::recommendation::Tuning;
@@ -34,31 +35,10 @@ use super::review::Breakdown;
 use crate::answers::setup::{evidence_text, list_text};
 use crate::answers::{caveats, conditions_notes, write_scenario};
 use changes::{changes_text, lacks_settings, lines_to_paste};
-pub(crate) use charts::{HarmCurve, OtherTimeout};
 use options::options;
 use warnings::{assumptions, basis_of_count, warnings};
 
 const HOW_TO_ADD_GOALS: &str = "For advice, add a goal such as --detect 30s or --survive 10s.";
-
-/// What the answer says about the goals.
-#[derive(Clone, Copy, PartialEq)]
-enum Conclusion {
-    /// The current setting meets them.
-    Keep,
-    /// Another setting meets them.
-    Change,
-    /// The chosen setting meets them in the simulation, but that result is in doubt.
-    InDoubt,
-    /// No allowed setting is shown to meet them.
-    Unreachable,
-}
-
-impl Conclusion {
-    /// Stricter than `Tuning::meets_goals`, which also holds for `InDoubt`.
-    fn is_recommendation(self) -> bool {
-        matches!(self, Conclusion::Keep | Conclusion::Change)
-    }
-}
 
 /// The result of a search, and what else was tried with the chosen setting.
 pub(crate) struct Advice {
@@ -125,7 +105,7 @@ impl Advice {
             ],
             footer,
             remarks: vec![Remark::for_data(basis_of_count(self))],
-            missed_goal: !self.conclusion().is_recommendation(),
+            missed_goal: !self.is_recommendation(),
             data: data::data_table(self),
             ..Report::default()
         }
@@ -154,16 +134,9 @@ impl Advice {
         )
     }
 
-    fn conclusion(&self) -> Conclusion {
-        if !self.tuning.meets_goals {
-            Conclusion::Unreachable
-        } else if self.is_in_doubt() {
-            Conclusion::InDoubt
-        } else if self.is_changed() {
-            Conclusion::Change
-        } else {
-            Conclusion::Keep
-        }
+    /// Whether the chosen setting meets the goals beyond doubt.
+    fn is_recommendation(&self) -> bool {
+        self.tuning.meets_goals && !self.is_in_doubt()
     }
 
     fn is_changed(&self) -> bool {
@@ -179,17 +152,16 @@ impl Advice {
     fn is_in_doubt(&self) -> bool {
         let goals = &self.tuning.goals;
 
-        // A goal is about outages or late replies, and the user has given an *ignored setting*
-        // about outages: a key of the real system that has no effect in hbsim.
+        // A goal is about outages or late replies, and the user has set a parameter of the real
+        // system that matters for these, but has no effect in hbsim.
         let longest_network_fault =
             goals.length_of(NodeFault::Outage).max(goals.length_of(NodeFault::Slow));
         if !longest_network_fault.is_zero() && self.scenario.ignores_setting_for(Affected::Outage) {
             return true;
         }
 
-        // There is any goal, and an *omission* affects all verdicts. That is an ignored setting, or
-        // a behaviour of the real system that has no key. `has_restart_loop` makes no difference
-        // here, because it only adds omissions that affect restarts.
+        // Or the simulation lacks something that affects all verdicts. A restart loop would add
+        // nothing of that kind.
         let omissions = self.scenario.omissions(/* has_restart_loop */ false);
         goals.count() > 0 && omissions.iter().any(|one| one.affects == Affected::Verdicts)
     }
@@ -200,7 +172,11 @@ impl Advice {
 
         let mut sentences = Vec::new();
         if goals.count() > 0 {
-            sentences.push(self.sentences_on_goals());
+            sentences.push(if *meets_goals {
+                self.sentences_on_met_goals()
+            } else {
+                self.sentences_on_missed_goals()
+            });
         } else if current.cluster_works() {
             sentences.push(self.sentences_without_goals());
         }
@@ -215,47 +191,43 @@ impl Advice {
         sentences.join(" ")
     }
 
-    /// Says whether the goals can be met, and with which settings.
-    fn sentences_on_goals(&self) -> String {
-        let changes = || changes_text(self, &self.tuning.chosen);
-        match self.conclusion() {
-            Conclusion::Keep if warnings(self).is_empty() => {
-                format!("Keep your settings. They meet {}.", self.met_goals_text())
-            }
-            Conclusion::Keep => format!("Your settings meet {}.", self.met_goals_text()),
-            Conclusion::Change => {
-                format!("Use {}. That meets {}.", changes(), self.met_goals_text())
-            }
-            Conclusion::InDoubt => format!(
-                "hbsim cannot tell, because it ignores a setting that matters. Without that, {} \
-                 would {}.",
-                changes(),
+    fn sentences_on_met_goals(&self) -> String {
+        let changes = changes_text(self, &self.tuning.chosen);
+        let goals = self.met_goals_text();
+        if self.is_in_doubt() {
+            format!(
+                "hbsim cannot tell, because it ignores a setting that matters. Without that, \
+                 {changes} would {}.",
                 self.goals_text()
-            ),
-            Conclusion::Unreachable => {
-                let which = if self.has_chosen_values {
-                    "setting among the values of --over"
-                } else {
-                    // An `excluded` setting meets the goals, but may not be recommended.
-                    match &self.tuning.excluded {
-                        Some(excluded) if excluded.is_inadvisable() => "advisable setting",
-                        Some(_) => "setting within the limits of --keep",
-                        None => "setting",
-                    }
-                };
-                let mut text = format!("No {which} is shown to {}.", self.goals_text());
-
-                // Otherwise the table, in which that setting meets the goals, seems to disagree.
-                let Tuning { chosen, excluded, .. } = &self.tuning;
-                if let Some(excluded) = excluded
-                    && excluded.is_inadvisable()
-                    && excluded.setting.assignments == chosen.setting.assignments
-                {
-                    text += " The one in the table does, but it is risky.";
-                }
-                text
-            }
+            )
+        } else if self.is_changed() {
+            format!("Use {changes}. That meets {goals}.")
+        } else if warnings(self).is_empty() {
+            format!("Keep your settings. They meet {goals}.")
+        } else {
+            format!("Your settings meet {goals}.")
         }
+    }
+
+    fn sentences_on_missed_goals(&self) -> String {
+        // An `excluded` setting meets the goals, but may not be recommended.
+        let excluded = &self.tuning.compromises.excluded;
+        let which = match excluded {
+            _ if self.has_chosen_values => "setting among the values of --over",
+            Some(excluded) if excluded.is_inadvisable() => "advisable setting",
+            Some(_) => "setting within the limits of --keep",
+            None => "setting",
+        };
+        let mut text = format!("No {which} is shown to {}.", self.goals_text());
+
+        // Otherwise the table, in which that setting meets the goals, seems to disagree.
+        if let Some(excluded) = excluded
+            && excluded.is_inadvisable()
+            && excluded.has_same_setting_as(&self.tuning.chosen)
+        {
+            text += " The one in the table does, but it is risky.";
+        }
+        text
     }
 
     /// Without goals, the answer says what the current setting detects and survives.
@@ -287,6 +259,7 @@ impl Advice {
     }
 
     fn breakdown_text(&self, breakdown: Breakdown) -> String {
+        let elects_leader = self.scenario.topology_properties().elects_leader;
         match breakdown {
             Breakdown::NoLeader(share) => format!(
                 "there is no leader for {} of the time, even without faults",
@@ -296,19 +269,13 @@ impl Advice {
                 "a node is marked down for {} of the time, even without faults",
                 percent(share)
             ),
-            Breakdown::Undetected(_, share)
-                if self.scenario.topology_properties().elects_leader =>
-            {
-                format!(
-                    "no leader is elected after {} of the crashes of the leader",
-                    percent(share)
-                )
-            }
-            Breakdown::Undetected(NodeFault::Kill, share) => {
-                format!("{} of the killed processes are never detected", percent(share))
-            }
-            Breakdown::Undetected(_, share) => {
-                format!("{} of the crashes are never detected", percent(share))
+            Breakdown::Undetected(_, share) if elects_leader => format!(
+                "no leader is elected after {} of the crashes of the leader",
+                percent(share)
+            ),
+            Breakdown::Undetected(fault, share) => {
+                let what = if fault == NodeFault::Kill { "killed processes" } else { "crashes" };
+                format!("{} of the {what} are never detected", percent(share))
             }
             Breakdown::RestartLoop => {
                 "restarts loop, because a node is killed again before it has started".to_owned()

@@ -3,12 +3,12 @@
 use hbsim_base::error::Error;
 use hbsim_base::units::{MinMax, Span};
 use hbsim_sim::model::{FaultConfig, NodeId};
-use hbsim_sim::results::{Cause, WrongOpinion};
+use hbsim_sim::results::{Cause, Outcome, WrongOpinion};
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_alone;
 use serde::{Deserialize, Serialize};
 
-use super::workers::Workers;
+use crate::analysis::workers::Workers;
 
 /// If one false positive in five starts a cascade, so many runs find one in 99 % of the cases.
 const RUNS: u32 = 20;
@@ -44,60 +44,58 @@ impl CascadeRisk {
         detection_s: f64,
         workers: Workers<'_>,
     ) -> Result<Option<CascadeRisk>, Error> {
-        // `with_backlog` gives no backlog to clients without a capacity or with a breaker.
-        let requests_can_pile_up =
-            with_backlog(scenario).clients.is_some_and(|clients| clients.backlog.is_some());
-        if !requests_can_pile_up || detection_s.is_infinite() {
+        let Some(clients) = scenario.clients else { return Ok(None) };
+        // Unless the scenario limits the backlog, any number of requests can wait. But clients
+        // without a capacity or with a breaker never get a backlog, so nothing piles up.
+        let assumes_backlog = clients.backlog.is_none();
+        let clients = clients.with_backlog(clients.backlog.or(Some(u32::MAX)));
+        if clients.backlog.is_none() || detection_s.is_infinite() {
             return Ok(None);
         }
 
         for further in FURTHER_SECONDS {
-            let risk = CascadeRisk::of_pause(scenario, detection_s + further, workers)?;
-            if risk.cascades + risk.lasting_collapses > 0 {
-                return Ok(Some(risk));
+            let pause_s = detection_s + further;
+            let paused =
+                Scenario { clients: Some(clients), ..with_single_pause(scenario, pause_s) };
+            let simulate = |run| {
+                let record = run_alone(&paused, run as u32, workers.control);
+                record.ok_or_else(|| workers.control.reason_to_stop())
+            };
+
+            let mut cascades = 0;
+            let mut lasting_collapses = 0;
+            for record in workers.until(RUNS as usize, simulate, |_| false)? {
+                if has_cascade(&record.outcome) {
+                    cascades += 1;
+                }
+                if record.outcome.false_positives > 0 && record.collapse().is_final {
+                    lasting_collapses += 1;
+                }
+            }
+            if cascades + lasting_collapses > 0 {
+                return Ok(Some(CascadeRisk {
+                    pause_s,
+                    runs: RUNS,
+                    cascades,
+                    lasting_collapses,
+                    assumes_backlog,
+                }));
             }
         }
         Ok(None)
     }
-
-    /// Simulates one length of the pause. `find` has checked that the clients can have a backlog,
-    /// so one is assumed whenever the scenario states none.
-    fn of_pause(
-        scenario: &Scenario,
-        pause_s: f64,
-        workers: Workers<'_>,
-    ) -> Result<CascadeRisk, Error> {
-        let assumes_backlog = scenario.clients.is_some_and(|clients| clients.backlog.is_none());
-        let mut risk =
-            CascadeRisk { pause_s, runs: RUNS, cascades: 0, lasting_collapses: 0, assumes_backlog };
-
-        let scenario = with_single_pause(scenario, pause_s);
-        let is_about_overloaded_peer = |opinion: &WrongOpinion| {
-            opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED_NODE
-        };
-        let simulate = |run: usize| {
-            let record = run_alone(&scenario, run as u32, workers.control);
-            record.ok_or_else(|| workers.control.reason_to_stop())
-        };
-
-        // No result ends these runs early.
-        for record in workers.until(RUNS as usize, simulate, |_| false)? {
-            let outcome = &record.outcome;
-            // The verdict on the paused node is itself the first false positive.
-            let has_first_verdict = outcome.false_positives > 0;
-            let has_further_verdicts = outcome.false_positives > 1;
-            if has_further_verdicts && outcome.wrong_opinions.iter().any(is_about_overloaded_peer) {
-                risk.cascades += 1;
-            }
-            if has_first_verdict && record.collapse().is_final {
-                risk.lasting_collapses += 1;
-            }
-        }
-        Ok(risk)
-    }
 }
 
-/// The result of [`with_backlog`], with a pause as its only fault.
+/// Whether further nodes were overloaded and declared dead.
+fn has_cascade(outcome: &Outcome) -> bool {
+    let is_about_overloaded_peer = |opinion: &WrongOpinion| {
+        opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED_NODE
+    };
+    // The verdict on the paused node is itself the first false positive.
+    outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_about_overloaded_peer)
+}
+
+/// The scenario with a pause as its only fault.
 fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let scale = scenario.time_scale();
 
@@ -119,14 +117,6 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
         )],
         warmup: min,
         duration: max + Span::from_seconds(LENGTHS_OF_ABSENCE * away + TIME_TO_RECOVER_S),
-        ..with_backlog(scenario)
+        ..scenario.clone()
     }
-}
-
-/// The scenario with an unlimited backlog of requests, unless it states a limit itself. Clients
-/// without a capacity or with a breaker cannot have a backlog, and silently get none.
-fn with_backlog(scenario: &Scenario) -> Scenario {
-    let clients =
-        scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(u32::MAX))));
-    Scenario { clients, ..scenario.clone() }
 }

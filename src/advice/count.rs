@@ -3,14 +3,14 @@
 
 use hbsim_base::config::Assignment;
 use hbsim_base::statistics::{Bounds, ENOUGH_RUNS};
+use hbsim_base::units::precise_number;
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::cost::RunCost;
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::{Estimates, Metric};
 use hbsim_sim::scenario::Scenario;
 
-use super::other_timeouts;
-use crate::analysis::settings::{Setting, Settings};
+use crate::analysis::settings::{Setting, Settings, value_of};
 use crate::answers::Finding;
 
 /// The durations that the follow-up sweep can have.
@@ -21,7 +21,6 @@ const MOST_MESSAGES: f64 = 1e8;
 const MOST_BYTES: f64 = 5e8;
 
 /// What plain runs of a setting have counted.
-#[derive(Clone, Debug)]
 pub(crate) struct Count {
     pub false_positives: Bounds,
     pub runs: u32,
@@ -102,7 +101,7 @@ impl FollowUpSweep {
         for assignment in &setting.assignments {
             set.push(Assignment::parse("--set", assignment).expect("it has been applied"));
         }
-        let axis = match other_timeouts::once_and_twice(settings, setting) {
+        let axis = match once_and_twice(settings, setting) {
             Some(timeouts) => {
                 set.push(duration);
                 timeouts
@@ -111,4 +110,22 @@ impl FollowUpSweep {
         };
         FollowUpSweep { set, axis, runs }
     }
+}
+
+/// The key of the timeout, with its value in a setting and twice that value, as an argument of
+/// `--sweep`: `detector.timeout=9s,18s`. `None` if twice the value is not valid.
+fn once_and_twice(settings: &Settings, setting: &Setting) -> Option<Assignment> {
+    // If a detector counts misses, its margin is only a part of the timeout. So double the misses.
+    // Any other key stays as it is.
+    let key = settings.timeouts.key.replace("detector.margin", "detector.misses");
+    let scenario = &setting.scenario_without_conditions;
+    let (value, unit) = match scenario.parameters.iter().find(|one| one.name == key) {
+        Some(parameter) => (parameter.value?, ""),
+        None => value_of(scenario, &key)?,
+    };
+
+    let [once, twice] = [value, 2.0 * value].map(|value| precise_number(value) + unit);
+    let longer = [&setting.assignments[..], &[format!("{key}={twice}")]].concat();
+    let is_valid = value > 0.0 && settings.with(&longer).is_ok();
+    is_valid.then(|| Assignment::new(&key, format!("{once},{twice}")))
 }

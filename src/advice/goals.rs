@@ -16,7 +16,7 @@ use hbsim_sim::scenario::Scenario;
 use super::node_fault::NodeFault;
 
 /// All goals. Each can be missing.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Goals {
     /// The limit for the detection time.
     pub detection: Option<DetectionGoal>,
@@ -59,16 +59,23 @@ impl Goals {
         given.into_iter().filter(|is_given| *is_given).count() + self.logged.len()
     }
 
-    pub(crate) fn margin_for(scenario: &Scenario) -> f64 {
-        if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN }
-    }
+    /// Completes the user's goals with what follows from the scenario: `margin` and `logged`.
+    /// Refuses a goal about outages if the preset does not simulate them.
+    pub(super) fn adapt_to(&mut self, scenario: &Scenario) -> Result<(), Error> {
+        if let Some(note) = NodeFault::Outage.unsimulated_in(scenario)
+            && let Some(goal) = self.survival
+            && goal.faults().contains(&NodeFault::Outage)
+        {
+            let reason = format!("{} does not simulate an outage: {note}", scenario.name);
+            let help = format!("ask for a pause, such as --survive \"pause {}\"", goal.length);
+            return Err(Error::invalid(reason).with_help(help));
+        }
+        self.margin = if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN };
 
-    /// Adds the goals to survive the longest pause and the longest outage in the logs, because a
-    /// timeout that a real fault has already exceeded is no good advice. A review without goals
-    /// gets none.
-    pub(super) fn add_logs_of(&mut self, scenario: &Scenario) {
+        // A timeout that a real fault has already exceeded is no good advice. But a review without
+        // goals gets none from the logs either.
         if self.count() == 0 {
-            return;
+            return Ok(());
         }
         for (kind, fault) in
             [(ReplayKind::Pause, NodeFault::Pause), (ReplayKind::Outage, NodeFault::Outage)]
@@ -82,18 +89,6 @@ impl Goals {
             {
                 self.logged.push(SurvivalGoal { fault: Some(fault), length });
             }
-        }
-    }
-
-    /// Refuses a goal about outages if the preset does not simulate them.
-    pub(super) fn check_faults_of(&self, scenario: &Scenario) -> Result<(), Error> {
-        if let Some(note) = NodeFault::Outage.unsimulated_in(scenario)
-            && let Some(goal) = self.survival
-            && goal.faults().contains(&NodeFault::Outage)
-        {
-            let reason = format!("{} does not simulate an outage: {note}", scenario.name);
-            let help = format!("ask for a pause, such as --survive \"pause {}\"", goal.length);
-            return Err(Error::invalid(reason).with_help(help));
         }
         Ok(())
     }
@@ -126,21 +121,6 @@ impl Goals {
     }
 }
 
-/// A fault of one node that must cause no false positive. It is parsed from a text such as `60s`,
-/// which stands for any silence, or `stall 7m`, `pause 30s`, `outage 10s` and `slow 3s`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct SurvivalGoal {
-    /// `None` stands for any silence: an outage, a pause and a stall.
-    pub(crate) fault: Option<NodeFault>,
-    pub(crate) length: Span,
-}
-
-/// A limit for the messages of the whole cluster. It is parsed from a text such as `< 100/s`.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct MessagesGoal {
-    pub(crate) per_s: f64,
-}
-
 /// A limit for the detection time. It is parsed from a text such as `< 30s` (in 99 % of the cases),
 /// `mean < 5s` or `p999 < 1m`.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -155,13 +135,6 @@ pub struct DetectionGoal {
 
 const OBSERVERS: [(&str, DetectedBy); 3] =
     [("first", DetectedBy::First), ("majority", DetectedBy::Majority), ("all", DetectedBy::All)];
-const FAULTS: [(&str, NodeFault); 5] = [
-    ("stall", NodeFault::Stall),
-    ("pause", NodeFault::Pause),
-    ("outage", NodeFault::Outage),
-    ("slow", NodeFault::Slow),
-    ("start", NodeFault::Start),
-];
 const STATISTICS: [(&str, Statistic); 5] = [
     ("mean", Statistic::Mean),
     ("p50", Statistic::Quantile(0.5)),
@@ -209,6 +182,31 @@ impl DetectionGoal {
     }
 }
 
+written_as_text!(DetectionGoal);
+
+impl fmt::Display for DetectionGoal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} < {}", self.label(), self.limit)
+    }
+}
+
+/// A fault of one node that must cause no false positive. It is parsed from a text such as `60s`,
+/// which stands for any silence, or `stall 7m`, `pause 30s`, `outage 10s` and `slow 3s`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SurvivalGoal {
+    /// `None` stands for any silence: an outage, a pause and a stall.
+    pub(crate) fault: Option<NodeFault>,
+    pub(crate) length: Span,
+}
+
+const FAULTS: [(&str, NodeFault); 5] = [
+    ("stall", NodeFault::Stall),
+    ("pause", NodeFault::Pause),
+    ("outage", NodeFault::Outage),
+    ("slow", NodeFault::Slow),
+    ("start", NodeFault::Start),
+];
+
 impl SurvivalGoal {
     /// Parses `60s` or `stall 7m`.
     fn read(text: &str) -> Result<SurvivalGoal, String> {
@@ -247,6 +245,12 @@ impl fmt::Display for SurvivalGoal {
     }
 }
 
+/// A limit for the messages of the whole cluster. It is parsed from a text such as `< 100/s`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct MessagesGoal {
+    pub(crate) per_s: f64,
+}
+
 impl MessagesGoal {
     fn read(text: &str) -> Result<MessagesGoal, String> {
         let (left, right) = split_comparison(text);
@@ -275,14 +279,6 @@ written_as_text!(MessagesGoal);
 impl fmt::Display for MessagesGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "< {}/s", self.per_s)
-    }
-}
-
-written_as_text!(DetectionGoal);
-
-impl fmt::Display for DetectionGoal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} < {}", self.label(), self.limit)
     }
 }
 

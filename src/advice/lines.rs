@@ -1,7 +1,7 @@
-//! The lines along which `tune` searches, and what speaks against a setting on them.
+//! What the search of `tune` decides without any trial.
 //!
-//! A [`Line`] is a series of settings in which one value varies. The types come from
-//! `analysis::settings`. This file adds what only the search of `tune` needs:
+//! It searches along *lines*: series of settings in which one value varies, such as all timeouts
+//! with an interval of 1 s. `analysis::settings` makes such lines, and this file adds:
 //!
 //! - the intervals for which there is a line of timeouts: [`interval_ladder`]
 //! - the changes that all lines have: [`raised_limits`]
@@ -11,19 +11,12 @@ use super::goals::Goals;
 use super::node_fault::NodeFault;
 use super::trials::TIMER_ERROR;
 use crate::analysis::settings::axis::{Axis, leading_digits};
-use crate::analysis::settings::{Line, Setting, Settings};
+use crate::analysis::settings::{Setting, Settings};
 
 /// The first three digits of the intervals that people choose.
 const USUAL_INTERVALS: [u32; 7] = [100, 150, 200, 250, 300, 400, 500];
 /// A recommended timeout should cover this many heartbeats, so that one loss does no harm.
 const ENOUGH_HEARTBEATS: f64 = 3.0;
-
-/// Whether the current values are among the values of `--over`, if that is given.
-pub(super) fn allows_current(settings: &Settings) -> bool {
-    [&settings.intervals, &settings.timeouts].iter().all(|axis| {
-        !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value))
-    })
-}
 
 /// The intervals to try, in seconds; `None` is the current one. `cheap_enough` is the shortest
 /// interval that meets the goal for messages, and the first interval is as near to the current one
@@ -75,13 +68,6 @@ pub(super) fn interval_ladder(
     ladder.into_iter().map(|value| (value != current).then_some(value)).collect()
 }
 
-/// The line along which only the interval varies. It varies nothing if `--over` names timeouts.
-pub(super) fn interval_line(settings: &Settings, fixed: &[String]) -> Line {
-    let axis =
-        if settings.timeouts.is_chosen { Axis::default() } else { settings.intervals.clone() };
-    Line { axis, ..Line::only(fixed.to_vec()) }
-}
-
 /// A stall, a reply and a start can have limits of their own, which hardly delay the detection
 /// of a crash. These changes raise those that are below the goals.
 pub(super) fn raised_limits(settings: &Settings, goals: &Goals) -> Vec<String> {
@@ -101,13 +87,11 @@ pub(super) fn raised_limits(settings: &Settings, goals: &Goals) -> Vec<String> {
 
         let lines = settings.other_lines(&[]);
         let mut candidates = lines.iter().flat_map(|line| settings.along(line, needed.seconds()));
-        let raised = candidates.find(|setting| {
+        let is_enough = |setting: &Setting| {
             setting.is_round
-                && fault
-                    .own_limit_in(&setting.scenario_without_conditions)
-                    .is_some_and(|limit| limit >= needed)
-        });
-        if let Some(setting) = raised {
+                && fault.own_limit_in(&setting.scenario_without_conditions) >= Some(needed)
+        };
+        if let Some(setting) = candidates.find(is_enough) {
             changes.extend(setting.assignments);
         }
     }

@@ -1,28 +1,24 @@
-//! What the user asks, and the steps that answer it.
+//! What the user asks of `tune`, and the steps that answer it.
+//!
+//! [`Question::new`] checks the goals and the options without simulating anything.
+//! [`Question::answer`] then searches for a setting, and tries it in longer runs.
 
 use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::Error;
 use hbsim_base::units::{short_duration, short_number};
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::scenario::{Scenario, full_path, main_key};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
-use super::answer::{Advice, HarmCurve, OtherTimeout};
+use super::answer::Advice;
 use super::cascade::CascadeRisk;
 use super::count::{Count, FollowUpSweep};
 use super::goals::Goals;
-use super::node_fault::NodeFault;
 use super::recommendation::tune;
 use super::review::{Reviewer, Steps};
-use super::trials::survival::{self, KnownLengths};
-use super::trials::{Effort, Trials};
-use super::workers::Workers;
-use super::{other_timeouts, restrictions, stalls};
+use super::trials::Trials;
+use super::{restrictions, stalls};
 use crate::analysis::settings::Settings;
 
-/// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
-const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
 /// Trials that wait for fewer heartbeats than this are never refused. The timeouts of the presets
 /// cover up to 600.
 const MANY_HEARTBEATS: f64 = 1000.0;
@@ -34,14 +30,15 @@ const WITH_FAST_PATH: f64 = 4.0;
 
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
-    settings: Settings,
+    pub settings: Settings,
     /// A wider choice, which ignores `--keep` and includes settings with warnings.
     unrestricted: Settings,
-    goals: Goals,
+    pub goals: Goals,
 }
 
 impl Question {
-    /// The document already has the changes of `set`, whose keys are full paths.
+    /// `set`, `keep` and `over` are the options of these names. The document already has the
+    /// changes of `set`, whose keys must be full paths.
     pub(crate) fn new(
         document: Document,
         files: InputFiles,
@@ -67,9 +64,7 @@ impl Question {
             return Err(Error::invalid(reason).with_help(help));
         }
 
-        goals.margin = Goals::margin_for(&settings.current);
-        goals.check_faults_of(&settings.current)?;
-        goals.add_logs_of(&settings.current);
+        goals.adapt_to(&settings.current)?;
         check_length_of_trials(&settings.current, &goals)?;
         for change in set {
             settings.adapt_to_override(&change.key);
@@ -91,11 +86,6 @@ impl Question {
             restrictions::restrict(&mut unrestricted, &choice)?;
         }
         Ok(Question { settings, unrestricted, goals })
-    }
-
-    /// The scenario with its current settings.
-    pub(crate) fn scenario(&self) -> &Scenario {
-        &self.settings.current
     }
 
     /// Chooses a setting, and counts its false positives. The caller provides two things that only
@@ -131,54 +121,6 @@ impl Question {
             other_timeouts: Vec::new(),
         })
     }
-
-    /// Tries faults that are longer than the survived ones.
-    pub(crate) fn harm_curves(
-        &self,
-        advice: &Advice,
-        workers: Workers<'_>,
-    ) -> Result<Vec<HarmCurve>, Error> {
-        let review = &advice.tuning.chosen;
-        let mut curves = Vec::new();
-        for (&fault, &survived) in &review.longest_survived {
-            if survived.is_finite() {
-                let scenario = stalls::worse_case(&self.settings, &review.setting, fault)?;
-                let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
-                let points = survival::harm_by_length(&mut trials, fault, survived)?;
-                curves.push(HarmCurve { fault, points });
-            }
-        }
-        Ok(curves)
-    }
-
-    /// Tries shorter and longer timeouts than the chosen one.
-    pub(crate) fn other_timeouts(
-        &self,
-        advice: &Advice,
-        workers: Workers<'_>,
-    ) -> Result<Vec<OtherTimeout>, Error> {
-        let mut steps = UnstoredSteps(workers);
-        let mut reviewer = Reviewer::new(&self.settings, &self.goals, &mut steps);
-        let mut others = Vec::new();
-        let chosen = &advice.tuning.chosen.setting;
-        for setting in other_timeouts::around(&self.settings, chosen, &OTHER_TIMEOUTS) {
-            // A cluster that does not work can seem fast, and safe from further harm.
-            if reviewer.breakdown(&setting, Effort::ROUGH)?.is_some() {
-                continue;
-            }
-            let detection = reviewer.detection(&setting, Effort::ROUGH, NodeFault::DeadMachine)?;
-
-            let scenario = self.settings.with(&setting.assignments)?;
-            let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
-            let mut survived = Vec::new();
-            for fault in OtherTimeout::FAULTS {
-                let known = KnownLengths::default();
-                survived.push(survival::longest_survived(&mut trials, fault, known)?);
-            }
-            others.push(OtherTimeout { setting, detection: detection.time.value, survived });
-        }
-        Ok(others)
-    }
 }
 
 /// Refuses a question whose answer would take minutes or hours. Each trial must wait for the
@@ -213,18 +155,4 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
     let fewer = if scenario.cluster().members > 1 { ", or try fewer --nodes" } else { "" };
     let help = format!("{remedy}, or lengthen the interval{fewer}; hbsim run has no such limit");
     Err(Error::invalid(reason).with_help(help))
-}
-
-/// Steps whose results are not stored. Charts use them, because a report can add charts to
-/// finished results, which are read-only.
-struct UnstoredSteps<'a>(Workers<'a>);
-
-impl Steps for UnstoredSteps<'_> {
-    fn step<T: Serialize + DeserializeOwned>(
-        &mut self,
-        _: &Scenario,
-        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
-    ) -> Result<T, Error> {
-        simulate(self.0)
-    }
 }

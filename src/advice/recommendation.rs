@@ -23,10 +23,10 @@ mod space;
 use hbsim_base::error::Error;
 
 use super::goals::Goals;
-use super::lines;
 use super::node_fault::NodeFault;
 use super::review::{Breakdown, Review, Reviewer, Steps};
-use crate::analysis::settings::Settings;
+use super::{lines, restrictions};
+use crate::analysis::settings::{Setting, Settings};
 use search::Search;
 use space::{Aim, SearchSpace};
 
@@ -42,13 +42,8 @@ pub(crate) struct Tuning {
     /// The recommendation, or else the nearest setting. Only its table is complete.
     pub chosen: Review,
     pub current: Review,
-    /// Without a recommendation: the setting that comes nearest to the goal for the detection time.
-    pub faster: Option<Review>,
-    /// Without a recommendation: a setting that meets all other goals.
-    pub slower: Option<Review>,
-    /// Without a recommendation: a setting that meets the goals, but has warnings or changes a
-    /// value of `--keep`.
-    pub excluded: Option<Review>,
+    /// Only searched for if there is no recommendation.
+    pub compromises: Compromises,
 }
 
 /// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted`
@@ -63,19 +58,16 @@ pub(crate) fn tune(
     // The table compares the survived delay with that of the current setting, so ask for that row.
     let current = reviewer.review(&settings.unchanged()?, &[NodeFault::Slow])?;
 
-    let allows_current = lines::allows_current(settings);
+    let allows_current = restrictions::allows_current(settings);
     let current_suffices = current.misses(goals).is_empty() && allows_current;
-    // If a crash is detected in no trial, the cluster lacks something that no timeout gives it.
-    let is_hopeless = matches!(
-        current.breakdown,
-        Some(Breakdown::Undetected(_, share_of_trials)) if share_of_trials == 1.0
-    );
+    // If 100 % of the crashes go undetected, the cluster lacks something that no timeout gives it.
+    let is_hopeless = matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
 
     let space = SearchSpace::new(settings, goals, &current);
     let mut compromises = Compromises::default();
     let setting = if current_suffices || is_hopeless {
         current.setting.clone()
-    } else if let Some(recommended) = Search::new(reviewer, space).recommend()? {
+    } else if let Some(recommended) = (Search { reviewer, space }).recommend()? {
         recommended
     } else {
         compromises = find_compromises(reviewer, space, unrestricted)?;
@@ -95,16 +87,19 @@ pub(crate) fn tune(
 
     // If both are the same setting, the chosen one has the more complete table.
     let current = if is_current { chosen.clone() } else { current };
-    let Compromises { faster, slower, excluded } = compromises;
-    Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, faster, slower, excluded })
+
+    Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, compromises })
 }
 
-/// What can be offered if no allowed setting meets all goals. [`Tuning`] describes the fields.
+/// What can be offered if no allowed setting meets all goals.
 #[derive(Default)]
-struct Compromises {
-    faster: Option<Review>,
-    slower: Option<Review>,
-    excluded: Option<Review>,
+pub(crate) struct Compromises {
+    /// The setting that comes nearest to the goal for the detection time.
+    pub faster: Option<Review>,
+    /// A setting that meets all other goals.
+    pub slower: Option<Review>,
+    /// A setting that meets the goals, but is inadvisable or changes a value of `--keep`.
+    pub excluded: Option<Review>,
 }
 
 impl Compromises {
@@ -128,11 +123,11 @@ fn find_compromises(
     unrestricted: &Settings,
 ) -> Result<Compromises, Error> {
     // Keep the goals, but allow more settings.
-    let mut wider = Search::new(reviewer, SearchSpace { settings: unrestricted, ..space });
+    let mut wider = Search { reviewer, space: SearchSpace { settings: unrestricted, ..space } };
     let mut excluded = wider.recommend()?;
     if space.current.takeover.is_some() {
         // Also allow a riskier takeover, and take the result with fewer warnings.
-        wider.allows_riskier_takeover = true;
+        wider.space.allows_riskier_takeover = true;
         let riskier = wider.recommend()?;
         excluded =
             [excluded, riskier].into_iter().flatten().min_by_key(|one| lines::warnings(one).len());
@@ -142,14 +137,18 @@ fn find_compromises(
     let mut faster = None;
     let mut slower = None;
     if let Some(goal) = space.goals.detection {
-        faster = Search::new(reviewer, space).fastest(goal.limit.seconds())?;
+        faster = Search { reviewer, space }.fastest(goal.limit.seconds())?;
         if space.goals.count() > 1 {
             let however_slow = SearchSpace { aim: Aim::ShortestSafe, ..space };
-            slower = Search::new(reviewer, however_slow).recommend()?;
+            slower = Search { reviewer, space: however_slow }.recommend()?;
         }
     }
 
-    let [faster, slower, excluded] = [faster, slower, excluded]
-        .map(|one| one.map(|setting| reviewer.review(&setting, &[])).transpose());
-    Ok(Compromises { faster: faster?, slower: slower?, excluded: excluded? })
+    let mut review =
+        |found: Option<Setting>| found.map(|one| reviewer.review(&one, &[])).transpose();
+    Ok(Compromises {
+        faster: review(faster)?,
+        slower: review(slower)?,
+        excluded: review(excluded)?,
+    })
 }

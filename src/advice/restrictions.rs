@@ -25,12 +25,8 @@ pub(super) fn keep(settings: &mut Settings, key: &str) -> Result<(), Error> {
     // What can be kept: the parameters of a real system, or else hbsim's own keys.
     let mut names = Vec::from_iter(parameters.iter().map(|one| one.name.clone()));
     if names.is_empty() {
-        names.extend(
-            own_axes(&settings.current)
-                .into_iter()
-                .chain(settings.other_axes())
-                .map(|axis| axis.key),
-        );
+        names.extend(own_axes(&settings.current).map(|axis| axis.key));
+        names.extend(settings.other_axes().into_iter().map(|axis| axis.key));
     }
 
     if is_interval_key(settings, key) {
@@ -69,6 +65,13 @@ pub(super) fn restrict(settings: &mut Settings, choice: &Assignment) -> Result<(
         settings.with(&[first])?;
     }
     Ok(())
+}
+
+/// Whether the current values are among the values of `--over`, if that is given.
+pub(super) fn allows_current(settings: &Settings) -> bool {
+    [&settings.intervals, &settings.timeouts].iter().all(|axis| {
+        !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value))
+    })
 }
 
 /// Whether a search without goals would find a setting to try.

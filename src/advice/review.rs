@@ -23,33 +23,11 @@ use super::trials::detection::{self, Detection};
 use super::trials::survival::{self, KnownLengths};
 use super::trials::takeover::{self, Takeover};
 use super::trials::{Baseline, Effort, Trials};
-use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
+use crate::analysis::workers::Workers;
 
 /// Crashes must always be detected. Some checks cannot see the other faults.
 const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
-
-/// Stores the result of each step, so that a search can be resumed.
-pub(crate) trait Steps {
-    fn step<T: Serialize + DeserializeOwned>(
-        &mut self,
-        scenario: &Scenario,
-        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
-    ) -> Result<T, Error>;
-}
-
-/// Why a setting meets no goal.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Breakdown {
-    /// There is no leader for this share of the time, even without faults.
-    NoLeader(f64),
-    /// A node is marked down for this share of the time, even without faults.
-    MarkedDown(f64),
-    /// A crash is never detected in this share of the trials.
-    Undetected(NodeFault, f64),
-    /// A node is killed again before it has started.
-    RestartLoop,
-}
 
 /// A setting with its table. Times are in seconds.
 #[derive(Clone, Debug)]
@@ -73,6 +51,10 @@ impl Review {
     /// Whether the cluster works at all with this setting: it has no [`Breakdown`].
     pub(crate) fn cluster_works(&self) -> bool {
         self.breakdown.is_none()
+    }
+
+    pub(super) fn has_same_setting_as(&self, other: &Review) -> bool {
+        self.setting.assignments == other.setting.assignments
     }
 
     /// Whether something speaks against it, whatever the goals are.
@@ -129,6 +111,29 @@ impl Review {
     }
 }
 
+/// Why the cluster does not work at all with a setting, which then meets no goal.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Breakdown {
+    /// There is no leader for this share of the time, even without faults.
+    NoLeader(f64),
+    /// A node is marked down for this share of the time, even without faults.
+    MarkedDown(f64),
+    /// A crash is never detected in this share of the trials.
+    Undetected(NodeFault, f64),
+    /// A node is killed again before it has started.
+    RestartLoop,
+}
+
+/// Stores the result of each step, so that a search can be resumed.
+pub(crate) trait Steps {
+    /// The result of the next step: the stored one, or else that of `simulate`.
+    fn step<T: Serialize + DeserializeOwned>(
+        &mut self,
+        scenario: &Scenario,
+        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error>;
+}
+
 /// A cell of the table. Each kind is filled by one method of the [`Reviewer`], and so always has a
 /// value of the same type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -147,8 +152,8 @@ enum Cell {
 
 /// Has cells simulated, and remembers them by their setting and their effort.
 pub(crate) struct Reviewer<'a, S> {
-    pub(super) settings: &'a Settings,
-    pub(super) goals: &'a Goals,
+    pub settings: &'a Settings,
+    pub goals: &'a Goals,
     steps: &'a mut S,
     /// A setting is identified by its assignments. [`Cell`] lists the types of the values.
     cells: BTreeMap<(Vec<String>, Effort, Cell), Box<dyn Any>>,
@@ -218,7 +223,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             }
         }
         self.cell(setting, Effort::FULL, Cell::LongestSurvived(fault), |trials| {
-            survival::longest_survived(trials, fault, known)
+            survival::longest_survived(&trials, fault, known)
         })
     }
 
@@ -280,13 +285,9 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         margin: f64,
     ) -> Result<bool, Error> {
         for goal in self.goals.to_survive() {
+            let length = goal.length.scaled(1.0 + margin);
             for fault in goal.faults() {
-                if !self.is_harmless_up_to(
-                    setting,
-                    effort,
-                    fault,
-                    goal.length.scaled(1.0 + margin),
-                )? {
+                if !self.is_harmless_up_to(setting, effort, fault, length)? {
                     return Ok(false);
                 }
             }
@@ -307,7 +308,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     }
 
     fn takeover(&mut self, setting: &Setting) -> Result<Option<Takeover>, Error> {
-        self.cell(setting, Effort::FULL, Cell::Takeover, takeover::measure)
+        self.cell(setting, Effort::FULL, Cell::Takeover, |trials| takeover::measure(&trials))
     }
 
     fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
@@ -331,12 +332,8 @@ impl<'a, S: Steps> Reviewer<'a, S> {
 
     /// Whether a restarted node can finish its start before it is killed again.
     fn can_start(&mut self, setting: &Setting, effort: Effort) -> Result<bool, Error> {
-        self.is_harmless_up_to(
-            setting,
-            effort,
-            NodeFault::Start,
-            setting.scenario_without_conditions.members.startup,
-        )
+        let startup = setting.scenario_without_conditions.members.startup;
+        self.is_harmless_up_to(setting, effort, NodeFault::Start, startup)
     }
 
     fn is_harmless_up_to(
@@ -347,7 +344,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         length: Span,
     ) -> Result<bool, Error> {
         self.cell(setting, effort, Cell::IsHarmlessUpTo(fault, length), |trials| {
-            survival::is_harmless_up_to(trials, fault, length.seconds())
+            survival::is_harmless_up_to(&trials, fault, length.seconds())
         })
     }
 
@@ -357,14 +354,14 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         setting: &Setting,
         effort: Effort,
         cell: Cell,
-        simulate: impl FnOnce(&mut Trials<'_>) -> Result<T, Error>,
+        simulate: impl FnOnce(Trials<'_>) -> Result<T, Error>,
     ) -> Result<T, Error>
     where
-        T: Clone + Serialize + DeserializeOwned + 'static,
+        T: Copy + Serialize + DeserializeOwned + 'static,
     {
         let key = (setting.assignments.clone(), effort, cell);
         if let Some(value) = self.cells.get(&key).and_then(|value| value.downcast_ref::<T>()) {
-            return Ok(value.clone());
+            return Ok(*value);
         }
 
         let scenario = match cell {
@@ -375,8 +372,8 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         };
         let result = self
             .steps
-            .step(&scenario, |workers| simulate(&mut Trials::new(&scenario, effort, workers)))?;
-        self.cells.insert(key, Box::new(result.clone()));
+            .step(&scenario, |workers| simulate(Trials::new(&scenario, effort, workers)))?;
+        self.cells.insert(key, Box::new(result));
         Ok(result)
     }
 }

@@ -12,8 +12,8 @@
 //! many trials.
 //!
 //! The seed of a run follows from the scenario's seed, the [`Effort`], and the run's number in its
-//! [`series`]. That count is all that a measurement changes in its `Trials`. So measurements with
-//! `Trials` of their own, as each cell of a review has, cannot affect each other.
+//! [`series`]. Each `Trials` has a series of its own, so the cells of a review cannot affect each
+//! other.
 
 pub(super) mod detection;
 mod harm;
@@ -28,79 +28,38 @@ use hbsim_base::units::Span;
 use hbsim_sim::cost::RunCost;
 use hbsim_sim::model::{FaultConfig, FaultTarget, NodeId, NodeRole, mix};
 use hbsim_sim::results::{EngineOutput, Statistic};
-use hbsim_sim::runner::RunControl;
 use hbsim_sim::scenario::{Scenario, TimeScale};
 use serde::{Deserialize, Serialize};
 
 use super::independence::independent_members;
 use super::node_fault::NodeFault;
-use super::workers::Workers;
+use crate::analysis::workers::Workers;
 use run::Run;
 use series::Series;
 
-/// After this many reaction times, every timeout has expired. A longer silence changes nothing.
+/// After this many times [`Trials::reaction`], every timeout has expired. A longer silence changes
+/// nothing.
 const REACTIONS_IN_LONGEST_FAULT: f64 = 4.0;
 /// The timers of real processes are off by up to this share.
 pub(crate) const TIMER_ERROR: f64 = 0.03;
 /// Without a limit, a large cluster would need only one run, but a 95 % interval needs several.
 const MOST_TRIALS_PER_RUN: usize = 50;
 
-/// How much is simulated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Effort {
-    /// A fault that does no harm in this many trials counts as harmless.
-    pub trials: usize,
-    /// While a detection time is undecided, up to this many batches are tried.
-    most_batches: usize,
-    /// Whether the result is a *promise*, which is a figure that the answer states.
-    is_promise: bool,
-}
+/// The nodes of one role, such as all monitors or all followers.
+type Role = [FaultTarget];
 
-impl Effort {
-    /// For the steps of a search, whose result is later confirmed with the full effort.
-    pub(crate) const ROUGH: Effort = Effort { trials: 50, most_batches: 1, is_promise: false };
-    /// Harm in 1 % of the cases shows in these trials with a probability of 95 %.
-    pub(crate) const FULL: Effort = Effort { trials: 300, most_batches: 10, is_promise: true };
-
-    /// Gives each effort seeds of its own, so that a confirmation does not repeat the search.
-    fn seed(self) -> u64 {
-        mix(self.trials as u64)
-    }
-
-    /// How many trials of a detection time are added at once. For a promise about a quantile, they
-    /// must be enough to give it an upper limit.
-    fn batch_size(self, statistic: Statistic) -> usize {
-        const BATCH_STEP: usize = 50;
-
-        match statistic {
-            Statistic::Quantile(level) if self.is_promise => {
-                let needed = observations_to_bound(level) as usize;
-                self.trials.max(needed).next_multiple_of(BATCH_STEP)
-            }
-            _ => self.trials,
-        }
-    }
-
-    /// The number to compare with a goal: the upper limit in a promise, the estimate in a search.
-    pub(crate) fn decisive(self, result: Bounds) -> f64 {
-        if self.is_promise { result.high } else { result.value }
-    }
-}
-
-/// What the cluster does without faults.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) struct Baseline {
-    pub messages_per_s: f64,
-    pub bytes_per_s: f64,
-    /// The shares of the time without a leader, and with a node marked down.
-    pub leaderless: f64,
-    pub marked_down: f64,
-}
-
-/// The trials of one scenario.
+/// What all trials of one scenario have in common.
 pub(crate) struct Trials<'a> {
-    setup: Setup<'a>,
+    scenario: &'a Scenario,
+    effort: Effort,
     series: Series<'a>,
+    scale: TimeScale,
+    /// The time after which the cluster behaves as in the long term.
+    warmup: f64,
+    /// The time in which the cluster reacts to a fault, or recovers from it.
+    reaction: f64,
+    /// The faults that never end. Every run has them.
+    permanent: Vec<FaultConfig>,
 }
 
 impl<'a> Trials<'a> {
@@ -126,24 +85,20 @@ impl<'a> Trials<'a> {
             .iter()
             .filter_map(|fault| fault.as_permanent(scenario.warmup..scenario.duration))
             .collect();
-        let control = workers.control;
-        Trials {
-            setup: Setup { scenario, effort, control, scale, warmup, reaction, permanent },
-            series: Series::new(workers),
-        }
+        let series = Series::new(workers);
+        Trials { scenario, effort, series, scale, warmup, reaction, permanent }
     }
 
-    pub(crate) fn baseline(&mut self) -> Result<Baseline, Error> {
-        let setup = &self.setup;
-        let length = setup.longest_fault().max(setup.effort.trials as f64 * setup.scale.gap);
-        let run = Run::new(setup, self.series.next_id(), length, &[]);
+    pub(crate) fn baseline(&self) -> Result<Baseline, Error> {
+        let length = self.longest_fault().max(self.effort.trials as f64 * self.scale.gap);
+        let run = Run::new(self, self.series.next_id(), length, &[]);
         let EngineOutput { outcome, traffic, .. } = run.simulate_until(run.start + length)?;
 
         let share = |nanos: u128| nanos as f64 / Span::from_seconds(length).nanos() as f64;
         // One node that is always marked down would hardly show in the average of many. So if some
         // nodes are stuck in that state, the downtime is divided only among those.
         let nodes = match outcome.stuck_down {
-            0 => setup.scenario.watched_nodes().into(),
+            0 => self.scenario.watched_nodes().into(),
             stuck => stuck,
         };
         // Without faults, each restart follows a false positive.
@@ -167,27 +122,7 @@ impl<'a> Trials<'a> {
         let of_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).messages;
         of_run * Effort::FULL.trials as f64 * BATCHES_IN_TABLE
     }
-}
 
-/// The nodes of one role, such as all monitors or all followers.
-type Role = [FaultTarget];
-
-/// What all runs of a scenario have in common.
-#[derive(Clone)]
-struct Setup<'a> {
-    scenario: &'a Scenario,
-    effort: Effort,
-    control: &'a RunControl,
-    scale: TimeScale,
-    /// The time after which the cluster behaves as in the long term.
-    warmup: f64,
-    /// The time in which the cluster reacts to a fault, or recovers from it.
-    reaction: f64,
-    /// The faults that never end. Every run has them.
-    permanent: Vec<FaultConfig>,
-}
-
-impl Setup<'_> {
     /// The nodes that can have a fault, by role and with the members first. Leading and following
     /// are roles, too.
     fn roles(&self, fault: NodeFault) -> Vec<Vec<FaultTarget>> {
@@ -242,4 +177,55 @@ impl Setup<'_> {
     fn longest_fault(&self) -> f64 {
         REACTIONS_IN_LONGEST_FAULT * self.reaction
     }
+}
+
+/// How much is simulated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Effort {
+    /// A fault that does no harm in this many trials counts as harmless.
+    pub trials: usize,
+    /// While a detection time is undecided, up to this many batches are tried.
+    most_batches: usize,
+}
+
+impl Effort {
+    /// For the steps of a search, whose result is later confirmed with the full effort.
+    pub(crate) const ROUGH: Effort = Effort { trials: 50, most_batches: 1 };
+    /// For the figures that the answer states. Harm in 1 % of the cases shows in these trials with
+    /// a probability of 95 %.
+    pub(crate) const FULL: Effort = Effort { trials: 300, most_batches: 10 };
+
+    /// Gives each effort seeds of its own, so that a confirmation does not repeat the search.
+    fn seed(self) -> u64 {
+        mix(self.trials as u64)
+    }
+
+    /// How many trials of a detection time are added at once. With the full effort, they must be
+    /// enough to give a quantile an upper limit.
+    fn batch_size(self, statistic: Statistic) -> usize {
+        const BATCH_STEP: usize = 50;
+
+        match statistic {
+            Statistic::Quantile(level) if self == Effort::FULL => {
+                let needed = observations_to_bound(level) as usize;
+                self.trials.max(needed).next_multiple_of(BATCH_STEP)
+            }
+            _ => self.trials,
+        }
+    }
+
+    /// The number to compare with a goal: the upper limit with the full effort, else the estimate.
+    pub(crate) fn decisive(self, result: Bounds) -> f64 {
+        if self == Effort::FULL { result.high } else { result.value }
+    }
+}
+
+/// What the cluster does without faults.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Baseline {
+    pub messages_per_s: f64,
+    pub bytes_per_s: f64,
+    /// The shares of the time without a leader, and with a node marked down.
+    pub leaderless: f64,
+    pub marked_down: f64,
 }

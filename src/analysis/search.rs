@@ -18,23 +18,14 @@ const MAX_STEPS: usize = 10;
 /// the search halves the remaining values.
 pub(crate) fn boundary(
     values: &[f64],
-    mut guess: f64,
+    first_guess: f64,
     mut excess_at: impl FnMut(usize) -> Result<f64, Error>,
 ) -> Result<usize, Error> {
     let mut remaining = 0..values.len();
+    let mut position = nearest(values, first_guess);
     let mut tried = Vec::new();
     // Each trial removes at least its own position from the remaining ones.
     while !remaining.is_empty() {
-        let mut position = remaining.start + nearest(&values[remaining.clone()], guess);
-        if !guess.is_finite()
-            && let Some((last_value, _)) = tried.last()
-        {
-            // Long timeouts take long to simulate, so a step without a guess at most doubles the
-            // value.
-            let doubled = values.partition_point(|value| *value < 2.0 * last_value);
-            position = position.min(doubled).max(remaining.start);
-        }
-
         let value = values[position];
         let excess = excess_at(position)?;
         if excess == 0.0 {
@@ -52,23 +43,21 @@ pub(crate) fn boundary(
             None => 1.0,
         };
         let can_aim = slope > 0.0 && slope.is_finite() && tried.len() < MAX_STEPS;
-        // NaN stands for no guess, for which `nearest` takes the middle.
-        guess = if can_aim { value - excess / slope } else { f64::NAN };
+        let guess = value - excess / slope;
+        position = if can_aim && guess.is_finite() {
+            remaining.start + nearest(&values[remaining.clone()], guess)
+        } else {
+            // Long timeouts take long to simulate, so such a step at most doubles the value.
+            let middle = remaining.start.midpoint(remaining.end);
+            values.partition_point(|other| *other < 2.0 * value).clamp(remaining.start, middle)
+        };
         tried.push((value, excess));
     }
     Ok(remaining.start)
 }
 
-/// The excess of a trial that only says whether a value is large enough.
-pub(crate) fn side(is_enough: bool) -> f64 {
-    if is_enough { f64::INFINITY } else { f64::NEG_INFINITY }
-}
-
-/// The position of the timeout next to a guess. Without a usable guess, it is the middle.
+/// The position of the timeout next to a guess.
 pub(super) fn nearest(timeouts: &[f64], guess: f64) -> usize {
-    if !guess.is_finite() {
-        return timeouts.len() / 2;
-    }
     timeouts.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()
 }
 

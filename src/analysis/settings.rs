@@ -6,7 +6,7 @@
 //! - [`Settings`] is the space of a search. It has the axes, and makes lines and their settings.
 //! - An [`Axis`] has the values to try for one key, such as all timeouts.
 //! - A [`Line`] varies one axis, while the interval and any other changes stay fixed.
-//! - A [`Setting`] is the candidate at one [`Point`] of a line: the changes for `--set`, and the
+//! - A [`Setting`] is the candidate at one value of a line: the changes for `--set`, and the
 //!   resulting scenario.
 //!
 //! For example, take the axis `detector.timeout` with the values 2, 3 and 4, and a line along it
@@ -27,7 +27,7 @@ use hbsim_base::units::{Span, precise_number, round_with};
 use hbsim_sim::scenario::{ParameterRole, Scenario};
 use hbsim_sim::theory::is_overloaded;
 
-use crate::analysis::search::{boundary, side};
+use crate::analysis::search::boundary;
 use axis::Axis;
 
 pub(crate) const INTERVAL: &str = "topology.interval";
@@ -66,14 +66,6 @@ impl Line {
     pub(crate) fn only(fixed: Vec<String>) -> Line {
         Line { axis: Axis::default(), interval: None, fixed }
     }
-}
-
-/// A place on the axis of a line.
-#[derive(Clone, Copy, PartialEq)]
-enum Point {
-    /// The key of the axis is not assigned.
-    Unchanged,
-    At(f64),
 }
 
 /// One candidate of a search: the scenario with another interval, timeout or other value.
@@ -127,17 +119,17 @@ impl Settings {
         let current = Scenario::read(&document, files.clone())?;
 
         // A real system is tuned by its own parameters, even if it has only one of the two.
-        let of_system = [ParameterRole::Interval, ParameterRole::Timeout].map(|role| {
-            current
-                .parameters
-                .iter()
+        let axis_of = |role| {
+            let mut parameters = current.parameters.iter();
+            parameters
                 .find(|one| one.role == Some(role) && one.value.is_some())
                 .map(Axis::of_parameter)
-        });
-        let [intervals, timeouts] = match of_system {
-            [None, None] => own_axes(&current),
-            _ => of_system.map(Option::unwrap_or_default),
         };
+        let [intervals, timeouts] =
+            match [ParameterRole::Interval, ParameterRole::Timeout].map(axis_of) {
+                [None, None] => own_axes(&current),
+                of_system => of_system.map(Option::unwrap_or_default),
+            };
 
         let mut without_conditions = document.clone();
         without_conditions.remove("conditions");
@@ -211,33 +203,6 @@ impl Settings {
             .collect()
     }
 
-    /// The smallest round increase of the timeout, or else of one other value, that `helps` against
-    /// a silence of about this many seconds.
-    pub(crate) fn first_that_helps(
-        &self,
-        silence: f64,
-        helps: impl Fn(&Setting) -> bool,
-    ) -> Result<Option<Setting>, Error> {
-        let current = self.unchanged()?;
-
-        let mut found = Vec::new();
-        for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
-            let mut longer = self.along(&line, silence);
-            longer.retain(|one| one.is_round && one.waits_longer_than(&current));
-            let values = Vec::from_iter(longer.iter().map(|one| one.value));
-            let first_guess = 0.0;
-            let first =
-                boundary(&values, first_guess, |position| Ok(side(helps(&longer[position]))))?;
-            // If no value of this line helps, `first` is beyond its end.
-            found.extend(longer.into_iter().nth(first));
-        }
-
-        // Prefer the setting that changes the fewest parameters.
-        Ok(found.into_iter().min_by_key(|one| {
-            one.scenario_without_conditions.parameters_unlike(&self.current).count()
-        }))
-    }
-
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
     /// time of `needed` seconds.
     pub(crate) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
@@ -248,9 +213,10 @@ impl Settings {
         /// A line reaches at least this multiple of `needed`: about 5.7.
         const FACTOR_BEYOND_NEEDED: f64 = 4.0 * SQRT_2;
 
-        let mut points = Vec::from_iter(line.axis.worth_trying().map(Point::At));
+        let mut values = Vec::from_iter(line.axis.worth_trying().map(Some));
         if line.axis.is_fixed() {
-            points.push(Point::Unchanged);
+            // Such a line has a single setting, with only its interval and its fixed changes.
+            values.push(None);
         }
 
         let current = self.current.time_scale();
@@ -258,8 +224,8 @@ impl Settings {
         let limit = usual_limit.max(FACTOR_BEYOND_NEEDED * needed);
 
         let mut settings = Vec::new();
-        for point in points {
-            let Ok(setting) = self.setting(line, point) else { continue };
+        for value in values {
+            let Ok(setting) = self.setting(line, value) else { continue };
 
             // The line ends when the value itself, the timeout or the added recovery gets too long.
             let new = setting.scenario_without_conditions.time_scale();
@@ -270,10 +236,10 @@ impl Settings {
             }
 
             // The single setting on a fixed axis only counts if it changes something else.
-            let changes_nothing = point == Point::Unchanged && setting.assignments.is_empty();
+            let changes_nothing = value.is_none() && setting.assignments.is_empty();
             if !changes_nothing
                 && self.is_usable(&setting)
-                && self.took_effect(&setting, line, point)
+                && self.took_effect(&setting, line, value)
             {
                 settings.push(setting);
             }
@@ -310,8 +276,8 @@ impl Settings {
 
     /// Whether the setting really has the values that were asked for. A system may round a
     /// parameter, or another key may overrule it.
-    fn took_effect(&self, setting: &Setting, line: &Line, point: Point) -> bool {
-        self.changed_keys(line, point).into_iter().all(|(name, value)| {
+    fn took_effect(&self, setting: &Setting, line: &Line, value: Option<f64>) -> bool {
+        self.changed_keys(line, value).into_iter().all(|(name, value)| {
             let parameter =
                 setting.scenario_without_conditions.parameters.iter().find(|one| one.name == name);
             // The low precision ignores errors of floating-point arithmetic.
@@ -321,12 +287,12 @@ impl Settings {
 
     /// The keys that a setting changes, with their new values as the real system counts them. For
     /// example, 45 s become `("session.timeout.ms", 45000)`.
-    fn changed_keys<'a>(&'a self, line: &'a Line, point: Point) -> Vec<(&'a str, f64)> {
+    fn changed_keys<'a>(&'a self, line: &'a Line, value: Option<f64>) -> Vec<(&'a str, f64)> {
         let mut changes = Vec::new();
         if let Some(interval) = line.interval {
             changes.push((&*self.intervals.key, self.intervals.in_own_unit(interval)));
         }
-        if let Point::At(value) = point {
+        if let Some(value) = value {
             changes.push((&*line.axis.key, line.axis.in_own_unit(value)));
         }
         changes
@@ -334,30 +300,30 @@ impl Settings {
 
     /// The current scenario as a setting without assignments.
     pub(crate) fn unchanged(&self) -> Result<Setting, Error> {
-        self.setting(&Line::only(Vec::new()), Point::Unchanged)
+        self.setting(&Line::only(Vec::new()), None)
     }
 
     /// The current interval with this timeout.
     pub(crate) fn with_timeout(&self, value: f64) -> Result<Setting, Error> {
-        self.setting(&self.timeout_line(None, &[]), Point::At(value))
+        self.setting(&self.timeout_line(None, &[]), Some(value))
     }
 
-    fn setting(&self, line: &Line, point: Point) -> Result<Setting, Error> {
+    /// The setting at a value of the line's axis. With `None`, the key of that axis stays as it is.
+    fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
         // The current value needs no assignment, unless the interval changes, because a timeout
         // can depend on the interval.
-        let is_current = line.interval.is_none() && line.axis.current.map(Point::At) == Some(point);
-        let assignments = self.assignments(line, if is_current { Point::Unchanged } else { point });
-
-        let scenario_without_conditions = self.read(&self.without_conditions, &assignments)?;
-        let (value, is_round) = match point {
-            Point::At(value) => (value, line.axis.is_round(value)),
-            Point::Unchanged => (0.0, true),
-        };
-        Ok(Setting { assignments, scenario_without_conditions, value, is_round })
+        let is_current = line.interval.is_none() && value == line.axis.current;
+        let assignments = self.assignments(line, if is_current { None } else { value });
+        Ok(Setting {
+            scenario_without_conditions: self.read(&self.without_conditions, &assignments)?,
+            assignments,
+            value: value.unwrap_or(0.0),
+            is_round: value.is_none_or(|value| line.axis.is_round(value)),
+        })
     }
 
-    /// The arguments of `--set` for one point of a line.
-    fn assignments(&self, line: &Line, point: Point) -> Vec<String> {
+    /// The arguments of `--set` for one value of a line.
+    fn assignments(&self, line: &Line, value: Option<f64>) -> Vec<String> {
         let mut assignments = Vec::new();
         if let Some(interval) = line.interval {
             assignments.push(self.intervals.assignment(interval));
@@ -365,26 +331,19 @@ impl Settings {
 
         // Some timeouts consist of several keys. With an interval of 1 s, for example, a detector
         // that counts misses gets a timeout of 3.5 s as 3 misses and a margin of 500 ms.
-        if let Point::At(value) = point {
+        if let Some(value) = value {
+            let Axis { key, is_chosen, .. } = &line.axis;
             let timeout = Span::from_seconds(value);
             let interval = line.interval.map(Span::from_seconds);
-            // With `--over detector.margin=…`, the user means only the margin.
-            let is_literal = line.axis.is_chosen;
-            let several_keys = self.current.keys_of_timeout(
-                &line.axis.key,
-                timeout,
-                interval,
-                is_literal,
-                self.round,
-            );
-            match several_keys {
+            // If the user has chosen `--over detector.margin=…`, only the margin is meant.
+            match self.current.keys_of_timeout(key, timeout, interval, *is_chosen, self.round) {
                 Some(keys) => assignments.extend(keys),
                 None => assignments.push(line.axis.assignment(value)),
             }
         }
 
         // Some parameters must change with others, such as the deadline for renewing a lease.
-        let changed = self.changed_keys(line, point);
+        let changed = self.changed_keys(line, value);
         let mut further = Vec::new();
         for (name, value) in self.current.following_parameters(&changed) {
             further.push(format!("{name}={}", precise_number(value)));
@@ -402,6 +361,30 @@ impl Settings {
         assignments
     }
 
+    /// The smallest round increase of the timeout, or else of one other value, that `helps` against
+    /// a silence of about this many seconds.
+    pub(crate) fn first_that_helps(
+        &self,
+        silence: f64,
+        helps: impl Fn(&Setting) -> bool,
+    ) -> Result<Option<Setting>, Error> {
+        let current = self.unchanged()?;
+
+        let mut found = Vec::new();
+        for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
+            let mut longer = self.along(&line, silence);
+            longer.retain(|one| one.is_round && one.waits_longer_than(&current));
+            let first = position_of_first(&longer, |one| Ok(helps(one)))?;
+            // If no value of this line helps, `first` is beyond its end.
+            found.extend(longer.into_iter().nth(first));
+        }
+
+        // Prefer the setting that changes the fewest parameters.
+        Ok(found.into_iter().min_by_key(|one| {
+            one.scenario_without_conditions.parameters_unlike(&self.current).count()
+        }))
+    }
+
     /// The complete scenario with changes, including its conditions.
     pub(crate) fn with(&self, assignments: &[String]) -> Result<Scenario, Error> {
         self.read(&self.document, assignments)
@@ -414,6 +397,19 @@ impl Settings {
         }
         Scenario::read(&document, self.files.clone())
     }
+}
+
+/// The position of the first of these ascending settings that `is_enough`, found by bisection. If
+/// none is, the result is `line.len()`.
+pub(crate) fn position_of_first(
+    line: &[Setting],
+    mut is_enough: impl FnMut(&Setting) -> Result<bool, Error>,
+) -> Result<usize, Error> {
+    let values = Vec::from_iter(line.iter().map(|one| one.value));
+    let first_guess = 0.0;
+    boundary(&values, first_guess, |position| {
+        Ok(if is_enough(&line[position])? { f64::INFINITY } else { f64::NEG_INFINITY })
+    })
 }
 
 /// The axes of the interval and of the timeout, with hbsim's own keys instead of parameters.

@@ -14,10 +14,12 @@ use hbsim_base::error::Error;
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::model::{FaultConfig, NodeRole};
 use hbsim_sim::results::{Estimates, Metric};
+use hbsim_sim::runner::{Journal, Plan, Runner};
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::short_runs::short_runs;
 use serde::{Deserialize, Serialize};
 
+use crate::analysis::workers::Workers;
 pub(crate) use variant::Variant;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another
@@ -31,9 +33,6 @@ const CLOSE_ENOUGH: f64 = 0.03;
 /// Short runs in which one node stays dead last this many times as long, so that a slow detection
 /// does not count as none.
 const LONGER_WITH_DEAD_NODE: f64 = 2.0;
-
-/// Simulates the runs of a scenario.
-pub(crate) type Simulate<'a> = &'a dyn Fn(Scenario) -> Result<Estimates, Error>;
 
 /// What all compared topologies aim at, in seconds.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -71,8 +70,8 @@ pub(crate) struct ComparedTopology<'a> {
 }
 
 impl Goal {
-    pub(crate) fn of(own: &Scenario, simulate: Simulate<'_>) -> Result<Goal, Error> {
-        let Some(detection) = detection_time(own, simulate)? else {
+    pub(crate) fn of(own: &Scenario, workers: Workers<'_>) -> Result<Goal, Error> {
+        let Some(detection) = detection_time(own, workers)? else {
             let reason =
                 "there is no detection time to match, because the scenario detects no crash";
             let help = "hbsim run shows why; to compare at the same timeout, use hbsim sweep \
@@ -88,13 +87,13 @@ impl Goal {
     pub(crate) fn calibrate(
         self,
         variant: &Variant,
-        simulate: Simulate<'_>,
+        workers: Workers<'_>,
     ) -> Result<Calibration, Error> {
         // Try one timeout, and correct it by as much as its detection time misses the goal.
         let mut timeout = variant.timeout_near(self.first_timeout);
         if let Some(first) = timeout {
             let (scenario, _) = variant.with_timeout(timeout)?;
-            if let Some(detection) = detection_time(&scenario, simulate)?
+            if let Some(detection) = detection_time(&scenario, workers)?
                 && (detection - self.detection).abs() > CLOSE_ENOUGH * self.detection
             {
                 timeout = variant.timeout_near(first + self.detection - detection);
@@ -102,17 +101,17 @@ impl Goal {
         }
 
         let (scenario, _) = variant.with_timeout(timeout)?;
-        let worst_node = worst_dead_node(&scenario, simulate)?;
+        let worst_node = worst_dead_node(&scenario, workers)?;
         Ok(Calibration { timeout, worst_node })
     }
 }
 
-fn detection_time(scenario: &Scenario, simulate: Simulate<'_>) -> Result<Option<f64>, Error> {
-    Ok(simulate(short_runs(scenario, 1.0))?.value(Metric::DetectedMean))
+fn detection_time(scenario: &Scenario, workers: Workers<'_>) -> Result<Option<f64>, Error> {
+    Ok(simulate(short_runs(scenario, 1.0), workers)?.value(Metric::DetectedMean))
 }
 
 /// The node without which most crashes stay undetected. It tries the first node of each role.
-fn worst_dead_node(scenario: &Scenario, simulate: Simulate<'_>) -> Result<Option<DeadNode>, Error> {
+fn worst_dead_node(scenario: &Scenario, workers: Workers<'_>) -> Result<Option<DeadNode>, Error> {
     let mut dead_nodes = Vec::new();
     for role in NodeRole::ALL {
         let Some(id) = scenario.cluster().nodes_with_role(role).next() else { continue };
@@ -120,7 +119,7 @@ fn worst_dead_node(scenario: &Scenario, simulate: Simulate<'_>) -> Result<Option
         let mut without = short_runs(scenario, LONGER_WITH_DEAD_NODE);
         without.faults.push(FaultConfig::dead_for(id, node.clone(), without.duration));
 
-        let results = simulate(without)?;
+        let results = simulate(without, workers)?;
         let crashes = results.total(Metric::Crashes);
         if crashes > 0.0 {
             let undetected = results.total(Metric::Undetected) / crashes;
@@ -128,6 +127,26 @@ fn worst_dead_node(scenario: &Scenario, simulate: Simulate<'_>) -> Result<Option
         }
     }
     Ok(dead_nodes.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
+}
+
+/// The results of short runs. The runs themselves are not kept.
+fn simulate(
+    short: Scenario,
+    Workers { control, threads }: Workers<'_>,
+) -> Result<Estimates, Error> {
+    let runs = short.replications;
+    let plan = Plan::of_scenarios(vec![short]);
+    let mut journal = Journal::in_memory();
+    Runner { threads, ..preview(&plan, runs) }.run(&mut journal, control, &mut [])?;
+    Ok(Estimates::of(&CellResult::read(&plan, 0, &mut journal)?.records))
+}
+
+/// Simulates this many runs of each cell before the main work, so they do not count as progress.
+///
+/// A message that is too large only leaves its variant without a result, and does not end the
+/// comparison. [`Runner::new`] only chooses that for several cells, but this plan can have one.
+pub(crate) fn preview(plan: &Plan, runs: u32) -> Runner<'_> {
+    Runner { preview: Some(runs), tolerates_oversized_messages: true, ..Runner::new(plan) }
 }
 
 fn role_name(role: NodeRole) -> &'static str {

@@ -12,19 +12,15 @@ use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
 use hbsim_base::units::sort_by_number;
 use hbsim_report::Report;
-use hbsim_sim::cell::CellResult;
 use hbsim_sim::cost::RunCost;
-use hbsim_sim::results::Estimates;
-use hbsim_sim::runner::{Journal, Plan, RunId, Runner};
+use hbsim_sim::runner::{Plan, RunId, Runner};
 use hbsim_sim::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
 use hbsim_sim::short_runs::short_runs;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
-use super::command_line::command_line;
-use super::{Request, ScenarioInput, Workspace};
+use super::command_line::command_about;
+use super::{ScenarioInput, Workspace};
 use crate::analysis::topologies::{
-    Calibration, ComparedTopology, DeadNode, Goal, Simulate, USUAL_TOPOLOGIES, Variant,
+    Calibration, ComparedTopology, DeadNode, Goal, USUAL_TOPOLOGIES, Variant, preview,
 };
 use crate::answers::TopologiesReport;
 
@@ -51,6 +47,7 @@ struct Calibrated<'a> {
 }
 
 impl TopologiesCommand {
+    /// Reads the scenario with each topology, and fills `input.files` with the files that it names.
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         kinds: &[String],
@@ -61,6 +58,7 @@ impl TopologiesCommand {
         if has_crashes(own) {
             return Ok(command);
         }
+        // Without a crash, the plain runs would have no detection time.
         let changed = TopologiesCommand::read(with_crash(input.clone(), own), kinds)?;
         Ok(TopologiesCommand { has_added_crash: true, ..changed })
     }
@@ -79,7 +77,7 @@ impl TopologiesCommand {
             swept: Vec::new(),
         };
         let own = change_kinds(document.clone(), &files, &tried)?.document;
-        let mut own = Variant::own(own, &files)?;
+        let mut own = Variant::new(own, &files, Vec::new())?;
         // The compared topologies get a fixed timeout. If the scenario has another detector, its
         // topology can therefore appear twice: as it is under the name "yours", and with a timeout.
         let has_other_detector = tried.detectors.iter().any(|kind| kind != "timeout");
@@ -90,7 +88,7 @@ impl TopologiesCommand {
         let mut variants = vec![own];
         for kind in kinds {
             if variants.iter().all(|variant| variant.name != kind) {
-                variants.push(Variant::of(kind, &document, &files, &tried)?);
+                variants.push(Variant::with_topology(kind, &document, &files, &tried)?);
             }
         }
         let input = input.with_full_paths(&document);
@@ -154,7 +152,7 @@ impl TopologiesCommand {
     /// it is, or [`Self::results`] would take the runs of a preview for those of another variant.
     fn calibrate_all(&self, workspace: &mut Workspace) -> Result<Vec<Calibrated<'_>>, Error> {
         let own = self.own_scenario();
-        let goal = with_short_runs(workspace, GOAL, own, |simulate| Goal::of(own, simulate))?;
+        let goal = workspace.trials(GOAL, own, |workers| Goal::of(own, workers))?;
 
         let mut cheapest_first = Vec::from_iter(&self.variants);
         sort_by_number(&mut cheapest_first, |variant| RunCost::of(variant.scenario()).messages);
@@ -175,9 +173,8 @@ impl TopologiesCommand {
             }
 
             let Calibration { timeout, worst_node } =
-                with_short_runs(workspace, id, variant.scenario(), |simulate| {
-                    goal.calibrate(variant, simulate)
-                })?;
+                workspace
+                    .trials(id, variant.scenario(), |workers| goal.calibrate(variant, workers))?;
             let (scenario, changes) = variant.with_timeout(timeout)?;
             calibrated.push(Calibrated { variant, scenario, changes, worst_node });
         }
@@ -210,40 +207,13 @@ impl TopologiesCommand {
         for change in changes.iter().cloned() {
             scenario.overwrite(change);
         }
-        command_line(&Request::Run { scenario, traffic: false }).unwrap_or_default()
+        command_about("run", &scenario)
     }
 }
 
 /// A cell for each variant, in the same order.
 fn plan_of(calibrated: &[Calibrated<'_>]) -> Plan {
     Plan::of_scenarios(calibrated.iter().map(|one| one.scenario.clone()).collect())
-}
-
-/// Simulates this many runs of each cell before the main work, so they do not count as progress.
-///
-/// A message that is too large only leaves its variant without a result, and does not end the
-/// comparison. [`Runner::new`] only chooses that for several cells, but this plan can have one.
-fn preview(plan: &Plan, runs: u32) -> Runner<'_> {
-    Runner { preview: Some(runs), tolerates_oversized_messages: true, ..Runner::new(plan) }
-}
-
-/// Finds something out from short runs of a scenario. Only that is stored, and not the runs.
-fn with_short_runs<T: Serialize + DeserializeOwned>(
-    workspace: &mut Workspace,
-    id: RunId,
-    scenario: &Scenario,
-    find_out: impl FnOnce(Simulate<'_>) -> Result<T, Error>,
-) -> Result<T, Error> {
-    workspace.trials(id, scenario, |control, threads| {
-        let estimates_of_short_runs = |short: Scenario| {
-            let runs = short.replications;
-            let plan = Plan::of_scenarios(vec![short]);
-            let mut journal = Journal::in_memory();
-            Runner { threads, ..preview(&plan, runs) }.run(&mut journal, control, &mut [])?;
-            Ok(Estimates::of(&CellResult::read(&plan, 0, &mut journal)?.records))
-        };
-        find_out(&estimates_of_short_runs)
-    })
 }
 
 /// Whether a member fails in most runs. The answer must not depend on the number of runs.

@@ -14,7 +14,8 @@ use super::command_line::command_line;
 use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
 pub(super) use crate::advice::Goals;
 pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
-use crate::advice::{FollowUpSweep, Question, Steps, Workers};
+use crate::advice::{FollowUpSweep, Question, Steps, harm_curves, other_timeouts};
+use crate::analysis::workers::Workers;
 
 /// The built-in conditions without packet loss and faults, in which any timeout looks safe.
 const PERFECT_CONDITIONS: &str = "quiet";
@@ -58,7 +59,7 @@ impl TuneCommand {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let scenario = self.question.scenario();
+        let scenario = &self.question.settings.current;
         let mut warnings = scenario.side_effects.clone();
 
         // The answer has room for one such note. Of several, it only names the settings.
@@ -77,17 +78,19 @@ impl TuneCommand {
             self.question.answer(&mut steps, NumberedSteps::plain_runs, sweep_command)?;
 
         // The charts take longer than the review, so only a report that shows them gets them.
+        let chosen = &advice.tuning.chosen;
         let has_all_charts = workspace.detail == Detail::Charts;
-        if (has_all_charts || self.with_curves) && advice.tuning.chosen.cluster_works() {
-            let threads = workspace.session.threads_for_trials(self.question.scenario())?;
+        if (has_all_charts || self.with_curves) && chosen.cluster_works() {
+            let settings = &self.question.settings;
+            let threads = workspace.session.threads_for_trials(&settings.current)?;
             let workers = Workers { control: &workspace.control, threads };
 
             // After Ctrl-C, the trials fail too. The workspace is checked before their result,
             // because its error also says where the finished runs are stored.
-            let others = self.question.other_timeouts(&advice, workers);
+            let others = other_timeouts(&self.question, &chosen.setting, workers);
             advice.other_timeouts = workspace.check_interrupted().and(others)?;
             if has_all_charts {
-                let curves = self.question.harm_curves(&advice, workers);
+                let curves = harm_curves(settings, chosen, workers);
                 advice.curves = workspace.check_interrupted().and(curves)?;
             }
         }
@@ -179,7 +182,6 @@ impl Steps for NumberedSteps<'_> {
     ) -> Result<T, Error> {
         let id = RunId { combination: self.count, run: 0 };
         self.count += 1;
-        self.workspace
-            .trials(id, scenario, |control, threads| simulate(Workers { control, threads }))
+        self.workspace.trials(id, scenario, simulate)
     }
 }

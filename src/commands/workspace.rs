@@ -19,6 +19,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Session;
+use crate::analysis::workers::Workers;
 use crate::answers::DetailFiles;
 
 /// The runs of one experiment, and what to make of them. By default, everything stays in memory.
@@ -103,13 +104,12 @@ impl Workspace {
         }
     }
 
-    /// Runs trials of a scenario, unless their result is stored under this `id`. They get the
-    /// number of threads that they may use.
+    /// Runs trials of a scenario, unless their result is stored under this `id`.
     pub(super) fn trials<T: Serialize + DeserializeOwned>(
         &mut self,
         id: RunId,
         scenario: &Scenario,
-        simulate: impl FnOnce(&RunControl, usize) -> Result<T, Error>,
+        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
         if let Some(result) = self.journal.other_result(id)? {
             return Ok(result);
@@ -120,7 +120,7 @@ impl Workspace {
 
         let threads = self.session.threads_for_trials(scenario)?;
         self.threads = self.threads.max(threads);
-        let result = simulate(&self.control, threads);
+        let result = simulate(Workers { control: &self.control, threads });
         // An interruption is checked first, because this error says where the finished runs are.
         self.check_interrupted()?;
         let result = result?;

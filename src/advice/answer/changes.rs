@@ -50,7 +50,7 @@ pub(super) fn lines_to_paste(advice: &Advice, Review { setting, .. }: &Review) -
 
     // A change for which the real system has no parameter becomes an option for hbsim.
     for set in &setting.assignments {
-        if !scenario.parameters.iter().any(|one| is_about(set, &one.name)) {
+        if !scenario.parameters.iter().any(|one| set.starts_with(&one.name)) {
             lines.push(if set.contains('"') {
                 format!("--set '{set}'")
             } else {
@@ -67,7 +67,7 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
     let Setting { scenario_without_conditions: scenario, assignments, .. } = setting;
     let mut changed_deadlines = Vec::new();
     for (key, value) in scenario.other_deadlines() {
-        if assignments.iter().any(|set| is_about(set, key)) {
+        if assignments.iter().any(|set| set.starts_with(key)) {
             changed_deadlines.push(format!("{key}={}", in_one_unit(value)));
         }
     }
@@ -77,18 +77,14 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
 
     // The time until a verdict can include those deadlines. If nothing else changes, a new timeout
     // would look like a second change that the user has to make.
-    let is_deadline = |set: &String| scenario.other_deadlines().any(|(key, _)| is_about(set, key));
+    let is_deadline =
+        |set: &String| scenario.other_deadlines().any(|(key, _)| set.starts_with(key));
     let changes_only_deadlines = !assignments.is_empty() && assignments.iter().all(is_deadline);
     if !changes_only_deadlines {
         let timeout = format_seconds(timeout_of_system(scenario).seconds());
         texts.push(format!("a timeout of {timeout}"));
     }
     [texts, changed_deadlines].concat()
-}
-
-/// Whether an assignment sets `key`, or a longer key that begins with `key`.
-fn is_about(assignment: &str, key: &str) -> bool {
-    assignment.starts_with(key)
 }
 
 /// Whether it is a real system in which users can change nothing.

@@ -4,31 +4,9 @@ use hbsim_base::units::sort_by_number;
 use hbsim_report::chart::{Chart, Curve, Drawing, VerticalLine};
 
 use super::{Advice, table};
+use crate::advice::curves::{HarmCurve, OtherTimeout};
 use crate::advice::node_fault::NodeFault;
-use crate::analysis::settings::Setting;
 use crate::answers::charts::{number_axis, round_for_chart, time_axis};
-
-/// How the harm that a fault does grows with its length.
-pub(crate) struct HarmCurve {
-    pub fault: NodeFault,
-    /// Each is a length in seconds, and the share of the trials in which that length did harm.
-    pub points: Vec<[f64; 2]>,
-}
-
-/// A shorter or longer timeout than the chosen one, with what it detects and survives, in seconds.
-pub(crate) struct OtherTimeout {
-    pub setting: Setting,
-    /// The detection time of a dead machine.
-    pub detection: f64,
-    /// The longest harmless length for each of [`Self::FAULTS`].
-    pub survived: Vec<f64>,
-}
-
-impl OtherTimeout {
-    /// The faults in the chart. Stalls and starts are left out, because they often have limits of
-    /// their own, which no timeout changes.
-    pub(crate) const FAULTS: [NodeFault; 2] = [NodeFault::Pause, NodeFault::Outage];
-}
 
 pub(super) fn trade_off_chart(advice: &Advice) -> Option<Chart> {
     if advice.other_timeouts.is_empty() {

@@ -7,10 +7,10 @@ use hbsim_report::{DataTable, serialize_precisely};
 use hbsim_sim::model::in_one_unit;
 use serde::Serialize;
 
+use super::Advice;
 use super::changes::{lines_to_paste, timeout_of_system};
 use super::options::offered_detection_goal;
 use super::warnings::warnings_of;
-use super::{Advice, Conclusion};
 use crate::advice::cascade::CascadeRisk;
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
@@ -71,8 +71,8 @@ struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16] {
     let survived = |fault| review.longest_survived.get(&fault).copied();
     let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
-    let is_chosen = review.setting.assignments == advice.tuning.chosen.setting.assignments;
-    let count = is_chosen.then_some(&advice.count);
+    // Only the chosen setting has plain runs.
+    let count = review.has_same_setting_as(&advice.tuning.chosen).then_some(&advice.count);
     [
         ("false_positives", count.map(|count| count.false_positives.value)),
         ("false_positives_high", count.map(|count| count.false_positives.high)),
@@ -96,15 +96,15 @@ fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16
 /// The settings of the answer, under their names in CSV and JSON. The chosen one is either the
 /// `recommendation`, or only the `best` if it misses a goal or is in doubt.
 fn named_settings(advice: &Advice) -> [(&'static str, Option<&Review>); 6] {
-    let Tuning { chosen, current, faster, slower, excluded, .. } = &advice.tuning;
-    let meets_goals = advice.conclusion().is_recommendation();
+    let Tuning { chosen, current, compromises, .. } = &advice.tuning;
+    let meets_goals = advice.is_recommendation();
     [
         ("recommendation", meets_goals.then_some(chosen)),
         ("best", (!meets_goals).then_some(chosen)),
         ("current", Some(current)),
-        ("faster", faster.as_ref()),
-        ("slower", slower.as_ref()),
-        ("excluded", excluded.as_ref()),
+        ("faster", compromises.faster.as_ref()),
+        ("slower", compromises.slower.as_ref()),
+        ("excluded", compromises.excluded.as_ref()),
     ]
 }
 
@@ -117,7 +117,7 @@ pub(super) fn object(advice: &Advice) -> impl Serialize {
         scenario: &scenario.name,
         nodes: scenario.cluster().members,
         conditions: scenario.conditions_text(),
-        kept: advice.conclusion() == Conclusion::Keep,
+        kept: advice.is_recommendation() && !advice.is_changed(),
         settings: settings.into(),
         cascade: advice.cascade,
         findings: advice.count.findings.iter().map(|finding| finding.mark()).collect(),
@@ -173,24 +173,18 @@ pub(super) fn data_table(advice: &Advice) -> DataTable {
     let mut rows = Vec::new();
     for (name, review) in named_settings(advice) {
         let Some(review) = review else { continue };
-        let times = [
-            review.setting.interval(),
-            timeout_of_system(&review.setting.scenario_without_conditions),
-        ];
-        let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
-        let detection = review.detection;
-        numbers.extend([detection.value, detection.low, detection.high].map(Some));
-        numbers.extend(figures(advice, review).map(|(_, value)| value));
+        let Review { setting, detection, .. } = review;
+        let interval = setting.interval().seconds();
+        let timeout = timeout_of_system(&setting.scenario_without_conditions).seconds();
 
         let mut row = vec![name.to_owned()];
-        for number in numbers {
-            row.push(match number {
-                Some(f64::INFINITY) => "inf".to_owned(),
-                Some(number) => precise_number(number),
-                None => String::new(),
-            });
-        }
+        row.extend([interval, timeout, detection.value, detection.low, detection.high].map(cell));
+        row.extend(figures(advice, review).map(|(_, figure)| figure.map(cell).unwrap_or_default()));
         rows.push(row);
     }
     DataTable::new(&columns, rows)
+}
+
+fn cell(number: f64) -> String {
+    if number == f64::INFINITY { "inf".to_owned() } else { precise_number(number) }
 }

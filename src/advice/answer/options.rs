@@ -1,10 +1,5 @@
-//! The compromises that `tune` offers if no setting meets all goals. There are up to three:
-//!
-//! | in [`Tuning`] | the setting                                                        |
-//! |---------------|--------------------------------------------------------------------|
-//! | `faster`      | comes nearest to the goal for the detection time                   |
-//! | `slower`      | meets all other goals                                              |
-//! | `excluded`    | meets the goals, but is inadvisable or changes a value of `--keep` |
+//! The compromises that `tune` offers if no setting meets all goals. For example: "Option:
+//! accept a detection time of 41 s, with a timeout of 38 s."
 
 use hbsim_base::units::{round_with, short_duration};
 
@@ -12,7 +7,7 @@ use super::changes::changes_text;
 use super::warnings::warnings_of;
 use super::{Advice, table};
 use crate::advice::goals::GoalKind;
-use crate::advice::recommendation::Tuning;
+use crate::advice::recommendation::{Compromises, Tuning};
 use crate::advice::review::Review;
 
 /// The tables show times with this many digits.
@@ -23,17 +18,17 @@ pub(super) fn options(advice: &Advice) -> Vec<String> {
     let goals = &advice.tuning.goals;
     let mut options = Vec::new();
     for other in compromises(&advice.tuning) {
-        let price = Vec::from_iter(other.misses(goals).into_iter().map(|kind| match kind {
-            GoalKind::Detection => {
-                format!("a detection time of {}", short_duration(offered_detection_goal(other)))
-            }
-            GoalKind::Survival => {
-                format!("harm by faults above {}", table::figure_for_goal(advice, kind, other))
-            }
-            GoalKind::Messages => {
-                format!("messages of {}", table::figure_for_goal(advice, kind, other))
-            }
-        }));
+        let mut price = Vec::new();
+        for kind in other.misses(goals) {
+            let figure = table::figure_for_goal(advice, kind, other);
+            price.push(match kind {
+                GoalKind::Detection => {
+                    format!("a detection time of {}", short_duration(offered_detection_goal(other)))
+                }
+                GoalKind::Survival => format!("harm by faults above {figure}"),
+                GoalKind::Messages => format!("messages of {figure}"),
+            });
+        }
         let changes = changes_text(advice, other);
         if price.is_empty() {
             options.push(format!("Option: {changes} would meet the goals."));
@@ -49,16 +44,15 @@ pub(super) fn options(advice: &Advice) -> Vec<String> {
 
 /// The settings that are worth offering.
 fn compromises(tuning: &Tuning) -> Vec<&Review> {
-    let Tuning { meets_goals, chosen, faster, slower, excluded, .. } = tuning;
-    if *meets_goals {
+    let Compromises { faster, slower, excluded } = &tuning.compromises;
+    if tuning.meets_goals {
         return Vec::new();
     }
 
     // If the monitor can be replaced, `tune` can make an inadvisable setting the chosen one. The
     // answer and the table have then said all about it, so it is not repeated as an option.
     let is_explained = |one: &Review| {
-        let is_chosen = one.setting.assignments == chosen.setting.assignments;
-        is_chosen && one.takeover.is_some() && one.is_inadvisable()
+        one.has_same_setting_as(&tuning.chosen) && one.takeover.is_some() && one.is_inadvisable()
     };
     let mut compromises = Vec::from_iter([faster, slower, excluded].into_iter().flatten());
     compromises.retain(|one| one.cluster_works() && !is_explained(one));

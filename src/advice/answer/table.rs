@@ -17,85 +17,54 @@ use crate::answers::uncertainty::format_estimate;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 24;
 
-/// A row of the table of goals, such as `detection time (p99)`, `24 s`, `< 30 s: met`, `45 s`.
-#[derive(Default)]
-struct Row {
-    label: String,
-    /// The figure of the chosen setting.
-    chosen: String,
-    goal: String,
-    /// The figure of the current setting.
-    before: String,
-}
-
-impl Row {
-    fn without_goal(label: &str, [chosen, before]: [String; 2]) -> Row {
-        Row { label: label.to_owned(), chosen, before, ..Row::default() }
-    }
-}
+/// A label, the figure of the chosen setting, the goal, and the figure of the current setting. For
+/// example: `detection time (p99)`, `24 s`, `< 30 s: met`, `45 s`.
+type Row = [String; 4];
 
 pub(super) fn goals_table(advice: &Advice) -> ReportTable {
-    let cells = |Row { label, chosen, goal, before }| {
-        if advice.is_changed() {
-            vec![label, chosen, goal, before]
-        } else if advice.tuning.goals.count() > 0 {
-            vec![label, chosen, goal]
-        } else {
-            vec![label, chosen]
-        }
-    };
-    let headings = Row {
-        label: String::new(),
-        chosen: name_of_chosen(advice).to_owned(),
-        goal: "goal".to_owned(),
-        before: "before".to_owned(),
-    };
-    ReportTable::new(&cells(headings), goal_rows(advice).into_iter().map(cells).collect())
+    let mut headings = vec!["", name_of_chosen(advice)];
+    if advice.is_changed() {
+        headings.extend(["goal", "before"]);
+    } else if advice.tuning.goals.count() > 0 {
+        headings.push("goal");
+    }
+    let rows = goal_rows(advice).into_iter().map(|row| row[..headings.len()].to_vec());
+    ReportTable::new(&headings, rows.collect())
 }
 
 fn goal_rows(advice: &Advice) -> Vec<Row> {
     let Tuning { goals, chosen, current, .. } = &advice.tuning;
     // The headline and the lines to paste have named the changes already.
     let mut rows = if advice.has_lines_to_paste() { Vec::new() } else { setting_rows(advice) };
-    let row = |label: String, kind: GoalKind, goal: Option<String>| {
-        let is_missed = chosen.misses(goals).contains(&kind);
-        let goal = goal.map_or(String::new(), |goal| goal_cell(advice, &goal, is_missed));
-        Row {
-            label,
-            chosen: figure_for_goal(advice, kind, chosen),
-            goal,
-            before: figure_for_goal(advice, kind, current),
-        }
-    };
 
     // Without a goal or a change, the table of faults says enough about detection times.
     if advice.is_changed() || goals.detection.is_some() {
         let label = format!("detection time ({})", goals.detection_or_default().label());
-        let limit = goals.detection.map(|goal| format_seconds(goal.limit.seconds()));
-        rows.push(row(label, GoalKind::Detection, limit.map(|limit| format!("< {limit}"))));
+        let limit =
+            goals.detection.map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
+        rows.push(row_with_limit(advice, GoalKind::Detection, label, limit));
     }
 
     for goal in goals.to_survive() {
         let subject = if advice.scenario.is_unmeasured_preset() { "the model " } else { "" };
-        let label = format!("{subject}survives {} of", goal.fault.map_or("a silence", noun));
         let is_missed = !chosen.cluster_works() || chosen.survival_shortfall(goal) > 1.0;
-        rows.push(Row {
-            label,
-            chosen: length_text(chosen.longest_survived_for(goal)),
-            goal: goal_cell(advice, &format_seconds(goal.length.seconds()), is_missed),
-            before: length_text(current.longest_survived_for(goal)),
-        });
+        rows.push([
+            format!("{subject}survives {} of", goal.fault.map_or("a silence", noun)),
+            length_text(chosen.longest_survived_for(goal)),
+            goal_cell(advice, &format_seconds(goal.length.seconds()), is_missed),
+            length_text(current.longest_survived_for(goal)),
+        ]);
     }
 
     if let (Some(new), Some(old)) = (chosen.takeover, current.takeover) {
         let shares = [new.harmful, old.harmful].map(percent);
-        rows.push(Row::without_goal("a lost monitor evicts nodes in", shares));
+        rows.push(row_without_goal("a lost monitor evicts nodes in", shares));
     }
 
     let has_other_interval = chosen.setting.interval() != current.setting.interval();
     if !advice.is_changed() || has_other_interval || goals.messages.is_some() {
         let limit = goals.messages.map(|goal| goal.to_string());
-        rows.push(row("messages".to_owned(), GoalKind::Messages, limit));
+        rows.push(row_with_limit(advice, GoalKind::Messages, "messages".to_owned(), limit));
     }
 
     let label = format!("false positives in {}", short_duration(advice.count.simulated_s));
@@ -103,8 +72,19 @@ fn goal_rows(advice: &Advice) -> Vec<Row> {
         Some(limit) => format!("0 (at most {limit})"),
         None => with_interval(advice.count.false_positives, short_number),
     };
-    rows.push(Row { label, chosen: count, ..Row::default() });
+    rows.push(row_without_goal(&label, [count, String::new()]));
     rows
+}
+
+fn row_with_limit(advice: &Advice, kind: GoalKind, label: String, limit: Option<String>) -> Row {
+    let Tuning { goals, chosen, current, .. } = &advice.tuning;
+    let is_missed = chosen.misses(goals).contains(&kind);
+    let goal = limit.map_or(String::new(), |limit| goal_cell(advice, &limit, is_missed));
+    [label, figure_for_goal(advice, kind, chosen), goal, figure_for_goal(advice, kind, current)]
+}
+
+fn row_without_goal(label: &str, [chosen, current]: [String; 2]) -> Row {
+    [label.to_owned(), chosen, String::new(), current]
 }
 
 /// A goal, and whether the chosen setting meets it: `< 30 s: met`.
@@ -142,7 +122,7 @@ fn setting_rows(advice: &Advice) -> Vec<Row> {
 
     let intervals = scenarios.map(|one| format_seconds(one.heartbeat_timing().interval.seconds()));
     let timeouts = scenarios.map(|one| format_seconds(timeout_of_system(one).seconds()));
-    vec![Row::without_goal("interval", intervals), Row::without_goal("timeout", timeouts)]
+    vec![row_without_goal("interval", intervals), row_without_goal("timeout", timeouts)]
 }
 
 /// The parameters that change. Without a change, those that are the interval and the timeout.
@@ -153,7 +133,7 @@ fn parameter_rows([chosen, current]: [&Scenario; 2], is_changed: bool) -> Vec<Ro
         if is_shown && new.value.is_some() {
             let values =
                 [new, old].map(|one| one.value.map_or("-".to_owned(), |value| one.format(value)));
-            rows.push(Row::without_goal(short_name(&new.name, chosen), values));
+            rows.push(row_without_goal(short_name(&new.name, chosen), values));
         }
     }
     rows
@@ -169,7 +149,7 @@ fn own_protocol_rows([chosen, current]: [&Scenario; 2]) -> Vec<Row> {
         for key in new.settings.keys() {
             let text = |value: &toml::Value| value.to_string().replace('"', "");
             let values = [new, old].map(|own| own.settings.get(key).map_or("-".into(), text));
-            rows.push(Row::without_goal(key, values));
+            rows.push(row_without_goal(key, values));
         }
     }
     rows
@@ -223,25 +203,23 @@ fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
 }
 
 fn survival_cell(advice: &Advice, fault: NodeFault) -> String {
-    match advice.tuning.chosen.longest_survived.get(&fault) {
-        // The fault cannot be survived, or is not simulated.
-        None => String::new(),
-        Some(&f64::INFINITY) => "any length tried".to_owned(),
-        Some(_) if fault == NodeFault::Slow => survived_delay(advice),
-        Some(&length) => length_text(length),
-    }
-}
-
-/// A shorter interval can leave less time for a reply. Then the old value is shown, too.
-fn survived_delay(advice: &Advice) -> String {
     let Tuning { chosen, current, .. } = &advice.tuning;
-    let new = chosen.longest_survived[&NodeFault::Slow];
-    let old = current.longest_survived[&NodeFault::Slow];
-    if new < old && chosen.setting.interval() < current.setting.interval() {
-        format!("{} round trip (was {})", length_text(new), length_text(old))
-    } else {
-        format!("{} round trip", length_text(new))
+    // A fault has no length if it cannot be survived, or is not simulated.
+    let Some(&length) = chosen.longest_survived.get(&fault) else { return String::new() };
+    if length == f64::INFINITY {
+        return "any length tried".to_owned();
     }
+
+    let mut text = length_text(length);
+    if fault == NodeFault::Slow {
+        text += " round trip";
+        // A shorter interval can leave less time for a reply. Then the old value is shown, too.
+        let old = current.longest_survived[&fault];
+        if length < old && chosen.setting.interval() < current.setting.interval() {
+            text += &format!(" (was {})", length_text(old));
+        }
+    }
+    text
 }
 
 /// The figure of a setting that is compared with a goal. If several faults must be survived,
@@ -267,14 +245,13 @@ pub(super) fn figure_for_goal(advice: &Advice, kind: GoalKind, review: &Review) 
         }
         // Two settings are compared by their messages, which is what the goal limits. The review of
         // a single setting states its whole cost, with the bytes.
-        GoalKind::Messages if advice.is_changed() => {
-            format!("{}/s", short_number(review.baseline.messages_per_s))
+        GoalKind::Messages => {
+            let mut text = short_number(review.baseline.messages_per_s) + "/s";
+            if !advice.is_changed() {
+                text += &format!(", {}", byte_rate(review.baseline.bytes_per_s));
+            }
+            text
         }
-        GoalKind::Messages => format!(
-            "{}/s, {}",
-            short_number(review.baseline.messages_per_s),
-            byte_rate(review.baseline.bytes_per_s)
-        ),
     }
 }
 

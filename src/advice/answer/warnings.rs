@@ -26,11 +26,14 @@ pub(super) fn warnings(advice: &Advice) -> Vec<String> {
     let scenario = &advice.scenario;
 
     let mut warnings = Vec::from_iter(slow_nodes_warning(advice));
-    warnings.extend(false_positives_warning(advice));
+    if advice.count.false_positives.value > 0.0 {
+        warnings.push(false_positives_warning(advice));
+    }
     warnings.extend(advice.count.findings.iter().map(|finding| finding.sentence()));
     warnings.extend(advice.cascade.map(cascade_warning));
-    warnings
-        .extend(warnings_of(advice, chosen).iter().map(|warning| format!("Warning: {warning}.")));
+    for warning in warnings_of(advice, chosen) {
+        warnings.push(format!("Warning: {warning}."));
+    }
 
     // The limits of the goals and of the trials.
     if !goals.logged.is_empty() {
@@ -122,43 +125,32 @@ fn slow_nodes_warning(advice: &Advice) -> Option<String> {
     })
 }
 
-fn false_positives_warning(advice: &Advice) -> Option<String> {
+fn false_positives_warning(advice: &Advice) -> String {
     let Count { false_positives, runs, simulated_s, .. } = advice.count;
-    if false_positives.value > 0.0 {
-        return Some(format!(
-            "Warning: with {} settings, {} had {} in {}.",
-            if advice.is_changed() { "the changed" } else { "these" },
-            if runs == 1 { "a plain run" } else { "plain runs" },
-            counted(false_positives.value, "false positive"),
-            short_duration(simulated_s)
-        ));
-    }
-    None
+    let which = if advice.is_changed() { "the changed" } else { "these" };
+    let runs = if runs == 1 { "a plain run" } else { "plain runs" };
+    let count = counted(false_positives.value, "false positive");
+    let time = short_duration(simulated_s);
+    format!("Warning: with {which} settings, {runs} had {count} in {time}.")
 }
 
 fn cascade_warning(risk: CascadeRisk) -> String {
     let CascadeRisk { pause_s, runs, cascades, lasting_collapses, assumes_backlog } = risk;
-    let (danger, count, effect, cures) = if cascades > 0 {
-        (
-            "a cascade",
-            cascades,
-            "overloaded other nodes until they were declared dead, too",
-            "a shallow check, a limit on removals",
+    let condition = if assumes_backlog { "if requests can wait at a node, " } else { "" };
+    let pause = short_duration(pause_s);
+    if cascades > 0 {
+        format!(
+            "Warning: {condition}one false positive can start a cascade. In {cascades} of {runs} \
+             runs, a pause of {pause} at one node overloaded other nodes until they were declared \
+             dead, too. Try a shallow check, a limit on removals or spare capacity."
         )
     } else {
-        (
-            "a collapse",
-            lasting_collapses,
-            "kept most requests failing",
-            "fewer retries, a shorter backlog",
+        format!(
+            "Warning: {condition}one false positive can start a collapse. In {lasting_collapses} \
+             of {runs} runs, a pause of {pause} at one node kept most requests failing. Try fewer \
+             retries, a shorter backlog or spare capacity."
         )
-    };
-    let condition = if assumes_backlog { "if requests can wait at a node, " } else { "" };
-    format!(
-        "Warning: {condition}one false positive can start {danger}. In {count} of {runs} runs, a \
-         pause of {} at one node {effect}. Try {cures} or spare capacity.",
-        short_duration(pause_s)
-    )
+    }
 }
 
 /// What the tables assume, and what they leave out.

@@ -1,9 +1,15 @@
 //! Runs trials along the lines of a [`SearchSpace`], and picks one setting.
 //!
+//! A *line* is a list of settings in which one value rises, such as all timeouts with an interval
+//! of 1 s. Lines that are equally welcome form a *group*.
+//!
 //! - A setting is *safe* if it meets all goals except the one for the detection time.
 //! - The *margin* is the share by which a setting beats the goals. A search prefers the full
 //!   margin, but settles for half of it or none.
 //! - On each line, a few trials *propose* a setting. Many trials with fresh seeds *confirm* it.
+//!
+//! With `--detect 30s` and a margin of 20 %, for example, 50 trials may propose a timeout of 22 s.
+//! If the full trials then need more than 24 s to detect a failure, 20 s are tried next.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::sort_by_number;
@@ -14,16 +20,14 @@ use crate::advice::goals::GoalKind;
 use crate::advice::lines;
 use crate::advice::review::{Reviewer, Steps};
 use crate::advice::trials::Effort;
-use crate::analysis::search::{boundary, side};
-use crate::analysis::settings::Setting;
+use crate::analysis::search::boundary;
+use crate::analysis::settings::{Setting, position_of_first};
 
 /// One search for a setting. The reviewer remembers all results, so a second search repeats no
 /// trial.
 pub(super) struct Search<'s, 'a, S> {
-    reviewer: &'s mut Reviewer<'a, S>,
-    space: SearchSpace<'s>,
-    /// Whether a setting may make the loss of the monitor more harmful.
-    pub allows_riskier_takeover: bool,
+    pub reviewer: &'s mut Reviewer<'a, S>,
+    pub space: SearchSpace<'s>,
 }
 
 /// What a few trials suggest.
@@ -36,11 +40,7 @@ struct Proposal {
     detection: f64,
 }
 
-impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
-    pub(super) fn new(reviewer: &'s mut Reviewer<'a, S>, space: SearchSpace<'s>) -> Self {
-        Search { reviewer, space, allows_riskier_takeover: false }
-    }
-
+impl<S: Steps> Search<'_, '_, S> {
     /// The first setting that is confirmed.
     ///
     /// The groups of lines are tried in *stages*. A new stage begins with each group that varies
@@ -127,7 +127,8 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         } else {
             // Speed does not matter, or all values are about equally fast. So take the shortest
             // value that is safe, and then the longer ones.
-            let first_safe = self.count_unsafe(&settings, margin)?;
+            let first_safe =
+                position_of_first(&settings, |one| self.is_safe(one, Effort::ROUGH, margin))?;
             settings.drain(..first_safe);
         }
 
@@ -155,16 +156,6 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         })
     }
 
-    /// How many of these ascending settings come before the first that seems safe.
-    fn count_unsafe(&mut self, settings: &[Setting], margin: f64) -> Result<usize, Error> {
-        let values = Vec::from_iter(settings.iter().map(|one| one.value));
-        // For `boundary`, `side` turns "unsafe" into a negative number, and "safe" into a positive.
-        let first_guess = 0.0;
-        boundary(&values, first_guess, |position| {
-            self.is_safe(&settings[position], Effort::ROUGH, margin).map(side)
-        })
-    }
-
     /// The confirmed setting of the first proposal that has one.
     fn first_confirmed(&mut self, proposals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
         for proposal in proposals {
@@ -177,10 +168,8 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
 
     /// Checks a proposal with the full number of trials. These can show that the suggested setting
     /// is too slow or unsafe after all. Then the later settings of the proposal are tried.
-    fn confirm(
-        &mut self,
-        Proposal { margin, settings, .. }: Proposal,
-    ) -> Result<Option<Setting>, Error> {
+    fn confirm(&mut self, proposal: Proposal) -> Result<Option<Setting>, Error> {
+        let Proposal { margin, settings, .. } = proposal;
         let goals = self.space.goals;
         let mut position = 0;
         while let Some(setting) = settings.get(position) {
@@ -219,8 +208,10 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
         let half_a_round_step = ROUND_STEP.sqrt();
         let cautious_limit = limit / half_a_round_step;
 
-        // The shortest setting of each line that is too slow throughout, with its detection time.
-        let mut too_slow = Vec::new();
+        // An earlier line only gives way to one that is clearly faster. The current setting has no
+        // such preference, so the factor is cancelled for it.
+        let mut fastest = None;
+        let mut time_to_beat = CLEAR_FACTOR * self.space.current.detection.value;
         for line in self.space.groups_of_lines().iter().flatten() {
             let mut all = self.space.settings_along(line);
             all.retain(|one| one.is_round);
@@ -234,35 +225,24 @@ impl<'s, 'a, S: Steps> Search<'s, 'a, S> {
             if count > 0 {
                 return Ok(Some(setting.clone()));
             }
-            too_slow.push((setting.clone(), self.detection_time(setting, Effort::ROUGH)?));
+            let time = self.detection_time(setting, Effort::ROUGH)?;
+            if CLEAR_FACTOR * time < time_to_beat {
+                fastest = Some(setting.clone());
+                time_to_beat = time;
+            }
         }
-        Ok(clearly_fastest(too_slow, self.space.current.detection.value))
+        Ok(fastest)
     }
 
     /// Whether a setting is safe. A riskier takeover makes it unsafe, unless that is allowed.
     fn is_safe(&mut self, setting: &Setting, effort: Effort, margin: f64) -> Result<bool, Error> {
         Ok(self.reviewer.meets_goals_except_detection(setting, effort, margin)?
-            && (self.allows_riskier_takeover || !self.reviewer.has_riskier_takeover(setting)?))
+            && (self.space.allows_riskier_takeover
+                || !self.reviewer.has_riskier_takeover(setting)?))
     }
 
     /// The number that is compared with the goal for the detection time.
     fn detection_time(&mut self, setting: &Setting, effort: Effort) -> Result<f64, Error> {
         Ok(effort.decisive(self.reviewer.slowest_detection(setting, effort)?))
     }
-}
-
-/// The setting with the shortest detection time, if any is faster than `current_time`. An earlier
-/// setting is preferred, and only gives way to one that is clearly faster.
-fn clearly_fastest(candidates: Vec<(Setting, f64)>, current_time: f64) -> Option<Setting> {
-    let mut fastest = None;
-    // The current setting has no such preference, so its time gets the same handicap as the others.
-    let mut time_to_beat = CLEAR_FACTOR * current_time;
-    for (setting, time) in candidates {
-        let with_handicap = CLEAR_FACTOR * time;
-        if with_handicap < time_to_beat {
-            fastest = Some(setting);
-            time_to_beat = time;
-        }
-    }
-    fastest
 }

@@ -48,6 +48,8 @@ pub(super) struct SearchSpace<'a> {
     pub goals: &'a Goals,
     pub current: &'a Review,
     pub aim: Aim,
+    /// Whether a setting may make the loss of the monitor more harmful.
+    pub allows_riskier_takeover: bool,
 }
 
 impl<'a> SearchSpace<'a> {
@@ -57,7 +59,7 @@ impl<'a> SearchSpace<'a> {
             Some(goal) => Aim::LongestWithin(goal.limit.seconds()),
             None => Aim::ShortestSafe,
         };
-        SearchSpace { settings, goals, current, aim }
+        SearchSpace { settings, goals, current, aim, allows_riskier_takeover: false }
     }
 
     /// The groups in the order in which they are tried.
@@ -74,8 +76,9 @@ impl<'a> SearchSpace<'a> {
                 groups.extend(intervals.iter().copied().map(timeouts_with));
                 others.retain(|line| !self.settings_along(line).is_empty());
                 for interval in intervals {
-                    groups
-                        .extend(others.iter().map(|line| vec![Line { interval, ..line.clone() }]));
+                    for line in &others {
+                        groups.push(vec![Line { interval, ..line.clone() }]);
+                    }
                 }
             }
             Aim::ShortestSafe => {
@@ -84,7 +87,13 @@ impl<'a> SearchSpace<'a> {
                 groups.extend(further.iter().copied().map(timeouts_with));
             }
         }
-        groups.push(vec![lines::interval_line(settings, &raised)]);
+
+        // If `--over` names timeouts, the last line varies nothing.
+        let mut last = Line::only(raised);
+        if !settings.timeouts.is_chosen {
+            last.axis = settings.intervals.clone();
+        }
+        groups.push(vec![last]);
         groups
     }
 

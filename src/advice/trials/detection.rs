@@ -1,19 +1,12 @@
 //! How soon a fault that lasts is detected. Times are in seconds.
 //!
-//! [`measure`] has three stages: it tests whether the check is *blind* to the fault, looks for
-//! stale news in a *pilot* run, and then samples detection times until the result is clear.
+//! [`measure`] takes three steps:
 //!
-//! All lengths follow from the *wait*, in which a verdict is expected:
-//!
-//! | what                                  | length             |
-//! |---------------------------------------|--------------------|
-//! | the pilot                             | 8 waits            |
-//! | a run at first                        | 1 wait             |
-//! | that run again, if it lacks a verdict | 8 waits: long wait |
-//! | an injected fault                     | 2 long waits       |
-//!
-//! If the pilot finds stale news, the wait itself becomes 8 times as long. A run can then measure
-//! for 64 of the original waits.
+//! 1. A few runs show whether the check can see the fault at all. For example, a check that only
+//!    opens a connection never notices a stall.
+//! 2. One long run, the *pilot*, shows whether old messages can revive a dead node. If so, all
+//!    further runs are longer.
+//! 3. Detection times are sampled until it is clear whether they meet the goal.
 
 use hbsim_base::error::Error;
 use hbsim_base::statistics::{self, Bounds, ENOUGH_RUNS};
@@ -22,13 +15,14 @@ use hbsim_sim::model::{FaultConfig, FaultTarget};
 use hbsim_sim::results::{DetectedBy, EngineOutput, Statistic, Status};
 use serde::{Deserialize, Serialize};
 
+use super::Trials;
 use super::run::{Injection, Run};
-use super::series::{RunId, Series};
-use super::{Role, Setup, Trials};
 use crate::advice::independence::faults_that_delay_verdicts;
 use crate::advice::node_fault::NodeFault;
 
+/// The length of the pilot, as a multiple of the *wait*: the time in which a verdict is expected.
 const WAITS_IN_PILOT: f64 = 8.0;
+/// A run that lacks a verdict after one wait is repeated for this many.
 const WAITS_IN_LONG_WAIT: f64 = 8.0;
 /// Stale news makes the wait this many times as long.
 const STALE_NEWS_FACTOR: f64 = 8.0;
@@ -46,38 +40,31 @@ pub(crate) struct Detection {
 /// The detection time of a member, or of the leader if there is one. Trials are added until it is
 /// clear whether the time is below each of the `thresholds`.
 pub(crate) fn measure(
-    Trials { setup, series }: &mut Trials<'_>,
+    trials: Trials<'_>,
     fault: NodeFault,
     by: DetectedBy,
     statistic: Statistic,
     thresholds: &[f64],
 ) -> Result<Detection, Error> {
-    let mut recurring = faults_that_delay_verdicts(setup.scenario);
+    let mut recurring = faults_that_delay_verdicts(trials.scenario);
     recurring.retain(|one| {
-        one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * setup.reaction
+        one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * trials.reaction
     });
-    let roles = setup.roles(fault);
-    let mut measurement = Measurement {
-        setup: setup.clone(),
-        fault,
-        role: &roles[0],
-        by,
-        recurring,
-        wait: setup.time_unnoticed(fault) + setup.scale.cycle + setup.reaction,
-    };
+    let role = trials.roles(fault).remove(0);
+    let wait = trials.time_unnoticed(fault) + trials.scale.cycle + trials.reaction;
+    let mut measurement = Measurement { trials, fault, role, by, recurring, wait };
 
-    if measurement.is_blind(series)? {
+    if measurement.is_blind()? {
         return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
     }
 
-    // The pilot uses up a number in every scenario, also where it need not be simulated.
-    let has_stale_news = measurement.has_stale_news(series.next_id())?;
+    let has_stale_news = measurement.has_stale_news()?;
     if has_stale_news {
         measurement.wait *= STALE_NEWS_FACTOR;
-        measurement.setup.warmup += measurement.wait;
+        measurement.trials.warmup += measurement.wait;
     }
 
-    let mut detection = measurement.sample_until_decided(series, statistic, thresholds)?;
+    let mut detection = measurement.sample_until_decided(statistic, thresholds)?;
     if has_stale_news && detection.time.value > measurement.wait / 2.0 {
         // The verdicts need more than half of the lengthened wait, so even longer runs would
         // probably show later revivals. No upper limit can be promised.
@@ -88,11 +75,10 @@ pub(crate) fn measure(
 
 /// What the runs for one detection time have in common.
 struct Measurement<'a> {
-    /// A copy, because stale news lengthens the warm-up.
-    setup: Setup<'a>,
+    trials: Trials<'a>,
     fault: NodeFault,
     /// The members, or the leader if they elect one.
-    role: &'a Role,
+    role: Vec<FaultTarget>,
     by: DetectedBy,
     /// The scenario's recurring faults stay, because they delay real verdicts, too.
     recurring: Vec<FaultConfig>,
@@ -103,10 +89,10 @@ struct Measurement<'a> {
 impl Measurement<'_> {
     /// Whether the check cannot see the fault at all. This is tried without packet loss and
     /// recurring faults, because a false positive could pass for a detection.
-    fn is_blind(&self, series: &mut Series<'_>) -> Result<bool, Error> {
-        let runs = ENOUGH_RUNS.div_ceil(self.setup.trials_per_run(self.role));
-        let detected = series.try_until_true(runs, |id| {
-            let times = self.detection_times(Run::quiet(&self.setup, id))?;
+    fn is_blind(&self) -> Result<bool, Error> {
+        let runs = ENOUGH_RUNS.div_ceil(self.trials.trials_per_run(&self.role));
+        let detected = self.trials.series.try_until_true(runs, |id| {
+            let times = self.detection_times(Run::quiet(&self.trials, id))?;
             Ok(times.into_iter().any(f64::is_finite))
         })?;
         Ok(detected.is_none())
@@ -114,13 +100,15 @@ impl Measurement<'_> {
 
     /// After a false positive, nodes tell each other that the node is alive. TCP can deliver such
     /// *stale news* minutes later, and so revive a node that has died since.
-    fn has_stale_news(&self, id: RunId) -> Result<bool, Error> {
-        let scenario = self.setup.scenario;
+    fn has_stale_news(&self) -> Result<bool, Error> {
+        // The pilot uses up a number in every scenario, also where it need not be simulated.
+        let id = self.trials.series.next_id();
+        let scenario = self.trials.scenario;
         if !scenario.network.has_tcp() || !scenario.topology_properties().heartbeats.are_relayed {
             return Ok(false);
         }
         let length = WAITS_IN_PILOT * self.wait;
-        let pilot = Run::new(&self.setup, id, length, &self.recurring);
+        let pilot = Run::new(&self.trials, id, length, &self.recurring);
         Ok(pilot.simulate_until(pilot.start + length)?.outcome.false_positives > 0)
     }
 
@@ -128,15 +116,15 @@ impl Measurement<'_> {
     /// value and that limit, or until the effort is used up.
     fn sample_until_decided(
         &self,
-        series: &mut Series<'_>,
         statistic: Statistic,
         thresholds: &[f64],
     ) -> Result<Detection, Error> {
-        let simulate =
-            |id| self.detection_times(Run::new(&self.setup, id, self.long_wait(), &self.recurring));
-        let per_run = self.setup.trials_per_run(self.role);
-        let batch = self.setup.effort.batch_size(statistic);
-        let most_trials = self.setup.effort.most_batches * batch;
+        let simulate = |id| {
+            self.detection_times(Run::new(&self.trials, id, self.long_wait(), &self.recurring))
+        };
+        let per_run = self.trials.trials_per_run(&self.role);
+        let batch = self.trials.effort.batch_size(statistic);
+        let most_trials = self.trials.effort.most_batches * batch;
 
         let mut times_by_run = Vec::new();
         let mut trials_done = 0;
@@ -144,7 +132,7 @@ impl Measurement<'_> {
             // Trials come in whole runs, so the last batch may have done some of this one.
             let missing_trials = batch - trials_done % batch;
             let new_runs = missing_trials.div_ceil(per_run);
-            times_by_run.extend(series.try_all(new_runs, simulate)?);
+            times_by_run.extend(self.trials.series.try_all(new_runs, simulate)?);
             trials_done += new_runs * per_run;
             // A run has no times if there was no leader for its fault to hit.
             times_by_run.retain(|times| !times.is_empty());
@@ -169,8 +157,8 @@ impl Measurement<'_> {
     /// there is no verdict.
     fn detection_times(&self, mut run: Run<'_>) -> Result<Vec<f64>, Error> {
         // The faults must outlast even the longer of the two attempts below.
-        let count = self.setup.trials_per_run(self.role);
-        run.inject(self.fault, self.role, 2.0 * self.long_wait(), count);
+        let count = self.trials.trials_per_run(&self.role);
+        run.inject(self.fault, &self.role, 2.0 * self.long_wait(), count);
 
         // A short run usually has all verdicts. If one is missing, repeat the run for longer.
         let mut times = Vec::new();

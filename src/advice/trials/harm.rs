@@ -1,12 +1,7 @@
-//! Whether the faults of one run do harm. Times are in seconds.
+//! Whether the faults of one run do harm, such as a false positive. Times are in seconds.
 //!
-//! There are three experiments, and each counts another kind of [`Harm`]:
-//!
-//! | experiment      | what is injected            | what its `length` is                |
-//! |-----------------|-----------------------------|-------------------------------------|
-//! | [`of_silence`]  | a fault that ends           | the length of the fault, or a delay |
-//! | [`of_start`]    | a crash, until the restart  | the time that a start takes         |
-//! | [`of_takeover`] | an outage of a monitor      | the length of the outage            |
+//! A cluster can also have false positives that the injected faults have not caused. So a run with
+//! harm is repeated without those faults, and only the difference counts.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;
@@ -14,53 +9,41 @@ use hbsim_sim::results::Outcome;
 
 use super::run::Run;
 use super::series::RunId;
-use super::{Role, Setup, TIMER_ERROR};
+use super::{Role, TIMER_ERROR, Trials};
 use crate::advice::node_fault::NodeFault;
 
 /// How often a run has done harm, and for how many nanoseconds. The number alone would not do: a
 /// long fault can replace many short false positives by a single one.
-pub(super) struct Harm {
-    pub events: u128,
+struct Harm {
+    events: u128,
     nanos: u128,
 }
 
 impl Harm {
-    pub(super) fn is_zero(&self) -> bool {
+    fn is_zero(&self) -> bool {
         self.events == 0 && self.nanos == 0
     }
 }
 
-/// The false positives, and the elections against a working leader, if `count` nodes have a fault.
-pub(super) fn of_silence(
-    setup: &Setup<'_>,
+/// Whether one run does harm if `count` of its nodes get a fault of this length.
+pub(super) fn does_harm(
+    trials: &Trials<'_>,
     id: RunId,
     fault: NodeFault,
     role: &Role,
     length: f64,
     count: usize,
-) -> Result<Harm, Error> {
-    let mut run = Run::quiet(setup, id);
-    run.inject(fault, role, length.min(setup.longest_in_role(role)), count);
+) -> Result<bool, Error> {
+    let mut run = Run::quiet(trials, id);
+    if fault != NodeFault::Start {
+        run.inject(fault, role, length.min(trials.longest_in_role(role)), count);
+        let harm = added_harm(run.end_of_recovery(), run, wrong_verdicts)?;
+        return Ok(!harm.is_zero());
+    }
 
-    added_harm(run.end_of_recovery(), run, |outcome| {
-        let elections = outcome.leadership.unwrap_or_default().unnecessary_elections;
-        // A node that has restarted is marked down for a moment, too.
-        let nanos = if outcome.false_positives > 0 { outcome.false_downtime_nanos } else { 0 };
-        Harm { events: (outcome.false_positives + elections).into(), nanos }
-    })
-}
-
-/// The restarts of nodes that are still starting, if `count` nodes crash and start again.
-pub(super) fn of_start(
-    setup: &Setup<'_>,
-    id: RunId,
-    role: &Role,
-    length: f64,
-    count: usize,
-) -> Result<Harm, Error> {
-    let mut run = Run::quiet(setup, id);
+    // To try a start, the nodes crash, and `length` is the time that they need to start again.
     // The crash must last until the restart, which would otherwise interrupt a start.
-    run.inject(NodeFault::Start, role, setup.reaction + setup.scale.cycle, count);
+    run.inject(fault, role, trials.reaction + trials.scale.cycle, count);
 
     // All starts of a run have the same length, and a large cluster has few runs. Random errors of
     // the timers could then miss the extremes, so the runs take turns with them.
@@ -69,28 +52,30 @@ pub(super) fn of_start(
     run.startup = Span::from_seconds(startup);
     if let Some(restart) = &mut run.restart {
         // A fixed time after a verdict, every start would begin in the same phase of the checks.
-        restart.after += Span::from_seconds(run.random.fraction() * setup.scale.cycle);
+        restart.after += Span::from_seconds(run.random.fraction() * trials.scale.cycle);
     }
 
-    added_harm(run.end_of_recovery() + startup, run, |outcome| Harm {
-        events: outcome.restarts.unwrap_or_default().repeated.into(),
-        nanos: 0,
-    })
+    let harm = added_harm(run.end_of_recovery() + startup, run, interrupted_starts)?;
+    Ok(!harm.is_zero())
 }
 
-/// The healthy nodes that are declared dead if one of the `monitors` is cut off.
-pub(super) fn of_takeover(
-    setup: &Setup<'_>,
-    id: RunId,
-    monitors: &Role,
-    length: f64,
-) -> Result<Harm, Error> {
-    let mut run = Run::quiet(setup, id);
-    run.inject(NodeFault::Outage, monitors, length, 1);
-    added_harm(run.end_of_recovery(), run, |outcome| Harm {
-        events: outcome.false_positives.into(),
-        nanos: 0,
-    })
+/// How many healthy nodes are declared dead because of the injected faults.
+pub(super) fn evicted_nodes(run: Run<'_>) -> Result<u128, Error> {
+    let evictions = |outcome: &Outcome| Harm { events: outcome.false_positives.into(), nanos: 0 };
+    Ok(added_harm(run.end_of_recovery(), run, evictions)?.events)
+}
+
+/// The false positives, and the elections against a working leader.
+fn wrong_verdicts(outcome: &Outcome) -> Harm {
+    let elections = outcome.leadership.unwrap_or_default().unnecessary_elections;
+    // A node that has restarted is marked down for a moment, too.
+    let nanos = if outcome.false_positives > 0 { outcome.false_downtime_nanos } else { 0 };
+    Harm { events: (outcome.false_positives + elections).into(), nanos }
+}
+
+/// The restarts of nodes that were still starting.
+fn interrupted_starts(outcome: &Outcome) -> Harm {
+    Harm { events: outcome.restarts.unwrap_or_default().repeated.into(), nanos: 0 }
 }
 
 /// What the injected faults add to the harm that the same run has without them, until `end`.

@@ -7,18 +7,8 @@
 //!                                                                     end_of_recovery
 //! ```
 //!
-//! A run has no fixed end. The caller says until when it is simulated, and may simulate it twice:
-//!
-//! | experiment        | made by        | simulated until                        |
-//! |-------------------|----------------|----------------------------------------|
-//! | baseline, pilot   | [`Run::new`]   | the horizon                            |
-//! | detection time    | [`Run::new`]   | the first wait, and then the horizon   |
-//! | test of blindness | [`Run::quiet`] | the first wait, and then the long wait |
-//! | harm              | [`Run::quiet`] | [`Run::end_of_recovery`] or later      |
-//!
-//! The *horizon* is the time up to which the scenario's own faults are planned. Recurring faults
-//! stop there, so a run that has them must not be simulated for longer. A quiet run may go on for
-//! any time, because it only has the permanent faults, which begin at time 0 and have no end.
+//! A run has no fixed end. The caller says until when it is simulated, and may simulate it again
+//! for longer, or without the injected faults.
 
 use std::ops::Range;
 
@@ -32,11 +22,11 @@ use hbsim_sim::results::EngineOutput;
 use hbsim_sim::single_run::{PlannedRun, run_planned};
 
 use super::series::RunId;
-use super::{Role, Setup, TIMER_ERROR};
+use super::{Role, TIMER_ERROR, Trials};
 use crate::advice::node_fault::NodeFault;
 
 pub(super) struct Run<'a> {
-    setup: &'a Setup<'a>,
+    trials: &'a Trials<'a>,
     streams: RandomStreams,
     /// For the choice of its faults.
     pub random: Random,
@@ -61,31 +51,32 @@ pub(super) struct Injection {
 }
 
 impl<'a> Run<'a> {
-    /// A run whose horizon is `length` after its start. It starts in a random phase of the
-    /// heartbeats, of the checks, of the push-pulls, and of the `recurring` faults.
+    /// A run that starts in a random phase of the heartbeats, of the checks, of the push-pulls, and
+    /// of the `recurring` faults. Those faults are only planned until `length` after the start, so
+    /// a run that has any must not be simulated for longer.
     pub(super) fn new(
-        setup: &'a Setup<'a>,
+        trials: &'a Trials<'a>,
         id: RunId,
         length: f64,
         recurring: &[FaultConfig],
     ) -> Run<'a> {
-        let scenario = setup.scenario;
-        let streams = RandomStreams::new(scenario.seed, setup.effort.seed() ^ id.number);
+        let scenario = trials.scenario;
+        let streams = RandomStreams::new(scenario.seed, trials.effort.seed() ^ id.number);
         let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
 
         // Faults at fixed times only show their long-term effect in a whole period.
         let period =
             recurring.iter().filter_map(FaultConfig::fixed_period).max().map_or(0.0, Span::seconds);
-        let start = setup.warmup
+        let start = trials.warmup
             + period
-            + random.fraction() * period.max(setup.scale.push_pull)
-            + random.fraction() * setup.scale.cycle;
+            + random.fraction() * period.max(trials.scale.push_pull)
+            + random.fraction() * trials.scale.cycle;
 
         let horizon = time_in_run(start + length);
-        let faults = [recurring, &setup.permanent].concat();
+        let faults = [recurring, &trials.permanent].concat();
         let numbered_faults = Vec::from_iter(faults.iter().enumerate());
         Run {
-            setup,
+            trials,
             streams,
             random,
             start,
@@ -98,8 +89,8 @@ impl<'a> Run<'a> {
     }
 
     /// A run without recurring faults, in which no packet is lost by chance.
-    pub(super) fn quiet(setup: &'a Setup<'a>, id: RunId) -> Run<'a> {
-        let mut run = Run::new(setup, id, 0.0, &[]);
+    pub(super) fn quiet(trials: &'a Trials<'a>, id: RunId) -> Run<'a> {
+        let mut run = Run::new(trials, id, 0.0, &[]);
         run.network = run.network.without_loss();
         run.planned.retain(|(_, event)| !event.begins_chance_loss());
         run
@@ -108,12 +99,12 @@ impl<'a> Run<'a> {
     /// Gives the fault to `count` nodes that are far apart, each in a phase of its own.
     pub(super) fn inject(&mut self, fault: NodeFault, role: &Role, length: f64, count: usize) {
         // A delay stays until the cluster has had time to react to the first late reply.
-        let extension = if fault == NodeFault::Slow { self.setup.reaction } else { 0.0 };
+        let extension = if fault == NodeFault::Slow { self.trials.reaction } else { 0.0 };
 
         let first = self.random.below(role.len() as u32) as usize;
         for number in 0..count {
             let target = role[(first + number * role.len() / count) % role.len()];
-            let begin = self.random.fraction() * self.setup.scale.cycle;
+            let begin = self.random.fraction() * self.trials.scale.cycle;
             // Timers that all run 3 % fast act like a fault that is 3 % longer. So the length
             // varies instead of the timers.
             let from_minus_one_to_one = 2.0 * self.random.fraction() - 1.0;
@@ -125,12 +116,12 @@ impl<'a> Run<'a> {
 
     /// When the cluster has got over all injected faults.
     pub(super) fn end_of_recovery(&self) -> f64 {
-        let reaction = self.setup.reaction;
+        let reaction = self.trials.reaction;
         let mut end = self.start;
         for Injection { during, effect, .. } in &self.injected {
             // TCP doubles its timeouts, so it can wait as long again as packets were lost.
             let backs_off =
-                self.setup.scenario.network.has_tcp() && !matches!(effect, FaultEffect::Pause(_));
+                self.trials.scenario.network.has_tcp() && !matches!(effect, FaultEffect::Pause(_));
             let backoff = if backs_off { (during.end - during.start).min(reaction) } else { 0.0 };
             end = end.max(self.start + during.end + backoff + reaction);
         }
@@ -163,7 +154,7 @@ impl<'a> Run<'a> {
             restart: self.restart.clone(),
             startup: self.startup,
         };
-        run_planned(self.setup.scenario, planned, self.setup.control)
+        run_planned(self.trials.scenario, planned, self.trials.series.workers.control)
     }
 }
 

@@ -4,9 +4,11 @@
 //! run, the next batch begins with number 4. So a change in how many runs one batch uses gives all
 //! later batches of that series other seeds.
 
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
 use hbsim_base::error::Error;
 
-use crate::advice::workers::Workers;
+use crate::analysis::workers::Workers;
 
 #[derive(Clone, Copy)]
 pub(super) struct RunId {
@@ -17,24 +19,24 @@ pub(super) struct RunId {
 }
 
 pub(super) struct Series<'a> {
-    workers: Workers<'a>,
-    runs_used: u64,
+    pub workers: Workers<'a>,
+    /// Atomic only because the threads of a batch share the series. They never change it.
+    runs_used: AtomicU64,
 }
 
 impl Series<'_> {
     pub(super) fn new(workers: Workers<'_>) -> Series<'_> {
-        Series { workers, runs_used: 0 }
+        Series { workers, runs_used: AtomicU64::new(0) }
     }
 
     /// Uses up one number, for a run that the caller simulates itself.
-    pub(super) fn next_id(&mut self) -> RunId {
-        self.runs_used += 1;
-        RunId { number: self.runs_used, position: 0 }
+    pub(super) fn next_id(&self) -> RunId {
+        RunId { number: self.runs_used.fetch_add(1, Relaxed) + 1, position: 0 }
     }
 
     /// The results of `count` new runs.
     pub(super) fn try_all<T: Send>(
-        &mut self,
+        &self,
         count: usize,
         simulate: impl Fn(RunId) -> Result<T, Error> + Sync,
     ) -> Result<Vec<T>, Error> {
@@ -43,7 +45,7 @@ impl Series<'_> {
 
     /// The position of the first of `count` new runs for which `simulate` is true.
     pub(super) fn try_until_true(
-        &mut self,
+        &self,
         count: usize,
         simulate: impl Fn(RunId) -> Result<bool, Error> + Sync,
     ) -> Result<Option<usize>, Error> {
@@ -52,15 +54,15 @@ impl Series<'_> {
 
     /// Tries up to `count` new runs, and stops after the first result that `is_last`.
     fn try_until<T: Send>(
-        &mut self,
+        &self,
         count: usize,
         simulate: impl Fn(RunId) -> Result<T, Error> + Sync,
         is_last: impl Fn(&T) -> bool + Sync,
     ) -> Result<Vec<T>, Error> {
-        let first = self.runs_used + 1;
+        let first = self.runs_used.load(Relaxed) + 1;
         let at = |position| simulate(RunId { number: first + position as u64, position });
         let results = self.workers.until(count, at, is_last)?;
-        self.runs_used += results.len() as u64;
+        self.runs_used.fetch_add(results.len() as u64, Relaxed);
         Ok(results)
     }
 }

@@ -1,24 +1,15 @@
-//! Up to which length a fault does no [`harm`]. Times are in seconds.
+//! Up to which length a fault does no [harm](super::harm). Times are in seconds.
 //!
 //! [`longest_survived`] first tries a *ladder* of evenly spaced lengths, the *rungs*. If 2 s, 4 s
 //! and 6 s are harmless but 8 s is not, it goes down through 7.7 s, 7.4 s and so on, until all
 //! trials of one length are harmless. Each further role can only lower that length.
-//!
-//! Earlier trials narrow the search with their [`KnownLengths`]:
-//!
-//! | known    | the first ladder ends at            | if no trial does harm | lowest result |
-//! |----------|-------------------------------------|-----------------------|---------------|
-//! | nothing  | the longest fault worth trying      | infinite              | 0             |
-//! | harmless | the same, or `harmless` if longer   | infinite              | `harmless`    |
-//! | harmful  | one step below `harmful`            | that length           | 0             |
-//! | both     | one step below `harmful`            | that length           | `harmless`    |
 
 use hbsim_base::error::Error;
 use hbsim_base::statistics::ENOUGH_RUNS;
 use hbsim_base::units::round_with;
 
-use super::series::RunId;
-use super::{Role, Setup, TIMER_ERROR, Trials, harm};
+use super::harm::does_harm;
+use super::{Role, TIMER_ERROR, Trials};
 use crate::advice::node_fault::NodeFault;
 
 /// What earlier trials have shown about a fault. Its longest survived length lies between the two.
@@ -31,7 +22,7 @@ pub(crate) struct KnownLengths {
 
 /// The longest fault that does no harm at a node of any role; infinite if none does harm.
 pub(crate) fn longest_survived(
-    trials: &mut Trials<'_>,
+    trials: &Trials<'_>,
     fault: NodeFault,
     known: KnownLengths,
 ) -> Result<f64, Error> {
@@ -39,19 +30,19 @@ pub(crate) fn longest_survived(
     let step_below = |length| round_with((1.0 - TIMER_ERROR) * length, 2, f64::floor);
 
     // The search gives up at a length that is lost in the error of the timers.
-    let setup = &trials.setup;
-    let time_scale = match setup.scenario.round_trip_limit() {
+    let time_scale = match trials.scenario.round_trip_limit() {
         Some(limit) if fault == NodeFault::Slow => limit.seconds(),
-        _ => setup.scale.gap,
+        _ => trials.scale.gap,
     };
     let shortest = known.harmless.max(TIMER_ERROR * time_scale);
 
+    // Begin just below a length that is known to do harm, or else with the longest worth trying.
     let mut has_seen_harm = known.harmful.is_some();
     let mut length = match known.harmful {
         Some(harmful) => step_below(harmful),
-        None => (setup.time_unnoticed(fault) + setup.longest_fault()).max(known.harmless),
+        None => (trials.time_unnoticed(fault) + trials.longest_fault()).max(known.harmless),
     };
-    for role in setup.roles(fault) {
+    for role in trials.roles(fault) {
         if let Some(harmful) = first_harmful_rung(trials, fault, &role, length)? {
             has_seen_harm = true;
             length = step_below(harmful);
@@ -72,11 +63,11 @@ pub(crate) fn longest_survived(
 
 /// Whether no fault up to this length does harm at a node of any role.
 pub(crate) fn is_harmless_up_to(
-    trials: &mut Trials<'_>,
+    trials: &Trials<'_>,
     fault: NodeFault,
     length: f64,
 ) -> Result<bool, Error> {
-    for role in trials.setup.roles(fault) {
+    for role in trials.roles(fault) {
         if any_trial_does_harm(trials, fault, &role, length)?
             || first_harmful_rung(trials, fault, &role, length)?.is_some()
         {
@@ -88,22 +79,22 @@ pub(crate) fn is_harmless_up_to(
 
 /// Lengths from `survived` on, each with the share of the trials that harm the worst role.
 pub(crate) fn harm_by_length(
-    Trials { setup, series }: &mut Trials<'_>,
+    trials: &Trials<'_>,
     fault: NodeFault,
     survived: f64,
 ) -> Result<Vec<[f64; 2]>, Error> {
     const LENGTHS_IN_CHART: u32 = 12;
 
-    let runs = setup.effort.trials;
+    let runs = trials.effort.trials;
     let mut points = vec![[survived, 0.0]];
     let step =
-        survived.max(setup.scale.longest_timeout + setup.scale.gap) / f64::from(LENGTHS_IN_CHART);
+        survived.max(trials.scale.longest_timeout + trials.scale.gap) / f64::from(LENGTHS_IN_CHART);
     for number in 1..=LENGTHS_IN_CHART {
         let length = survived + f64::from(number) * step;
         let mut worst = 0;
-        for role in setup.roles(fault) {
+        for role in trials.roles(fault) {
             let results =
-                series.try_all(runs, |id| does_harm(setup, id, fault, &role, length, 1))?;
+                trials.series.try_all(runs, |id| does_harm(trials, id, fault, &role, length, 1))?;
             worst = worst.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
         }
 
@@ -119,7 +110,7 @@ pub(crate) fn harm_by_length(
 /// length that does harm. A bisection would not do, because a longer fault is not always worse: a
 /// long pause gets a monitor replaced, so it may only do harm when it returns from a shorter one.
 fn first_harmful_rung(
-    Trials { setup, series }: &mut Trials<'_>,
+    trials: &Trials<'_>,
     fault: NodeFault,
     role: &Role,
     longest: f64,
@@ -127,43 +118,28 @@ fn first_harmful_rung(
     /// The ladder takes about this many times fewer trials than the effort has.
     const LADDER_DISCOUNT: usize = 5;
 
-    let per_run = setup.trials_per_run(role);
-    let rungs = (setup.effort.trials / per_run / LADDER_DISCOUNT).max(ENOUGH_RUNS);
+    let per_run = trials.trials_per_run(role);
+    let rungs = (trials.effort.trials / per_run / LADDER_DISCOUNT).max(ENOUGH_RUNS);
     let length_of = |rung: usize| longest * (rung + 1) as f64 / rungs as f64;
-    let harmful = series.try_until_true(rungs, |id| {
-        does_harm(setup, id, fault, role, length_of(id.position), per_run)
+    let harmful = trials.series.try_until_true(rungs, |id| {
+        does_harm(trials, id, fault, role, length_of(id.position), per_run)
     })?;
     Ok(harmful.map(length_of))
 }
 
 /// Whether any of the trials of this length does harm.
 fn any_trial_does_harm(
-    Trials { setup, series }: &mut Trials<'_>,
+    trials: &Trials<'_>,
     fault: NodeFault,
     role: &Role,
     length: f64,
 ) -> Result<bool, Error> {
     // All starts of a run have the same phase, so together they only count as one trial.
     let per_run =
-        if fault == NodeFault::Start && length > 0.0 { 1 } else { setup.trials_per_run(role) };
-    let runs = setup.effort.trials.div_ceil(per_run);
-    let harmful =
-        series.try_until_true(runs, |id| does_harm(setup, id, fault, role, length, per_run))?;
+        if fault == NodeFault::Start && length > 0.0 { 1 } else { trials.trials_per_run(role) };
+    let runs = trials.effort.trials.div_ceil(per_run);
+    let harmful = trials
+        .series
+        .try_until_true(runs, |id| does_harm(trials, id, fault, role, length, per_run))?;
     Ok(harmful.is_some())
-}
-
-/// Whether one run does harm if `count` of its nodes get the fault.
-fn does_harm(
-    setup: &Setup<'_>,
-    id: RunId,
-    fault: NodeFault,
-    role: &Role,
-    length: f64,
-    count: usize,
-) -> Result<bool, Error> {
-    let harm = match fault {
-        NodeFault::Start => harm::of_start(setup, id, role, length, count)?,
-        _ => harm::of_silence(setup, id, fault, role, length, count)?,
-    };
-    Ok(!harm.is_zero())
 }

@@ -4,7 +4,9 @@ use hbsim_base::error::Error;
 use hbsim_sim::model::{FaultTarget, NodeId, NodeRole};
 use serde::{Deserialize, Serialize};
 
+use super::run::Run;
 use super::{Trials, harm};
+use crate::advice::node_fault::NodeFault;
 
 /// So many nodes lose their monitor in all trials together. That is enough to show if a risk of
 /// 0.5 % for each node doubles.
@@ -31,18 +33,19 @@ impl Takeover {
 }
 
 /// Cuts a monitor off until it is replaced. `None` if it has no successor.
-pub(crate) fn measure(
-    Trials { setup, series }: &mut Trials<'_>,
-) -> Result<Option<Takeover>, Error> {
-    let Some(replaced_after) = setup.scenario.monitor_replaced_after() else { return Ok(None) };
-    let cluster = setup.scenario.cluster();
+pub(crate) fn measure(trials: &Trials<'_>) -> Result<Option<Takeover>, Error> {
+    let Some(replaced_after) = trials.scenario.monitor_replaced_after() else { return Ok(None) };
+    let cluster = trials.scenario.cluster();
     let monitors =
         Vec::from_iter(cluster.range(NodeRole::Monitor).map(NodeId).map(FaultTarget::Node));
-    let length = replaced_after.seconds() + setup.reaction;
+    let length = replaced_after.seconds() + trials.reaction;
 
     let count = (NODES_IN_TAKEOVERS / cluster.members as usize).max(FEWEST_TRIALS);
-    let evicted =
-        series.try_all(count, |id| Ok(harm::of_takeover(setup, id, &monitors, length)?.events))?;
+    let evicted = trials.series.try_all(count, |id| {
+        let mut run = Run::quiet(trials, id);
+        run.inject(NodeFault::Outage, &monitors, length, 1);
+        harm::evicted_nodes(run)
+    })?;
     Ok(Some(Takeover {
         harmful: evicted.iter().filter(|nodes| **nodes > 0).count() as f64 / count as f64,
         evicted: evicted.iter().sum::<u128>() as f64,

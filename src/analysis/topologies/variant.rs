@@ -27,9 +27,13 @@ pub(crate) struct Variant {
 }
 
 impl Variant {
-    /// The scenario as it is, with TCP if it needs that.
-    pub(crate) fn own(mut document: Document, files: &InputFiles) -> Result<Variant, Error> {
-        let mut changes = Vec::new();
+    /// The scenario in `document`, with TCP if it needs that, and with a timeout that stays as it
+    /// is. `changes` have led to this document, so the user's own variant has none.
+    pub(crate) fn new(
+        mut document: Document,
+        files: &InputFiles,
+        mut changes: Vec<Assignment>,
+    ) -> Result<Variant, Error> {
         let needs_tcp = Scenario::read(&document, files.clone())?.too_large_message().is_some();
         if needs_tcp {
             let tcp = Assignment::new("network.transport", "tcp");
@@ -42,7 +46,7 @@ impl Variant {
     }
 
     /// Gives a scenario this topology, and a plain timeout that can be varied.
-    pub(crate) fn of(
+    pub(crate) fn with_topology(
         kind: &str,
         base: &Document,
         files: &InputFiles,
@@ -86,8 +90,7 @@ impl Variant {
              list other topologies after --topologies."
         );
         let mut variant =
-            Variant::own(document, files).map_err(|error| error.with_context(context))?;
-        changes.append(&mut variant.changes);
+            Variant::new(document, files, changes).map_err(|error| error.with_context(context))?;
 
         let settings = &mut variant.settings;
         if settings.current.topology.own_timeout().is_some() {
@@ -113,7 +116,7 @@ impl Variant {
                 Error::invalid(reason).with_help("increase duration, or shorten topology.interval")
             );
         }
-        Ok(Variant { changes, timeouts, ..variant })
+        Ok(Variant { timeouts, ..variant })
     }
 
     /// The scenario before its timeout is chosen.

@@ -19,7 +19,7 @@ impl Workers<'_> {
     /// Simulates the trials `0..count`, and returns their results in that order. It stops after the
     /// first result for which `is_last` is true, or with the first error. Other threads may have
     /// begun later trials by then, whose results are dropped.
-    pub(super) fn until<T: Send>(
+    pub(crate) fn until<T: Send>(
         self,
         count: usize,
         trial: impl Fn(usize) -> Result<T, Error> + Sync,
