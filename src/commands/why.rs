@@ -4,15 +4,8 @@
 //! There are two kinds of answer. Where hbsim knows the causes of wrong opinions, [`diagnose`]
 //! names the cause, and tries remedies in further runs. Otherwise [`show_evidence`] lists events.
 //!
-//! The [`Topic`] says what the answer is about:
-//!
-//! | topic | diagnosis | evidence |
-//! |---|---|---|
-//! | a numbered incident | that incident | that incident |
-//! | first false positive | the wrong opinion behind it; without one, evidence | that verdict |
-//! | first two leaders | never | that moment |
-//! | any | the longest wrong opinion that the majority shared | two leaders, or a false positive |
-//! | any, if the run has none of these | [`IncidentId::first`] | [`IncidentId::first`] |
+//! The user can choose the [`Topic`], for example with `--crash 2`. Otherwise the answer is about
+//! the gravest thing that has happened in the run.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;
@@ -28,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::command_line::command_about;
 use super::{ScenarioInput, Session};
-use crate::analysis::settings::{Setting, Settings};
+use crate::analysis::settings::Settings;
 use crate::answers::{Case, Evidence, Incident, IncidentKind, Outcomes};
 
 /// A failure of the cluster whose first case [`Request::Why`](super::Request::Why) can show.
@@ -43,19 +36,15 @@ pub enum FirstFailure {
 }
 
 /// What the user wants to have explained.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum Topic {
-    Incident(IncidentId),
+    /// A wrong opinion by its number in the run, from 1.
+    WrongOpinion(usize),
+    /// A crash by its number in the run, from 1.
+    Crash(usize),
     First(FirstFailure),
     /// The user has left the choice to hbsim.
     Any,
-}
-
-/// A wrong opinion or a crash, by its number in the run. Numbers start at 1.
-#[derive(Clone, Copy)]
-pub(super) enum IncidentId {
-    WrongOpinion(usize),
-    Crash(usize),
 }
 
 pub(super) fn why(
@@ -69,8 +58,7 @@ pub(super) fn why(
     let repetitions = 2;
     let control = &session.control_single_runs(scenario, repetitions)?;
 
-    let can_diagnose =
-        scenario.knows_causes() && !matches!(topic, Topic::First(FirstFailure::TwoLeaders));
+    let can_diagnose = scenario.knows_causes() && topic != Topic::First(FirstFailure::TwoLeaders);
     let diagnosis =
         if can_diagnose { diagnose(input, scenario, run, topic, control)? } else { None };
     let report = match diagnosis {
@@ -117,7 +105,7 @@ fn show_evidence(
 
     let trace_command = format!("{} --trace - --run {run}", command_about("run", input));
     let mut report = evidence.report(event_log, history, &trace_command);
-    if matches!(first, Failed(_)) && !matches!(topic, Topic::Any) {
+    if matches!(first, Failed(_)) && topic != Topic::Any {
         report.title +=
             " To see another incident, end the run before the failure with --set duration.";
     }
@@ -143,25 +131,44 @@ fn diagnose(
     let outcome = &output.outcome;
     let history = if is_by_majority { output.history.as_ref() } else { None };
 
-    let Some(id) = topic.find_incident(outcome, history, run)? else { return Ok(None) };
-    let (number, kind) = id.find(outcome, run)?;
+    let topic = match topic {
+        // `why` never asks for a diagnosis of two leaders, so this is the first false positive.
+        Topic::First(_) => match opinion_behind_false_positive(outcome) {
+            Some((number, _)) => Topic::WrongOpinion(number),
+            None => return Ok(None),
+        },
+        Topic::Any => longest_shared_opinion(outcome, history).unwrap_or(topic),
+        _ => topic,
+    };
+    let (number, kind) = topic.find_incident(outcome, run)?;
     let incident = Incident { scenario, run, number, kind, outcome, history };
     let events = simulate(Some(incident.event_filter()))?.event_log;
-    let reruns = Reruns::new(input, incident, control)?;
+
+    let mut settings = Settings::of(input.document()?, input.input_files())?;
+    settings.allows_warnings = true;
+    let outcome_with = |changes: &[String]| repeat(incident, settings.with(changes).ok()?, control);
 
     // Users of a real system can only change its parameters.
     let has_parameters =
         scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
     // A student is to find the cure without help.
     let may_advise = !scenario.is_exercise();
-    let may_suggest_keys = may_advise && !has_parameters;
     let mut explanation = incident.explain(&events, &|setting| {
-        if may_suggest_keys { reruns.try_setting(setting) } else { None }
+        if !may_advise || has_parameters {
+            return None;
+        }
+        let after = outcome_with(&[setting.to_owned()]);
+        let before = outcome_with(&[]);
+        Some(Outcomes { before: before?, after: after? })
     });
 
     match kind {
         IncidentKind::WrongOpinion(opinion) if may_advise => {
-            explanation.add_remedy(scenario, reruns.longer_timeout_against(opinion)?.as_ref());
+            let silence = (opinion.end - opinion.start).seconds();
+            let longer_timeout = settings.first_that_helps(silence, |setting| {
+                outcome_with(&setting.assignments).is_some_and(|new| incident.is_prevented_in(&new))
+            })?;
+            explanation.add_remedy(scenario, longer_timeout.as_ref());
         }
         IncidentKind::Crash(_) if has_parameters => explanation.add_names_of_timing(scenario),
         _ => (),
@@ -174,81 +181,21 @@ fn diagnose(
     }
 }
 
-/// Repeats the run of an incident with other settings, to see what would have helped.
-struct Reruns<'a> {
-    incident: Incident<'a>,
-    settings: Settings,
-    control: &'a RunControl,
-}
+/// Repeats the run of an incident in a changed scenario. `None` if the run was stopped.
+fn repeat(incident: Incident<'_>, mut changed: Scenario, control: &RunControl) -> Option<Outcome> {
+    let Incident { scenario, run, kind, .. } = incident;
 
-impl<'a> Reruns<'a> {
-    fn new(
-        input: &ScenarioInput,
-        incident: Incident<'a>,
-        control: &'a RunControl,
-    ) -> Result<Reruns<'a>, Error> {
-        let mut settings = Settings::of(input.document()?, input.input_files())?;
-        settings.allows_warnings = true;
-        Ok(Reruns { incident, settings, control })
-    }
-
-    /// `None` if the changes are invalid, or the run was stopped.
-    fn outcome_with(&self, changes: &[String]) -> Option<Outcome> {
-        let Incident { scenario, run, kind, .. } = self.incident;
-        let mut changed = self.settings.with(changes).ok()?;
-
-        // However long the run is, it can end with the incident. But a change could just delay the
-        // harm, so simulate one more timeout.
-        let end_of_incident = match kind {
-            IncidentKind::WrongOpinion(opinion) => {
-                opinion.end.just_after().since_start().min(scenario.duration)
-            }
-            IncidentKind::Crash(_) => scenario.duration,
-        };
-        let timeout = Span::from_seconds(changed.time_scale().longest_timeout);
-        changed.duration = changed.duration.min(end_of_incident + timeout);
-        Some(run_in_detail(&changed, run, None, self.control)?.outcome)
-    }
-
-    fn try_setting(&self, setting: &str) -> Option<Outcomes> {
-        let after = self.outcome_with(&[setting.to_owned()]);
-        let before = self.outcome_with(&[]);
-        Some(Outcomes { before: before?, after: after? })
-    }
-
-    /// The smallest longer timeout that prevents the wrong opinion of the incident.
-    fn longer_timeout_against(&self, opinion: &WrongOpinion) -> Result<Option<Setting>, Error> {
-        let prevents = |setting: &Setting| {
-            self.outcome_with(&setting.assignments)
-                .is_some_and(|outcome| self.incident.is_prevented_in(&outcome))
-        };
-        self.settings.first_that_helps((opinion.end - opinion.start).seconds(), prevents)
-    }
-}
-
-/// The oldest of the wrong opinions that made up the first false positive, and its number.
-fn opinion_behind_false_positive(outcome: &Outcome) -> Option<(usize, &WrongOpinion)> {
-    let (at, node) = outcome.first_false_positive?;
-    let opinions = (1..).zip(&outcome.wrong_opinions);
-    opinions
-        .filter(|(_, one)| one.pair.subject == node && (one.start..=one.end).contains(&at))
-        .min_by_key(|(_, one)| one.start)
-}
-
-/// Tells the author of a protocol how to see the run in which it has failed.
-pub(super) fn hint_to_failure(input: &ScenarioInput, run: u32) -> String {
-    format!("To see what led there:\n{} --run {run}", command_about("why", input))
-}
-
-/// Returns an error if there is no run with this number.
-pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), Error> {
-    let existing = match scenario.replications {
-        runs if requested < runs => return Ok(()),
-        1 => "the only one is 0".to_owned(),
-        runs => format!("they are numbered from 0 to {}", runs - 1),
+    // However long the run is, it can end with the incident. But a change could just delay the
+    // harm, so simulate one more timeout.
+    let end_of_incident = match kind {
+        IncidentKind::WrongOpinion(opinion) => {
+            opinion.end.just_after().since_start().min(scenario.duration)
+        }
+        IncidentKind::Crash(_) => scenario.duration,
     };
-    Err(Error::invalid(format!("there is no run {requested}: {existing}"))
-        .with_help("use --replications to simulate more"))
+    let timeout = Span::from_seconds(changed.time_scale().longest_timeout);
+    changed.duration = changed.duration.min(end_of_incident + timeout);
+    Some(run_in_detail(&changed, run, None, control)?.outcome)
 }
 
 impl Topic {
@@ -258,10 +205,8 @@ impl Topic {
         first: Option<FirstFailure>,
     ) -> Result<Topic, Error> {
         match (wrong_opinion, crash, first) {
-            (Some(number), None, None) => {
-                Ok(Topic::Incident(IncidentId::WrongOpinion(number as usize)))
-            }
-            (None, Some(number), None) => Ok(Topic::Incident(IncidentId::Crash(number as usize))),
+            (Some(number), None, None) => Ok(Topic::WrongOpinion(number as usize)),
+            (None, Some(number), None) => Ok(Topic::Crash(number as usize)),
             (None, None, Some(failure)) => Ok(Topic::First(failure)),
             (None, None, None) => Ok(Topic::Any),
             _ => Err(Error::invalid("only one event can be explained at a time")
@@ -269,76 +214,50 @@ impl Topic {
         }
     }
 
-    /// The incident to diagnose, if there is one. `history` is only given if the majority decides.
+    /// The wrong opinion or the crash, with its number. If the topic has no number, that is the
+    /// first wrong opinion, or else the first crash.
     fn find_incident(
         self,
         outcome: &Outcome,
-        history: Option<&History>,
         run: u32,
-    ) -> Result<Option<IncidentId>, Error> {
-        Ok(match self {
-            Topic::Incident(id) => Some(id),
-            Topic::First(FirstFailure::FalsePositive) => opinion_behind_false_positive(outcome)
-                .map(|(number, _)| IncidentId::WrongOpinion(number)),
-            Topic::First(FirstFailure::TwoLeaders) => None,
-            Topic::Any => match history.and_then(|all| longest_shared_opinion(outcome, all)) {
-                Some(id) => Some(id),
-                None => Some(IncidentId::first(outcome, run)?),
+    ) -> Result<(usize, IncidentKind<'_>), Error> {
+        let Outcome { wrong_opinions, crashes, .. } = outcome;
+        match self {
+            Topic::WrongOpinion(number) => match numbered(wrong_opinions, number) {
+                Some(opinion) => Ok((number, IncidentKind::WrongOpinion(opinion))),
+                None => Err(no_such_wrong_opinion(outcome, number, run)),
             },
-        })
+            Topic::Crash(number) => match numbered(crashes, number) {
+                Some(crash) => Ok((number, IncidentKind::Crash(crash))),
+                None => Err(no_such_incident(crashes.len() as u64, "crash", number, run)),
+            },
+            _ if !wrong_opinions.is_empty() => Topic::WrongOpinion(1).find_incident(outcome, run),
+            _ if !crashes.is_empty() => Topic::Crash(1).find_incident(outcome, run),
+            _ => {
+                let reason = format!("run {run} has no wrong opinions and no crashes");
+                let help = "try a longer run with --set duration=1d; with --out, hbsim run lists \
+                    the runs that have any in runs.csv";
+                Err(Error::invalid(reason).with_help(help))
+            }
+        }
     }
 
     /// The case whose events to list. Without a choice, that is the first one of the gravest kind:
     /// two leaders, a false positive, a wrong opinion, or else a crash.
     fn find_case(self, outcome: &Outcome, run: u32) -> Result<Case<'_>, Error> {
-        let id = match self {
-            Topic::Incident(id) => id,
-            Topic::First(failure) => {
-                return first_case(outcome, failure).ok_or_else(|| no_such_failure(failure, run));
-            }
-            Topic::Any => {
-                for failure in [FirstFailure::TwoLeaders, FirstFailure::FalsePositive] {
-                    if let Some(case) = first_case(outcome, failure) {
-                        return Ok(case);
-                    }
+        if let Topic::First(failure) = self {
+            return first_case(outcome, failure).ok_or_else(|| no_such_failure(failure, run));
+        }
+        if self == Topic::Any {
+            for failure in [FirstFailure::TwoLeaders, FirstFailure::FalsePositive] {
+                if let Some(case) = first_case(outcome, failure) {
+                    return Ok(case);
                 }
-                IncidentId::first(outcome, run)?
             }
-        };
-        match id.find(outcome, run)? {
+        }
+        match self.find_incident(outcome, run)? {
             (_, IncidentKind::WrongOpinion(opinion)) => Ok(Case::WrongOpinion(opinion)),
             (_, IncidentKind::Crash(crash)) => Ok(Case::Crash(crash)),
-        }
-    }
-}
-
-impl IncidentId {
-    /// The first wrong opinion, or else the first crash.
-    fn first(outcome: &Outcome, run: u32) -> Result<IncidentId, Error> {
-        if !outcome.wrong_opinions.is_empty() {
-            return Ok(IncidentId::WrongOpinion(1));
-        }
-        if !outcome.crashes.is_empty() {
-            return Ok(IncidentId::Crash(1));
-        }
-        let help = "try a longer run with --set duration=1d; with --out, hbsim run lists the runs \
-            that have any in runs.csv";
-        Err(Error::invalid(format!("run {run} has no wrong opinions and no crashes"))
-            .with_help(help))
-    }
-
-    /// The number, and the incident that has it.
-    fn find(self, outcome: &Outcome, run: u32) -> Result<(usize, IncidentKind<'_>), Error> {
-        let Outcome { wrong_opinions, crashes, .. } = outcome;
-        match self {
-            IncidentId::WrongOpinion(number) => match numbered(wrong_opinions, number) {
-                Some(opinion) => Ok((number, IncidentKind::WrongOpinion(opinion))),
-                None => Err(no_such_wrong_opinion(outcome, number, run)),
-            },
-            IncidentId::Crash(number) => match numbered(crashes, number) {
-                Some(crash) => Ok((number, IncidentKind::Crash(crash))),
-                None => Err(no_such_incident(crashes.len() as u64, "crash", number, run)),
-            },
         }
     }
 }
@@ -362,14 +281,40 @@ fn first_case(outcome: &Outcome, failure: FirstFailure) -> Option<Case<'_>> {
     }
 }
 
+/// The oldest of the wrong opinions that made up the first false positive, and its number.
+fn opinion_behind_false_positive(outcome: &Outcome) -> Option<(usize, &WrongOpinion)> {
+    let (at, node) = outcome.first_false_positive?;
+    let opinions = (1..).zip(&outcome.wrong_opinions);
+    opinions
+        .filter(|(_, one)| one.pair.subject == node && (one.start..=one.end).contains(&at))
+        .min_by_key(|(_, one)| one.start)
+}
+
 /// Most wrong opinions of single nodes do no harm, unlike one that the majority shared. The longest
 /// is taken, because a short one may only have coincided with the verdict.
-fn longest_shared_opinion(outcome: &Outcome, history: &History) -> Option<IncidentId> {
+fn longest_shared_opinion(outcome: &Outcome, history: Option<&History>) -> Option<Topic> {
+    let history = history?;
     let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
         opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
     });
     let (_, number) = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start)?;
-    Some(IncidentId::WrongOpinion(number))
+    Some(Topic::WrongOpinion(number))
+}
+
+/// Tells the author of a protocol how to see the run in which it has failed.
+pub(super) fn hint_to_failure(input: &ScenarioInput, run: u32) -> String {
+    format!("To see what led there:\n{} --run {run}", command_about("why", input))
+}
+
+/// Returns an error if there is no run with this number.
+pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), Error> {
+    let existing = match scenario.replications {
+        runs if requested < runs => return Ok(()),
+        1 => "the only one is 0".to_owned(),
+        runs => format!("they are numbered from 0 to {}", runs - 1),
+    };
+    Err(Error::invalid(format!("there is no run {requested}: {existing}"))
+        .with_help("use --replications to simulate more"))
 }
 
 fn no_such_failure(failure: FirstFailure, run: u32) -> Error {
