@@ -48,13 +48,11 @@ pub(crate) fn check(
     let keeps_runs = true;
     let threads = session.threads_for(&plan, keeps_runs);
 
+    let runs = format_number(scenario.replications.into());
     let mut lines = vec![
         ("scenario", scenario.name.clone()),
         ("nodes", nodes_text(scenario.cluster())),
-        (
-            "runs",
-            format!("{} of {}", format_number(f64::from(scenario.replications)), scenario.duration),
-        ),
+        ("runs", format!("{runs} of {}", scenario.duration)),
         ("conditions", scenario.conditions_text()),
         ("latency", scenario.network.describe_latency()),
         ("faults", faults_text(&scenario.faults)),
@@ -62,8 +60,8 @@ pub(crate) fn check(
 
     let mut numbers = [cost.messages, cost.memory_bytes].map(precise_number);
     if scenario.topology.own().is_some() {
-        let runs = 2;
-        check_repeatable(&scenario, &session.control_single_runs(&scenario, runs)?)?;
+        let repetitions = 2;
+        check_repeatable(&scenario, &session.control_single_runs(&scenario, repetitions)?)?;
         lines.push(("protocol", "a short run gave the same events twice".to_owned()));
         // What its code sends and remembers is not known, so the data table has empty cells.
         numbers = Default::default();
@@ -78,10 +76,8 @@ pub(crate) fn check(
         if let Some(clock) = clock
             && let Ok(threads) = threads
         {
-            lines.push((
-                "estimated time",
-                rough_duration(seconds_of(&plan, only_group, clock)? / threads as f64),
-            ));
+            let seconds = seconds_of(&plan, only_group, clock)? / threads as f64;
+            lines.push(("estimated time", rough_duration(seconds)));
         }
     }
 
@@ -140,8 +136,7 @@ fn faults_text(faults: &[FaultConfig]) -> String {
         1 => kind.to_owned(),
         _ => format!("{kind} ({count} of them)"),
     });
-    let text = texts.collect::<Vec<_>>().join(", ");
-    if text.is_empty() { "none".to_owned() } else { text }
+    if faults.is_empty() { "none".to_owned() } else { Vec::from_iter(texts).join(", ") }
 }
 
 /// The cells of a sweep or a comparison, and their cost. If they are refused, nothing is timed.
@@ -195,9 +190,9 @@ fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<Repo
     // A heading that begins with `#` marks a column of numbers.
     let is_sweep = !plan.axes().is_empty();
     let mut columns = vec![if is_sweep { "#cell" } else { "" }.to_owned()];
-    let costs = ["runs", "messages per run", "processor time", "memory per run", "group"];
-    let names = plan.columns().into_iter().chain(costs.map(str::to_owned));
-    columns.extend(names.map(|name| format!("#{name}")));
+    columns.extend(plan.columns().iter().map(|key| format!("#{key}")));
+    let costs = ["#runs", "#messages per run", "#processor time", "#memory per run", "#group"];
+    columns.extend(costs.map(str::to_owned));
 
     let mut lines = Vec::new();
     let mut notes = Vec::new();
@@ -215,17 +210,17 @@ fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<Repo
 
         let group = plan.group_of(cell);
         let runs = plan.replications(group);
-        let mut line = Vec::with_capacity(columns.len());
-        line.push(if is_sweep { cell.to_string() } else { plan.scenario(cell)?.name });
+        let mut line = vec![if is_sweep { cell.to_string() } else { plan.scenario(cell)?.name }];
         line.extend(labels);
         line.push(runs.to_string());
         if runs == 0 {
             line.extend([TOO_LARGE, "", ""].map(str::to_owned));
         } else if plan.cells_in_group(group)[0] == cell {
+            let cost = plan.cost(group);
             line.extend([
-                format_number(plan.cost(group).messages),
+                format_number(cost.messages),
                 time_text(group),
-                format_bytes(plan.cost(group).memory_bytes),
+                format_bytes(cost.memory_bytes),
             ]);
         } else {
             // All cells of a group share the simulations of its first cell.

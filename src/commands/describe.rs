@@ -48,12 +48,12 @@ pub(super) fn describe(
     session: &Session,
 ) -> Result<Report, Error> {
     let mut document = input.document_before_kind_changes()?;
-    let faults = match document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind) {
+    let faults = match document.at("faults").map(|faults| &faults.kind) {
         Some(ValueKind::List(faults)) => faults.len(),
         _ => 0,
     };
 
-    let plan = if axes.is_empty() && document.root().get(&["sweep".to_owned()]).is_none() {
+    let plan = if axes.is_empty() && document.at("sweep").is_none() {
         Plan::of_scenarios(vec![input.read()?])
     } else {
         let sweep = Sweep::extract(&mut document, axes, &[])?;

@@ -30,15 +30,6 @@ pub struct Experiment {
     pub(crate) request: Request,
 }
 
-/// Whether `word` occurs in `text`, and not only as a part of a longer word.
-fn has_word(text: &str, word: &str) -> bool {
-    text.match_indices(word).any(|(start, _)| {
-        let before = &text[..start];
-        let after = &text[start + word.len()..];
-        !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
-    })
-}
-
 impl Experiment {
     /// An experiment with this version of the program.
     pub(crate) fn new(request: Request) -> Experiment {
@@ -164,6 +155,15 @@ fn difference_in_lines(what: &str, there: &str, here: &str) -> Option<String> {
 /// The first position at which two lists differ.
 fn first_difference<T: PartialEq>(there: &[T], here: &[T]) -> Option<usize> {
     (0..there.len().max(here.len())).find(|position| there.get(*position) != here.get(*position))
+}
+
+/// Whether `word` occurs in `text`, and not only as a part of a longer word.
+fn has_word(text: &str, word: &str) -> bool {
+    text.match_indices(word).any(|(start, _)| {
+        let before = &text[..start];
+        let after = &text[start + word.len()..];
+        !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
+    })
 }
 
 #[cfg(test)]

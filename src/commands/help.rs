@@ -151,7 +151,7 @@ fn key_sections(keys: &[&DeclaredKey]) -> Vec<Section> {
 /// Explains one key, which is declared in all these places.
 fn key_section(places: &[&DeclaredKey]) -> Section {
     let first = places[0];
-    let key = &places[0].declaration;
+    let key = &first.declaration;
     let mut paths = Vec::from_iter(places.iter().map(|place| place.path()));
     paths.dedup();
 

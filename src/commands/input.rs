@@ -107,23 +107,15 @@ impl ScenarioInput {
                 .map_err(|reason| Error::in_argument(&source, reason))?;
             set_from_argument(&mut document, &source, &path, &set.value)?;
         }
-        if let Some(seed) = self.seed {
-            document.set_value(&format!("--seed {seed}"), "seed", &seed.to_string())?;
-        }
-        if let Some(runs) = self.replications {
-            document.set_value(
-                &format!("--replications {runs}"),
-                "replications",
-                &runs.to_string(),
-            )?;
-        }
-        if let Some(nodes) = self.nodes {
-            set_from_argument(
-                &mut document,
-                &format!("--nodes {nodes}"),
-                NODES_KEY,
-                &nodes.to_string(),
-            )?;
+        for (option, path, number) in [
+            ("--seed", "seed", self.seed),
+            ("--replications", "replications", self.replications.map(u64::from)),
+            ("--nodes", NODES_KEY, self.nodes.map(u64::from)),
+        ] {
+            if let Some(number) = number {
+                let source = format!("{option} {number}");
+                set_from_argument(&mut document, &source, path, &number.to_string())?;
+            }
         }
 
         remove_empty_tables(&mut document);
@@ -164,12 +156,8 @@ impl ScenarioInput {
 
     /// Whether more than the name, the seed and the number of runs differs from the text.
     pub(super) fn is_changed(&self) -> bool {
-        self.conditions.is_some()
-            || self.nodes.is_some()
-            || self
-                .set
-                .iter()
-                .any(|set| !["name", "seed", "replications"].contains(&set.key.as_str()))
+        let is_minor = |set: &Assignment| ["name", "seed", "replications"].contains(&&*set.key);
+        self.conditions.is_some() || self.nodes.is_some() || !self.set.iter().all(is_minor)
     }
 }
 

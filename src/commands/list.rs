@@ -14,19 +14,19 @@ const INDENT: &str = "  ";
 /// The list of everything that is built in.
 pub(crate) fn list_all() -> Result<Report, Error> {
     let mut page = examples_with_headings()?;
-    page.push_str("\nSweeps over many settings (hbsim sweep NAME):\n");
-    page.push_str(&two_columns(&names_with_descriptions(SWEEPS)?, INDENT));
-    page.push_str("\nReal outages, each with a cure (hbsim sweep NAME):\n");
-    page.push_str(&two_columns(&names_with_descriptions(OUTAGES)?, INDENT));
-    page.push_str(
-        "\nReal systems with their default settings (hbsim list systems shows predictions):\n",
-    );
+    page += "\nSweeps over many settings (hbsim sweep NAME):\n";
+    page += &two_columns(&names_with_descriptions(SWEEPS)?, INDENT);
+    page += "\nReal outages, each with a cure (hbsim sweep NAME):\n";
+    page += &two_columns(&names_with_descriptions(OUTAGES)?, INDENT);
+
+    page += "\nReal systems with their default settings (hbsim list systems shows predictions):\n";
     let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::name).collect();
     push_wrapped(&mut page, INDENT, &names.join(" "));
-    let conditions = Conditions::built_in_names();
-    page.push_str(&format!("\nConditions (--in NAME):\n{INDENT}{}\n", conditions.join(" ")));
-    page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\n");
-    page.push_str("If you are new here, begin with: hbsim run first\n");
+
+    let conditions = Conditions::built_in_names().join(" ");
+    page += &format!("\nConditions (--in NAME):\n{INDENT}{conditions}\n");
+    page += "\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\n";
+    page += "If you are new here, begin with: hbsim run first\n";
     Ok(Report::of_blocks(vec![Block::Lines(page)]))
 }
 

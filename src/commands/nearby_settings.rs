@@ -33,6 +33,30 @@ struct Choices {
     all: Vec<String>,
 }
 
+impl Choices {
+    /// The round values that are nearest to these multiples of the current one.
+    fn around(axis: &Axis, factors: &[f64]) -> Choices {
+        let Some(current) = axis.current else { return Choices::default() };
+        let text = |value: f64| match axis.unit {
+            Some(_) => duration_text(Span::from_seconds(value)),
+            None => precise_number(value),
+        };
+
+        let mut all = Vec::new();
+        for target in factors.iter().map(|factor| factor * current) {
+            let candidates = axis.values.iter().copied().filter(|value| {
+                let is_on_side_of_target = value.total_cmp(&current) == target.total_cmp(&current);
+                is_on_side_of_target && ROUND_DIGITS.contains(&leading_digits(*value))
+            });
+            let nearest =
+                candidates.min_by(|a, b| (a - target).abs().total_cmp(&(b - target).abs()));
+            all.push(text(nearest.unwrap_or(current)));
+        }
+        all.dedup();
+        Choices { key: axis.key.clone(), own: text(current), all }
+    }
+}
+
 /// The options `--sweep` for a scenario. They leave out values that cannot work, and replace the
 /// options `--set` for the same keys.
 pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignment>, Error> {
@@ -143,30 +167,6 @@ impl OwnSetting {
 
     pub(super) fn matches(&self, scenario: &Scenario) -> Result<bool, Error> {
         Ok(!self.0.is_empty() && self.0.contains(&scenario.to_resolved_toml()?))
-    }
-}
-
-impl Choices {
-    /// The round values that are nearest to these multiples of the current one.
-    fn around(axis: &Axis, factors: &[f64]) -> Choices {
-        let Some(current) = axis.current else { return Choices::default() };
-        let text = |value: f64| match axis.unit {
-            Some(_) => duration_text(Span::from_seconds(value)),
-            None => precise_number(value),
-        };
-
-        let mut all = Vec::new();
-        for target in factors.iter().map(|factor| factor * current) {
-            let candidates = axis.values.iter().copied().filter(|value| {
-                let is_on_side_of_target = value.total_cmp(&current) == target.total_cmp(&current);
-                is_on_side_of_target && ROUND_DIGITS.contains(&leading_digits(*value))
-            });
-            let nearest =
-                candidates.min_by(|a, b| (a - target).abs().total_cmp(&(b - target).abs()));
-            all.push(text(nearest.unwrap_or(current)));
-        }
-        all.dedup();
-        Choices { key: axis.key.clone(), own: text(current), all }
     }
 }
 

@@ -5,8 +5,8 @@ use hbsim_base::units::TimeRange;
 use hbsim_report::Report;
 use hbsim_sim::single_run::{run_alone, run_in_detail};
 
-use super::command_line::command_line;
-use super::{Request, ScenarioInput, Session};
+use super::command_line::command_about;
+use super::{ScenarioInput, Session};
 use crate::answers::Replay;
 
 pub(super) fn replay(
@@ -34,12 +34,9 @@ pub(super) fn replay(
         .ok_or_else(|| control.reason_to_stop())?;
     let history = output.history.expect("a run that records events keeps its history");
 
-    let same_run = Request::Run {
-        scenario: ScenarioInput { replications: Some(1), ..input.clone() },
-        traffic: false,
-    };
+    let one_run = ScenarioInput { replications: Some(1), ..input.clone() };
     Ok(Report {
-        command: command_line(&same_run).unwrap_or_default(),
+        command: command_about("run", &one_run),
         warnings: scenario.warnings(),
         ..replay.report(&output.event_log, &history)
     })

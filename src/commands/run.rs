@@ -14,21 +14,15 @@ use hbsim_sim::runner::{Plan, RunControl, RunDetails, Runner};
 use hbsim_sim::scenario::{NODES_KEY, Scenario};
 use hbsim_sim::single_run::run_in_detail;
 
-use super::command_line::{command_about, command_line};
-use super::{Detail, Request, ScenarioInput, Workspace};
+use super::command_line::command_about;
+use super::{Detail, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
 pub(super) struct RunCommand {
     scenario: Scenario,
-    /// The values that the request has set, including the number of nodes.
-    assignments: Vec<Assignment>,
-    /// Whether the request has changed what is simulated.
-    is_changed: bool,
+    input: ScenarioInput,
     /// Whether messages are counted for each simulated second, as `--traffic` asks.
     counts_by_second: bool,
-    /// Command lines about the same scenario, which the answer can suggest as next steps.
-    sweep_command: String,
-    why_command: String,
 }
 
 impl RunCommand {
@@ -40,18 +34,7 @@ impl RunCommand {
         let scenario = input.read()?;
         input.files.clone_from(&scenario.files);
 
-        let mut assignments = input.set.clone();
-        assignments.extend(input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
-        let sweep =
-            Request::Sweep { scenario: input.clone(), axes: Vec::new(), filters: Vec::new() };
-        Ok(RunCommand {
-            scenario,
-            assignments,
-            is_changed: input.is_changed(),
-            counts_by_second,
-            sweep_command: command_line(&sweep).unwrap_or_default(),
-            why_command: command_about("why", input),
-        })
+        Ok(RunCommand { scenario, input: input.clone(), counts_by_second })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -65,28 +48,24 @@ impl RunCommand {
         let summary = &Summary::of(scenario, records);
         write_files(&result, summary, workspace)?;
 
+        let mut assignments = self.input.set.clone();
+        assignments.extend(self.input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
         let run = RunReport {
-            assignments: &self.assignments,
-            is_changed: self.is_changed,
+            assignments: &assignments,
+            is_changed: self.input.is_changed(),
             scenario,
             summary,
             records,
             chart_data: &chart_data,
             shown: &workspace.shown_metrics,
-            sweep_command: &self.sweep_command,
+            sweep_command: &command_about("sweep", &self.input),
         };
         let mut report = texts_and_charts(&run, workspace)?;
         report.data = summary.table(&workspace.shown_metrics);
         remarks.extend(summary.remarks());
         report.remarks = remarks;
-        add_goals(&mut report, scenario, summary, records, &self.why_command);
+        add_goals(&mut report, scenario, summary, records, &command_about("why", &self.input));
         Ok(report)
-    }
-
-    /// Whether a file or a chart shows single wrong opinions.
-    fn shows_wrong_opinions(&self, workspace: &Workspace) -> bool {
-        let has_chart = workspace.detail >= Detail::Sections;
-        has_chart || workspace.folder.is_some() || workspace.journal.is_on_disk()
     }
 
     /// Simulates the runs that are not finished, and writes the details of all.
@@ -95,8 +74,10 @@ impl RunCommand {
         workspace: &mut Workspace,
         chart_data: &mut ChartData,
     ) -> Result<(CellResult, Vec<Remark>), Error> {
+        // Single wrong opinions are only recorded if a chart or a file shows them.
+        let has_files = workspace.folder.is_some() || workspace.journal.is_on_disk();
         let details = RunDetails {
-            wrong_opinions: self.shows_wrong_opinions(workspace),
+            wrong_opinions: has_files || workspace.detail >= Detail::Sections,
             messages_by_second: self.counts_by_second,
         };
         let plan = Plan::with_details(self.scenario.clone(), details);

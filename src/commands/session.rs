@@ -172,12 +172,13 @@ impl Session {
             self.threads.unwrap_or(cores.min(fit_in_memory)).clamp(1, runs.max(1) as usize);
 
         for group in groups() {
+            let cost = plan.cost(group);
             let name =
                 || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
-            if let Some(reason) = plan.cost(group).too_many_messages() {
+            if let Some(reason) = cost.too_many_messages() {
                 return Err(Error::invalid(format!("{}: {reason}", name()?)));
             }
-            if let Some(reason) = plan.cost(group).too_much_memory(kept, threads, memory) {
+            if let Some(reason) = cost.too_much_memory(kept, threads, memory) {
                 // Unless the user has set the limit, it is one of the system and not a mistake in
                 // the input.
                 let kind =

@@ -38,21 +38,6 @@ pub(crate) struct SweepCommand {
     command_to_change: Option<String>,
 }
 
-/// Totals over all cells.
-#[derive(Default)]
-struct SweepTotals {
-    runs: u64,
-    digest: Digest,
-}
-
-/// One row in both of its forms.
-struct SweepRow {
-    /// For the data table; `None` if an answer so far leaves the cell out.
-    texts: Option<Vec<String>>,
-    /// For the readable report.
-    alternative: Alternative,
-}
-
 impl SweepCommand {
     /// Plans the sweep. `requested` only gains the files that the cells name, so that the
     /// experiment can store them.
@@ -153,7 +138,7 @@ impl SweepCommand {
         command: &str,
     ) -> Result<Report, Error> {
         self.simulate_shard(Shard::ALL, workspace)?;
-        let (report, totals) = self.report(workspace)?;
+        let report = self.report(workspace)?;
         let Some(folder) = &workspace.folder else { return Ok(report) };
 
         // The stored file is unchanged, so the command line with all changes is added as a comment.
@@ -164,50 +149,67 @@ impl SweepCommand {
             DetailFiles::create(folder, &report.data, workspace.csv, workspace.lists_detections)?;
         self.write_rows(workspace, writer, Some(details))?;
 
-        workspace.add_to_manifest("cells", self.plan.cells());
-        workspace.add_to_manifest("groups", self.plan.groups());
-        workspace.add_to_manifest("runs", totals.runs as i64);
-        workspace.add_to_manifest("digest", totals.digest.to_string());
         Ok(report)
     }
 
-    /// Summarises the finished runs, one cell after the other. Three limits save memory:
+    /// Summarises the finished runs, one cell after the other, and notes their totals for the
+    /// manifest. Each row becomes an [`Alternative`] in the readable report, and a row of texts in
+    /// the data table. Three limits save memory:
     ///
     /// - After [`MAX_ROWS`] rows, an alternative only keeps the metrics that are drawn or chosen.
     /// - After [`MAX_SHOWN_CELLS`] rows, the readable report gets no more alternatives.
     /// - The data table usually gets no rows, because [`Self::write_rows`] makes them again.
-    fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
+    fn report(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let plan = &self.plan;
         let columns = self.columns();
-        let mut alternatives = Vec::new();
-        let mut row_count = 0;
         let mut data = Summary::empty_table(&columns.names(), &workspace.shown_metrics);
         let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
-        let mut totals = SweepTotals::default();
-
-        for (labels, row) in plan.rows() {
-            let SweepRow { texts, mut alternative } = match row {
-                Row::Cell(cell) => {
-                    self.row_of_cell(cell, row_count, labels, &columns, &mut totals, workspace)?
-                }
-                Row::Impossible(reason) => SweepRow {
-                    texts: Some(columns.impossible_row(&labels, reason)),
-                    alternative: Alternative::without_result(labels, impossible_text(reason)),
-                },
-            };
-
-            if let Some(texts) = texts {
-                data.note_values(&texts);
-                if keeps_rows {
-                    data.rows.push(texts);
-                }
+        let mut add_data = |texts: Vec<String>| {
+            data.note_values(&texts);
+            if keeps_rows {
+                data.rows.push(texts);
             }
+        };
+
+        let mut alternatives = Vec::new();
+        let mut row_count = 0;
+        let mut runs = 0;
+        let mut digest = Digest::default();
+        for (labels, row) in plan.rows() {
+            let name = || columns.setting_text(&labels);
+            let mut alternative = match row {
+                Row::Impossible(reason) => {
+                    add_data(columns.impossible_row(&labels, reason));
+                    Alternative::without_result(labels, impossible_text(reason))
+                }
+                Row::Cell(cell) if workspace.leaves_out(plan, cell, name) => {
+                    Alternative::without_result(labels, "no finished run".to_owned())
+                }
+                Row::Cell(cell) => {
+                    let CellResult { scenario, records } = workspace.result(plan, cell)?;
+                    let summary = Summary::of(&scenario, &records);
+                    runs += records.len() as i64;
+                    digest.add_digest(summary.digest);
+                    add_data([columns.cells(&labels), summary.cells()].concat());
+
+                    let mut alternative = Alternative::new(labels, &scenario, &summary);
+                    // The comparison is slow, so it is only made for rows that are printed.
+                    alternative.is_own =
+                        row_count < MAX_ROWS && self.own_setting.matches(&scenario)?;
+                    alternative
+                }
+            };
             alternative.keep_what_is_shown(row_count, &workspace.shown_metrics);
             if row_count < MAX_SHOWN_CELLS {
                 alternatives.push(alternative);
             }
             row_count += 1;
         }
+
+        workspace.add_to_manifest("cells", plan.cells());
+        workspace.add_to_manifest("groups", plan.groups());
+        workspace.add_to_manifest("runs", runs);
+        workspace.add_to_manifest("digest", digest.to_string());
 
         let first = &plan.scenario(0)?;
         let mut report = sweep_report(
@@ -224,38 +226,10 @@ impl SweepCommand {
             report.overview.push(Block::Note("To try other values, change this command:".into()));
             report.overview.push(Block::Lines(command.clone()));
         }
-        report.footer = vec![format!("digest {}", totals.digest)];
+        report.footer = vec![format!("digest {digest}")];
         report.data = data;
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
-        Ok((report, totals))
-    }
-
-    /// Summarises a cell, whose row has this `position` in the table, and adds it to `totals`.
-    fn row_of_cell(
-        &self,
-        cell: u32,
-        position: usize,
-        labels: Vec<String>,
-        columns: &CellColumns,
-        totals: &mut SweepTotals,
-        workspace: &mut Workspace,
-    ) -> Result<SweepRow, Error> {
-        // The workspace notes the names of the cells that an answer so far leaves out.
-        if workspace.leaves_out(&self.plan, cell, || columns.setting_text(&labels)) {
-            let alternative = Alternative::without_result(labels, "no finished run".to_owned());
-            return Ok(SweepRow { texts: None, alternative });
-        }
-
-        let CellResult { scenario, records } = workspace.result(&self.plan, cell)?;
-        let summary = Summary::of(&scenario, &records);
-        totals.runs += records.len() as u64;
-        totals.digest.add_digest(summary.digest);
-
-        let texts = [columns.cells(&labels), summary.cells()].concat();
-        let mut alternative = Alternative::new(labels, &scenario, &summary);
-        // The position is tested first, so that a large sweep does not resolve every scenario.
-        alternative.is_own = position < MAX_ROWS && self.own_setting.matches(&scenario)?;
-        Ok(SweepRow { texts: Some(texts), alternative })
+        Ok(report)
     }
 
     /// Writes a row for each cell. The cells are summarised again, because all rows may not fit
