@@ -49,7 +49,7 @@ use printing::{Status, print_error};
 pub use storage::StoredResults;
 
 /// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?
-#[derive(Debug, Parser)]
+#[derive(Parser)]
 #[command(name = "hbsim", version, after_help = EXIT_CODES, disable_help_subcommand = true)]
 struct Cli {
     #[command(subcommand)]
@@ -79,7 +79,7 @@ const EXIT_CODES: &str = "Exit codes: 0 success, 1 a goal or an [[expect]] was n
     arguments or scenario, 3 input/output error or internal error, 4 parts of a sweep are missing, \
     130 interrupted";
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 enum Command {
     /// Simulate a scenario and report the results
     Run(Box<run::RunArguments>),

@@ -10,7 +10,7 @@ use super::session::Resources;
 use crate::commands;
 use crate::commands::Session;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct CheckArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,

@@ -1,6 +1,6 @@
 //! `hbsim compare`: simulates several scenarios side by side.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::Args;
 use hbsim_base::error::{Error, printable};
@@ -13,7 +13,7 @@ use crate::built_in;
 use crate::cli::storage::StoredResults;
 use crate::commands::{Job, Request, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct CompareArguments {
     /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups:
     /// same-heartbeats (eight detectors), systems (real systems)
@@ -66,6 +66,7 @@ pub(super) fn side_by_side(
     let changes = overrides.read()?;
     let mut scenarios = Vec::new();
     let mut stored = Vec::new();
+    let mut folders = Vec::new();
     for source in sources {
         if ResultsFolder::contains_results(Path::new(source)) {
             reject_changes_of_results(overrides, source)?;
@@ -73,6 +74,7 @@ pub(super) fn side_by_side(
             let cell = scenarios.len() as u32;
             scenarios.push(results.scenario()?);
             stored.push((cell, results));
+            folders.push(source.into());
         } else {
             for name in scenarios_in(source)? {
                 scenarios.push(read_scenario(&name, changes.clone())?);
@@ -84,9 +86,7 @@ pub(super) fn side_by_side(
     if is_dry_run {
         return options.dry_run(&job, session);
     }
-    let folders =
-        sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
-    options.execute_with(&job, session, folders.collect(), &mut |workspace| {
+    options.execute_with(&job, session, folders, |workspace| {
         for (cell, results) in &mut stored {
             results.copy_runs(*cell, &mut workspace.journal)?;
         }

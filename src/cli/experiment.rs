@@ -1,5 +1,9 @@
 //! The options that `run`, `sweep`, `merge`, `compare` and `tune` share: where results go, and how
 //! to simulate.
+//!
+//! [`ExperimentOptions::execute_with`] carries out all of these commands. For example, with
+//! `--out results --report page.html`, it opens both, simulates with a progress bar, completes the
+//! folder, writes the page, and prints the answer.
 
 #![allow(clippy::disallowed_types, reason = "the manifest says how long a command took")]
 
@@ -15,72 +19,68 @@ use hbsim_sim::results::Metric;
 use hbsim_sim::runner::{Journal, Shard};
 
 use super::inputs::paths_of;
-use super::printing::{
-    OutputFormat, Status, print, print_cost, print_report, print_to_stderr, print_warnings, screen,
-    stdout,
-};
+use super::printing::{OutputFormat, Status, print_cost, print_to_stderr, print_warnings, stdout};
 use super::progress::clock;
 use super::report_file::{ChartChoice, ReportFile, create_report};
 use super::session::{Resources, with_progress};
-use super::storage::is_single_table;
-use crate::cli::storage::Store;
+use crate::cli::storage::{Store, is_single_table};
 use crate::commands::{AnswerSoFar, Detail, Job, Request, Session, Workspace};
 
 /// How to execute an experiment, and where the results go.
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ExperimentOptions {
     #[command(flatten)]
-    pub(super) resources: Resources,
+    pub resources: Resources,
     #[command(flatten)]
-    pub(super) output: OutputOptions,
+    pub output: OutputOptions,
     /// Continue an interrupted command; its finished runs are in DIR.journal
     #[arg(long, requires = "out")]
-    pub(super) resume: bool,
+    pub resume: bool,
     /// Send every heartbeat through the event queue; slower, with the same results
     #[arg(long)]
-    pub(super) no_fast_path: bool,
+    pub no_fast_path: bool,
 }
 
 /// Where the results go.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Args)]
 pub(super) struct OutputOptions {
     #[command(flatten)]
-    pub(super) shown: ShownMetrics,
+    pub shown: ShownMetrics,
     /// Print all details; for several settings, every metric in which they differ
     #[arg(long)]
-    pub(super) all: bool,
+    all: bool,
     /// Write all metrics and their 95 % intervals to CSV tables, not only the main ones
     #[arg(long)]
-    pub(super) all_columns: bool,
+    all_columns: bool,
     /// Write the result tables to this folder, or only the summary to a file that ends in .csv
     #[arg(long, value_name = "DIR")]
-    pub(super) out: Option<PathBuf>,
+    out: Option<PathBuf>,
     /// Also write detections.csv, with a row for each crash
     #[arg(long, requires = "out")]
-    pub(super) detections: bool,
+    pub detections: bool,
     /// Replace the results of another experiment in DIR, or an existing CSV file
     #[arg(long, requires = "out")]
-    pub(super) replace: bool,
+    replace: bool,
     /// Also write an HTML report to this file, or one chart to a file that ends in .svg;
     /// can be repeated
     #[arg(long, value_name = "FILE")]
-    pub(super) report: Vec<PathBuf>,
+    report: Vec<PathBuf>,
     #[command(flatten)]
     chart: ChartChoice,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
-    pub(super) format: OutputFormat,
+    format: OutputFormat,
     /// Print only errors to standard error
     #[arg(long, short)]
-    pub(super) quiet: bool,
+    pub quiet: bool,
 }
 
 /// The choice of columns.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Args)]
 pub(super) struct ShownMetrics {
     /// The metrics for the table and the charts, such as flaps,bytes_per_s; CSV gets them, too
     #[arg(long, value_name = "METRICS", value_delimiter = ',')]
-    pub(super) show: Vec<String>,
+    pub show: Vec<String>,
 }
 
 impl ShownMetrics {
@@ -96,34 +96,6 @@ impl ShownMetrics {
     }
 }
 
-/// Where `--out` puts the runs and the tables. Both are `None` without that option.
-struct Outputs<'a> {
-    store: Option<Store<'a>>,
-    /// Set if `--out` names a CSV file. The store then only keeps the journal.
-    csv_file: Option<OutputFile>,
-}
-
-impl Outputs<'_> {
-    fn finish(self, job: &Job, report: &Report, workspace: &mut Workspace) -> Result<(), Error> {
-        if let Some(csv_file) = self.csv_file {
-            job.write_data(report, workspace, workspace.csv, csv_file.content()?)?;
-            csv_file.finish()?;
-        }
-        if let Some(store) = self.store {
-            store.finish(workspace)?;
-        }
-        Ok(())
-    }
-}
-
-/// A job that is simulated and stored, but not shown yet.
-struct FinishedJob {
-    report: Report,
-    /// Nothing has been written to them yet.
-    report_files: Vec<ReportFile>,
-    workspace: Workspace,
-}
-
 impl ExperimentOptions {
     /// Prints what a job would cost.
     pub(super) fn dry_run(&self, job: &Job, session: &Session) -> Result<Status, Error> {
@@ -133,7 +105,7 @@ impl ExperimentOptions {
 
     /// Simulates a job, stores its results and prints its report.
     pub(super) fn execute(&self, job: &Job, session: &Session) -> Result<Status, Error> {
-        self.execute_with(job, session, Vec::new(), &mut |_| Ok(()))
+        self.execute_with(job, session, Vec::new(), |_| Ok(()))
     }
 
     /// Like [`Self::execute`], but `add_runs` first adds finished runs from the folders `inputs`.
@@ -142,78 +114,60 @@ impl ExperimentOptions {
         job: &Job,
         session: &Session,
         mut inputs: Vec<PathBuf>,
-        add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
+        add_runs: impl FnOnce(&mut Workspace) -> Result<(), Error>,
     ) -> Result<Status, Error> {
-        let metrics = self.output.shown.read()?;
-        self.output.chart.check(&self.output.report, &metrics)?;
-        print_warnings(&job.warnings(), self.output.quiet);
+        let output = &self.output;
+        let metrics = output.shown.read()?;
+        output.chart.check(&output.report, &metrics)?;
+        print_warnings(&job.warnings(), output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
-        let FinishedJob { report, report_files, mut workspace } =
-            self.simulate(job, session, &metrics, &inputs, add_runs)?;
-
-        // The result is printed even if a report could not be written.
-        let written = self.output.write_report_files(report_files, &report);
-        let printed = self.output.print(job, &report, &mut workspace);
-        written.and(printed)
-    }
-
-    /// Simulates a job and stores its results. After Ctrl-C, it prints the answer so far, and
-    /// returns the error.
-    fn simulate(
-        &self,
-        job: &Job,
-        session: &Session,
-        metrics: &[Metric],
-        inputs: &[PathBuf],
-        add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
-    ) -> Result<FinishedJob, Error> {
-        let detail_so_far = if self.output.all { Detail::Sections } else { Detail::Overview };
-        let so_far =
-            |journal: &Journal| AnswerSoFar::of(job, journal, metrics, detail_so_far, session);
-        // Set when the simulation begins. This view of the journal outlives the workspace, so that
-        // the finished runs can still be shown after Ctrl-C.
+        let detail = if output.all { Detail::Sections } else { Detail::Overview };
+        let so_far = |journal: &Journal| AnswerSoFar::of(job, journal, &metrics, detail, session);
+        // This view of the journal outlives the workspace, so that it can be shown after Ctrl-C.
         let mut finished_runs = None;
 
         // `with_progress` also catches Ctrl-C. All files are created inside it, so that an
         // interruption leaves no half-written file behind.
         let limited = self.resources.apply_to(session);
-        let result = with_progress(limited, self.output.quiet, |watched_session, display| {
-            let mut workspace = self.workspace(watched_session)?;
-
+        let result = with_progress(limited, output.quiet, |session, display| {
             // All files are opened first, so that a wrong path is found before the long wait.
-            let report_files = self.output.create_report_files()?;
-            let outputs = self.open_outputs(job, inputs, &mut workspace)?;
+            let mut workspace = self.workspace(session)?;
+            let report_files = output.create_report_files()?;
+            let store = self.store(job);
+            let csv_file = output.create_csv_file(job, &inputs)?;
+            if let Some(store) = &store {
+                store.open(&mut workspace, &inputs)?;
+            }
             add_runs(&mut workspace)?;
 
             let journal: &Journal = finished_runs.insert(workspace.journal.reader());
             let report = display.with_table(|| so_far(journal), || job.execute(&mut workspace))?;
-            outputs.finish(job, &report, &mut workspace)?;
-            Ok::<_, Error>(FinishedJob { report, report_files, workspace })
+
+            if let Some(file) = csv_file {
+                let format = workspace.csv;
+                job.write_data(&report, &mut workspace, format, file.content()?)?;
+                file.finish()?;
+            }
+            if let Some(store) = store {
+                store.finish(&mut workspace)?;
+            }
+            Ok::<_, Error>((report, report_files, workspace))
         });
 
-        if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Interrupted)
-            && let Some(journal) = &finished_runs
-            && let Some(answer) = so_far(journal)
+        if let Err(error) = &result
+            && error.kind() == ErrorKind::Interrupted
+            && let Some(answer) = finished_runs.as_ref().and_then(so_far)
         {
             // The terminal may be gone, and that must not change the exit code.
-            _ = self.output.print_interrupted(answer);
+            _ = output.print_interrupted(answer);
         }
-        result
-    }
+        let (report, report_files, mut workspace) = result?;
 
-    fn open_outputs<'a>(
-        &'a self,
-        job: &'a Job,
-        inputs: &[PathBuf],
-        workspace: &mut Workspace,
-    ) -> Result<Outputs<'a>, Error> {
-        let store = self.store(job);
-        let csv_file = self.output.create_csv_file(job, inputs)?;
-        if let Some(store) = &store {
-            store.open(workspace, inputs)?;
-        }
-        Ok(Outputs { store, csv_file })
+        // The result is printed even if a report could not be written.
+        let written = output.write_report_files(report_files, &report);
+        let printed = output.print(job, &report, &mut workspace);
+        written.and(printed)
     }
 
     /// Only simulates one shard of a sweep, and stores its runs.
@@ -267,11 +221,14 @@ impl ExperimentOptions {
 impl OutputOptions {
     /// How much the final report needs.
     fn detail(&self) -> Detail {
-        match self.format {
-            _ if !self.report.is_empty() => Detail::Charts,
-            OutputFormat::Json | OutputFormat::Csv => Detail::Data,
-            _ if self.all => Detail::Sections,
-            _ => Detail::Overview,
+        if !self.report.is_empty() {
+            Detail::Charts
+        } else if self.format.is_data() {
+            Detail::Data
+        } else if self.all {
+            Detail::Sections
+        } else {
+            Detail::Overview
         }
     }
 
@@ -341,13 +298,8 @@ impl OutputOptions {
             row.push(true.to_string());
         }
 
-        print(match self.format {
-            OutputFormat::Table => report.on_screen(screen(), self.all),
-            OutputFormat::Markdown => report.to_markdown(self.all),
-            OutputFormat::Json => report.to_json(),
-            OutputFormat::Csv => report.to_csv(self.all_columns),
-        })?;
-        if matches!(self.format, OutputFormat::Json | OutputFormat::Csv) {
+        self.format.print(&report, self.all, self.all_columns)?;
+        if self.format.is_data() {
             print_to_stderr(mark.trim_end());
         }
         Ok(())
@@ -360,15 +312,14 @@ impl OutputOptions {
         workspace: &mut Workspace,
     ) -> Result<Status, Error> {
         match self.format {
-            OutputFormat::Table => _ = print_report(report, self.all)?,
-            OutputFormat::Markdown => _ = print(report.to_markdown(self.all))?,
+            // The rows of a large sweep are not in its report, so the job writes them itself.
             OutputFormat::Json => job.write_data(report, workspace, DataFormat::Json, stdout())?,
             OutputFormat::Csv => job.write_data(report, workspace, workspace.csv, stdout())?,
+            readable => _ = readable.print(report, self.all, self.all_columns)?,
         }
 
         for remark in &report.remarks {
-            let is_repeated = remark.is_in_text
-                && matches!(self.format, OutputFormat::Table | OutputFormat::Markdown);
+            let is_repeated = remark.is_in_text && !self.format.is_data();
             if !is_repeated && (remark.is_important || !self.quiet) {
                 print_to_stderr(&remark.text);
             }

@@ -8,7 +8,7 @@ use super::printing::{ExplanationFormat, Status};
 use super::session::{Resources, with_progress};
 use crate::commands::{Request, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ExplainArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,

@@ -6,7 +6,7 @@ use hbsim_sim::scenario::{conditions_schema, scenario_schema};
 
 use super::printing::{Status, print};
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub(super) enum GeneratedFile {
     /// A JSON schema, for editors
     Schema {
@@ -24,7 +24,7 @@ pub(super) enum GeneratedFile {
 }
 
 /// Kinds of files with a schema.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, ValueEnum)]
 pub(super) enum SchemaSubject {
     /// Scenarios and sweeps
     Scenarios,

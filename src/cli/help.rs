@@ -34,7 +34,7 @@ const EXAMPLES: &str = "  hbsim run first
   hbsim sweep first --sweep interval=1s,2s --sweep timeout=5s,10s
   hbsim tune etcd-raft";
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct HelpArguments {
     /// A command such as sweep, a key such as probation, a table such as detector, a kind such as
     /// phi, a metric such as flaps, a selector such as each, or a word of a built-in scenario

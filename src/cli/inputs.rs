@@ -19,23 +19,23 @@ use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
 const MAX_LOG_BYTES: u64 = 512 << 20;
 
 /// A scenario, and the changes to it.
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ScenarioArguments {
     /// A scenario file, the name of a built-in scenario, or - for standard input
-    pub(super) scenario: String,
+    pub scenario: String,
     #[command(flatten)]
-    pub(super) overrides: Overrides,
+    pub overrides: Overrides,
 }
 
 /// Changes to a scenario.
-#[derive(Debug, Default, PartialEq, Args)]
+#[derive(Default, PartialEq, Args)]
 pub(super) struct Overrides {
     /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim show.
     /// Logs are added to them [default with logs: zone]
     #[arg(long = "in", value_name = "CONDITIONS")]
-    pub(super) conditions: Option<String>,
+    pub conditions: Option<String>,
     #[command(flatten)]
-    pub(super) logs: LogFiles,
+    pub logs: LogFiles,
     /// Change a value, such as topology.interval=2s, or a setting of a real system, such as
     /// session.timeout.ms=20000; can be repeated
     #[arg(long = "set", value_name = "PATH=VALUE")]
@@ -52,7 +52,7 @@ pub(super) struct Overrides {
 }
 
 /// Logs. Several files of one kind follow each other.
-#[derive(Debug, Default, PartialEq, Args)]
+#[derive(Default, PartialEq, Args)]
 pub(super) struct LogFiles {
     /// A measured network: the output of ping, or probe durations from Prometheus; files
     /// can be gzipped

@@ -4,11 +4,11 @@ use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use hbsim_base::error::Error;
 
-use super::printing::{OutputFormat, Status, print, print_report};
+use super::printing::{OutputFormat, Status};
 use crate::built_in::{BuiltIn, SYSTEMS};
 use crate::commands::{Request, Session, list_all, list_presets, list_scenarios, list_sweeps};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ListArguments {
     /// A group, or a product such as kafka [default: everything, with only the names of systems]
     #[arg(value_parser = groups_and_products())]
@@ -38,10 +38,5 @@ pub(super) fn list(arguments: &ListArguments) -> Result<Status, Error> {
         Some("systems") => Session::new().answer(&Request::ListSystems)?,
         Some(product) => list_presets(product)?,
     };
-    match arguments.format {
-        OutputFormat::Table => print_report(&report, false),
-        OutputFormat::Markdown => print(report.to_markdown(false)),
-        OutputFormat::Json => print(report.to_json()),
-        OutputFormat::Csv => print(report.to_csv(true)),
-    }
+    arguments.format.print(&report, /* all */ false, /* all_columns */ true)
 }

@@ -11,7 +11,7 @@ use super::session::Resources;
 use crate::cli::storage::Parts;
 use crate::commands::{Job, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct MergeArguments {
     /// The folder with the parts
     #[arg(value_name = "DIR")]
@@ -33,7 +33,7 @@ pub(super) fn merge(arguments: &MergeArguments, session: &Session) -> Result<Sta
             print_to_stderr(note);
         }
     };
-    options.execute_with(&job, session, vec![arguments.parts.clone()], &mut |workspace| {
+    options.execute_with(&job, session, vec![arguments.parts.clone()], |workspace| {
         parts.copy_runs(&job, workspace, notify)
     })
 }

@@ -11,7 +11,7 @@ use super::printing::{Status, print, print_to_stderr};
 /// The scenario that `hbsim new` writes.
 const SCENARIO_TEMPLATE: &str = include_str!("starter.toml");
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct NewArguments {
     /// The file to write, or - for standard output
     #[arg(default_value = "scenario.toml")]

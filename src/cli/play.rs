@@ -9,7 +9,7 @@ use hbsim_base::error::Error;
 use hbsim_base::files::file_error;
 
 use super::inputs::{Overrides, read_scenario};
-use super::printing::{Status, output_target, print, print_to_stderr};
+use super::printing::{Output, Status, print, print_to_stderr};
 use crate::commands::{ConditionsInput, ScenarioInput};
 
 /// The page, or nothing. See `build.rs`.
@@ -26,7 +26,7 @@ const PUBLISHED_PAGE: &str = env!("CARGO_PKG_HOMEPAGE");
 /// JavaScript rounds larger numbers.
 const MAX_SEED: u64 = 999_999_999_999_999;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct PlayArguments {
     /// A scenario file or the name of a built-in scenario [default: the essay]
     scenario: Option<String>,
@@ -57,7 +57,8 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
     };
 
     let page = page.replacen(START_LINK, &format!("{START_LINK}{}", link.replace('&', "&amp;")), 1);
-    let write = |path: &Path| output_target(path, SIGNATURE, "use --out with another name")?(&page);
+    let write =
+        |path: &Path| Output::open(path, SIGNATURE, "use --out with another name")?.write(&page);
     if let Some(path) = &arguments.out {
         return write(path);
     }

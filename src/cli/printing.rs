@@ -31,7 +31,7 @@ impl Status {
 }
 
 /// The output format of results.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, ValueEnum)]
 pub(super) enum OutputFormat {
     /// A readable report
     Table,
@@ -43,8 +43,30 @@ pub(super) enum OutputFormat {
     Csv,
 }
 
+impl OutputFormat {
+    /// `all` adds the details to a readable report, and `all_columns` does so for CSV.
+    pub(super) fn print(
+        self,
+        report: &Report,
+        all: bool,
+        all_columns: bool,
+    ) -> Result<Status, Error> {
+        match self {
+            OutputFormat::Table => print_report(report, all),
+            OutputFormat::Markdown => print(report.to_markdown(all)),
+            OutputFormat::Json => print(report.to_json()),
+            OutputFormat::Csv => print(report.to_csv(all_columns)),
+        }
+    }
+
+    /// Whether it is meant for programs instead of people.
+    pub(super) fn is_data(self) -> bool {
+        matches!(self, OutputFormat::Json | OutputFormat::Csv)
+    }
+}
+
 /// The output format of an explanation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, ValueEnum)]
 pub(super) enum ExplanationFormat {
     /// Readable text
     Text,
@@ -106,25 +128,27 @@ fn error_screen() -> Screen {
     Screen { has_colour, ..Screen::FILE }
 }
 
-/// Writes a complete text.
-type WriteText = Box<dyn FnOnce(&str) -> Result<Status, Error>>;
+/// Where a complete text will be written.
+pub(super) enum Output {
+    Stdout,
+    File(OutputFile),
+}
 
-/// Prepares to write to a file, or to standard output if the path is `-`. An existing file is only
-/// replaced if it has `signature` near its beginning, which shows that hbsim wrote it. Otherwise
-/// there is an error with `help`.
-pub(super) fn output_target(
-    path: &Path,
-    signature: &'static str,
-    help: &str,
-) -> Result<WriteText, Error> {
-    if path == Path::new("-") {
-        return Ok(Box::new(|text| print(text)));
+impl Output {
+    /// The path `-` is standard output. An existing file is only replaced if it has `signature`
+    /// near its beginning, which shows that hbsim wrote it. Otherwise the error has this `help`.
+    pub(super) fn open(path: &Path, signature: &'static str, help: &str) -> Result<Output, Error> {
+        if path == Path::new("-") {
+            return Ok(Output::Stdout);
+        }
+        Ok(Output::File(OutputFile::create(path, Replaces::Signed(signature), help)?))
     }
-    let file = OutputFile::create(path, Replaces::Signed(signature), help)?;
-    Ok(Box::new(|text| {
+
+    pub(super) fn write(self, text: &str) -> Result<Status, Error> {
+        let Output::File(file) = self else { return print(text) };
         file.write(text)?;
         Ok(Status::Success)
-    }))
+    }
 }
 
 /// Prints to standard error. Failures are ignored.

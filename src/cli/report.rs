@@ -6,13 +6,13 @@ use clap::Args;
 use hbsim_base::error::Error;
 
 use super::experiment::ShownMetrics;
-use super::printing::{Status, output_target};
+use super::printing::{Output, Status};
 use super::report_file::{ChartChoice, REPORT_HELP, ReportFormat};
 use super::session::with_progress;
 use crate::cli::storage::StoredResults;
 use crate::commands::Session;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ReportArguments {
     /// Folders that run, sweep, merge, compare or tune wrote with --out; several folders of run are
     /// compared
@@ -34,16 +34,13 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
         let shown = arguments.shown.read()?;
         let format = ReportFormat::of(&arguments.out)?;
         arguments.chart.check(std::slice::from_ref(&arguments.out), &shown)?;
-        let write = output_target(&arguments.out, format.signature(), REPORT_HELP)?;
+        let output = Output::open(&arguments.out, format.signature(), REPORT_HELP)?;
 
         let mut results = Vec::new();
         for folder in &arguments.results {
             results.push(StoredResults::open(folder, session)?);
         }
-        let report = match results.len() {
-            1 => results.remove(0).report_with(shown, session)?,
-            _ => StoredResults::compare(&mut results, shown, session)?,
-        };
-        write(&arguments.chart.text_of(&report, format)?)
+        let report = StoredResults::report_on(results, shown, session)?;
+        output.write(&arguments.chart.text_of(&report, format)?)
     })
 }

@@ -58,7 +58,7 @@ pub(super) fn create_report(path: &Path) -> Result<ReportFile, Error> {
 }
 
 /// What a picture shows.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Args)]
 pub(super) struct ChartChoice {
     /// The chart for a file that ends in .svg, such as heat-map; the HTML report has the name below
     /// each chart [default: the first]

@@ -12,7 +12,7 @@ use super::printing::Status;
 use super::trace::{OPTIONS_OF_RESULTS, TraceOptions, trace};
 use crate::commands::{Job, Request, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 #[command(mut_arg("detections", |detections| {
     detections.help("Also write detections.csv for several scenarios; a single one always has it")
 }))]

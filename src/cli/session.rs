@@ -11,7 +11,7 @@ use super::signals::set_on_interrupt;
 use crate::commands::Session;
 
 /// The threads and the memory for simulations.
-#[derive(Debug, Default, Args)]
+#[derive(Default, Args)]
 pub(super) struct Resources {
     /// The number of threads; does not affect the results [default: as many as cores and memory
     /// allow]

@@ -11,7 +11,7 @@ use super::experiment::ExperimentOptions;
 use super::printing::Status;
 use crate::commands::{Job, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ShardArguments {
     /// The part, such as 3/16
     #[arg(requires = "out")]

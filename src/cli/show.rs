@@ -12,7 +12,7 @@ use super::printing::{Status, print, print_to_stderr};
 use crate::built_in;
 use crate::commands::{Request, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct ShowArguments {
     /// A scenario file, the name of a built-in scenario or of conditions, or - for standard input;
     /// write it first. Without it, the logs of --ping and --gc become conditions for --in

@@ -10,7 +10,7 @@ use super::inputs::ScenarioArguments;
 use super::printing::{Status, print};
 use crate::commands::{Job, Request, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct SweepArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,

@@ -7,7 +7,7 @@ use hbsim_base::error::Error;
 use hbsim_base::units::Span;
 
 use super::experiment::ExperimentOptions;
-use super::printing::{Status, output_target, print_to_stderr};
+use super::printing::{Output, Status, print_to_stderr};
 use super::session::with_progress;
 use crate::commands;
 use crate::commands::{ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
@@ -27,7 +27,7 @@ pub(super) const OPTIONS_OF_RESULTS: [&str; 10] = [
 ];
 
 /// Which events a trace contains.
-#[derive(Debug, Args)]
+#[derive(Args)]
 // clap drops a requirement if another option conflicts with it. So the conflicts are repeated.
 #[group(requires = "trace", conflicts_with_all = OPTIONS_OF_RESULTS)]
 pub(super) struct TraceOptions {
@@ -73,11 +73,11 @@ pub(super) fn trace(
     };
 
     let quiet = options.output.quiet;
-    let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
+    let output = Output::open(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
     let trace = with_progress(options.resources.apply_to(session), quiet, |session, _| {
         commands::trace(&request, session)
     })?;
-    write(&trace.text)?;
+    output.write(&trace.text)?;
     if !quiet && let Some(note) = trace.note {
         print_to_stderr(note);
     }

@@ -11,7 +11,7 @@ use super::printing::Status;
 use crate::commands::{DetectionGoal, Job, MessagesGoal, Request, Session, SurvivalGoal};
 
 // The answer of `tune` always has all columns.
-#[derive(Debug, Args)]
+#[derive(Args)]
 #[command(
     after_help = "Without goals, the current settings are reviewed. Without --in, they are judged \
         in a cloud zone.",

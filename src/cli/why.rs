@@ -11,7 +11,7 @@ use super::report_file::{ReportFormat, create_report};
 use super::session::with_progress;
 use crate::commands::{FirstFailure, Request, Session};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub(super) struct WhyArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use hbsim_base::error::{Error, ErrorKind};
 use hbsim_base::files::{file_error, shown};
-use hbsim_sim::runner::{Journal, JournalHeader, Shard, StoredJournal};
+use hbsim_sim::runner::{Journal, JournalHeader, StoredJournal};
 
 use super::results::check_revision;
 use crate::commands::{Experiment, Job, Request, Session, Workspace, quote_for_shell};
@@ -16,16 +16,18 @@ use crate::commands::{Experiment, Job, Request, Session, Workspace, quote_for_sh
 pub(crate) struct Parts<'a> {
     folder: &'a Path,
     paths: Vec<PathBuf>,
-    first: ShardFile,
+    /// The first part that has runs. All others must belong to the same sweep.
+    first: StoredJournal<Experiment>,
+    first_name: String,
 }
 
 impl Parts<'_> {
     pub(crate) fn open<'a>(folder: &'a Path, session: &Session) -> Result<Parts<'a>, Error> {
         let paths = part_files(folder)?;
         for path in &paths {
-            if let Some(first) = ShardFile::read(path)? {
+            if let Some(first) = Journal::read(path)? {
                 check_revision(&first.experiment, folder, session)?;
-                return Ok(Parts { folder, paths, first });
+                return Ok(Parts { folder, first, first_name: shown(path), paths });
             }
         }
         Err(Error::invalid(format!("there are no part files in {}", shown(folder))))
@@ -48,9 +50,9 @@ impl Parts<'_> {
 
         // One file after the other, because a process can open only a limited number.
         for path in &self.paths {
-            let Some(mut part) = ShardFile::read(path)? else { continue };
-            part.check_belongs_to(&self.first)?;
-            let name = &part.name;
+            let Some(mut part) = Journal::read(path)? else { continue };
+            let name = shown(path);
+            self.check_same_sweep(&part, &name)?;
             let lost = part.journal.lost_bytes();
             if lost > 0 {
                 notify(format!(
@@ -75,6 +77,20 @@ impl Parts<'_> {
         }
         Err(Error::new(ErrorKind::Incomplete, reason))
     }
+
+    fn check_same_sweep(&self, part: &StoredJournal<Experiment>, name: &str) -> Result<(), Error> {
+        let Parts { first, first_name, .. } = self;
+        let reason = match part.experiment.difference(&first.experiment) {
+            Some(difference) => {
+                format!("{name} belongs to another experiment than {first_name}: {difference}")
+            }
+            None if part.shard.count != first.shard.count => {
+                format!("{name} is part {}, but {first_name} is part {}", part.shard, first.shard)
+            }
+            None => return Ok(()),
+        };
+        Err(Error::invalid(reason))
+    }
 }
 
 /// The part files in a folder, sorted by name.
@@ -85,37 +101,4 @@ fn part_files(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "part"));
     paths.sort();
     Ok(paths)
-}
-
-/// A file with the runs of a shard.
-struct ShardFile {
-    name: String,
-    experiment: Experiment,
-    shard: Shard,
-    journal: Journal,
-}
-
-impl ShardFile {
-    /// Opens a part; `None` if it has no runs yet.
-    fn read(path: &Path) -> Result<Option<ShardFile>, Error> {
-        let Some(StoredJournal { experiment, shard, journal }) = Journal::read(path)? else {
-            return Ok(None);
-        };
-        Ok(Some(ShardFile { name: shown(path), experiment, shard, journal }))
-    }
-
-    fn check_belongs_to(&self, first: &ShardFile) -> Result<(), Error> {
-        let name = &self.name;
-        let other = &first.name;
-        let text = match self.experiment.difference(&first.experiment) {
-            Some(difference) => {
-                format!("{name} belongs to another experiment than {other}: {difference}")
-            }
-            None if self.shard.count != first.shard.count => {
-                format!("{name} is part {}, but {other} is part {}", self.shard, first.shard)
-            }
-            None => return Ok(()),
-        };
-        Err(Error::invalid(text))
-    }
 }

@@ -48,26 +48,23 @@ impl StoredResults {
 
     /// The report of the command that made the results.
     pub fn report(self, session: &Session) -> Result<Report, Error> {
-        self.report_with(Vec::new(), session)
+        report_of_runs(self.request, self.journal, Vec::new(), session)
     }
 
-    /// Like [`Self::report`], but with these metrics instead of the usual ones.
-    pub(crate) fn report_with(
-        self,
+    /// The report on one folder, or the comparison of several folders of `hbsim run`. `metrics` are
+    /// those of `--show`.
+    pub(crate) fn report_on(
+        mut all: Vec<StoredResults>,
         metrics: Vec<Metric>,
         session: &Session,
     ) -> Result<Report, Error> {
-        report_of_runs(self.request, self.journal, metrics, session)
-    }
+        if all.len() == 1 {
+            let only = all.remove(0);
+            return report_of_runs(only.request, only.journal, metrics, session);
+        }
 
-    /// Compares the results of several `hbsim run`.
-    pub(crate) fn compare(
-        all: &mut [StoredResults],
-        metrics: Vec<Metric>,
-        session: &Session,
-    ) -> Result<Report, Error> {
         let mut journal = Journal::in_memory();
-        for (cell, results) in (0..).zip(&mut *all) {
+        for (cell, results) in (0..).zip(&mut all) {
             results.copy_runs(cell, &mut journal)?;
         }
 
