@@ -1,5 +1,8 @@
 //! Built-in scenarios and sweeps. They are part of the program, so they can be run from
 //! any folder.
+//!
+//! To add one, put its path into one of the lists below. For example, `"faults/gc-pauses"` includes
+//! the file `scenarios/faults/gc-pauses.toml`, which users then run as `hbsim run gc-pauses`.
 
 use hbsim_base::config::{InputFile, InputFiles};
 
