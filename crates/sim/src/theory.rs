@@ -1,5 +1,8 @@
 //! Formulas for the behaviour of a scenario: messages, detection times and wrong opinions. Where
 //! there is no formula, the reason is given.
+//!
+//! Each result is a *claim*, such as "a crash is detected after 2.6 s on average". It comes with
+//! its formula, and with the measured value that can confirm or refute it.
 
 mod capacity;
 mod claim;
@@ -47,9 +50,9 @@ fn up_share(scenario: &Scenario, records: &[RunRecord]) -> f64 {
     }
 
     let counted_s: f64 = records.iter().map(|run| run.counted_s).sum();
-    let up = records.iter().map(RunRecord::node_s).sum::<f64>() / counted_s;
-    let down = f64::from(scenario.watched_nodes()) - up;
-    (1.0 - down / f64::from(scenario.cluster().members)).max(0.0)
+    let mean_nodes_up = records.iter().map(RunRecord::node_s).sum::<f64>() / counted_s;
+    let mean_nodes_down = f64::from(scenario.watched_nodes()) - mean_nodes_up;
+    (1.0 - mean_nodes_down / f64::from(scenario.cluster().members)).max(0.0)
 }
 
 /// A time in seconds that varies.
@@ -87,12 +90,14 @@ fn latency_range(scenario: &Scenario) -> MinMeanMax {
     }
 }
 
-/// Whether nodes may restart, or crash again, before a crash is detected. `latest` is the maximum
-/// detection time in seconds.
-fn may_restart_within(scenario: &Scenario, latest: f64) -> bool {
+/// Whether nodes may restart, or crash again, before a crash is detected. A crash without a
+/// duration lasts for good.
+fn may_restart_within(scenario: &Scenario, longest_detection_s: f64) -> bool {
     scenario.faults.iter().any(|fault| {
         let crash = fault.crash_profile();
-        crash.min_duration.is_some_and(|min| crash.is_random || min.seconds() <= latest)
+        crash
+            .min_duration
+            .is_some_and(|min| crash.is_random || min.seconds() <= longest_detection_s)
     })
 }
 

@@ -1,4 +1,7 @@
 //! Claims about the load of observers that need time for each message.
+//!
+//! A monitor that gets 1,000 heartbeats per second and needs 2 ms for each has a *utilisation* of
+//! 200 %. Once its queue is full, it drops half of them.
 
 use hbsim_base::units::{format_number, format_seconds};
 
@@ -10,25 +13,27 @@ use crate::scenario::Scenario;
 fn load(scenario: &Scenario) -> Option<(f64, f64)> {
     let per_message = scenario.members.capacity?.per_message;
     let messages = scenario.topology_model().traffic?.received_per_observer?;
-    Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
+    // A message is sent once, or once on each channel.
+    let copies = scenario.network.channels.len().max(1) as f64;
+    Some((messages * copies, per_message.seconds()))
 }
 
 /// Whether the busiest observer has no idle time, so that it never works off a backlog.
 pub fn is_overloaded(scenario: &Scenario) -> bool {
     let interval = scenario.heartbeat_timing().interval.seconds();
-    load(scenario).is_some_and(|(messages, per_message)| messages * per_message >= interval)
+    load(scenario).is_some_and(|(messages, per_message_s)| messages * per_message_s >= interval)
 }
 
 /// Claims about the busiest observer. Empty if messages take no time.
 pub(super) fn capacity_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
-    let Some((messages, per_message)) = load(scenario) else { return Vec::new() };
+    let Some((messages, per_message_s)) = load(scenario) else { return Vec::new() };
     let interval = scenario.heartbeat_timing().interval.seconds();
-    let utilisation = messages * per_message / interval;
+    let utilisation = messages * per_message_s / interval;
 
     let numbers = format!(
         "{} × {} / {}",
         format_number(messages),
-        format_seconds(per_message),
+        format_seconds(per_message_s),
         format_seconds(interval)
     );
     let claim = |what| TheoryClaim::of(ClaimTopic::Capacity, what, ValueUnit::Share);

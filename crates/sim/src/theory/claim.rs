@@ -121,16 +121,21 @@ impl TheoryClaim {
         TheoryClaim { formula: formula.into(), numbers: numbers.into(), value, ..self }
     }
 
-    /// Sets a sum of times as the result, which is exact or a limit. No time is less than zero.
-    pub(super) fn with_sum(self, sum: Sum, kind: fn(f64) -> PredictedValue) -> TheoryClaim {
+    /// Sets a sum of times as the result, or zero if the sum is negative. `exact_or_limit` is a
+    /// variant such as `PredictedValue::AtMost`.
+    pub(super) fn with_sum(
+        self,
+        sum: Sum,
+        exact_or_limit: fn(f64) -> PredictedValue,
+    ) -> TheoryClaim {
         if sum.value < 0.0 {
             return self.with_value(
                 format!("max(0, {})", sum.formula),
                 format!("max(0, {})", sum.numbers),
-                kind(0.0),
+                exact_or_limit(0.0),
             );
         }
-        self.with_value(sum.formula, sum.numbers, kind(sum.value))
+        self.with_value(sum.formula, sum.numbers, exact_or_limit(sum.value))
     }
 
     /// States why no formula is known.

@@ -54,13 +54,13 @@ fn maximum_ignores_latency(scenario: &Scenario) -> bool {
 
 /// The claims about minimum, mean and maximum, still without values.
 pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3] {
-    let (who, mean) = match detected_by {
+    let (who, mean_metric) = match detected_by {
         DetectedBy::First => ("by the first observer, ", Metric::DetectionFirstMean),
         _ => ("", Metric::DetectionMean),
     };
     [
         ("at the earliest", Observable::ShortestDetection(detected_by)),
-        ("on average", Observable::Metric(mean)),
+        ("on average", Observable::Metric(mean_metric)),
         ("at the latest", Observable::LongestDetection(detected_by)),
     ]
     .map(|(statistic, observable)| {
@@ -74,11 +74,11 @@ pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3]
 /// gets the number. The error says why the mean is none of these.
 type MeanAccuracy = Result<fn(f64) -> PredictedValue, &'static str>;
 
-/// The claims if `quorum` of the `observers` of a node must agree. With `independent_phases`, they
+/// The claims if `quorum` of the observers of a node must agree. With `independent_phases`, they
 /// do not all get their heartbeats at the same time.
 fn decided_by_observers(
     scenario: &Scenario,
-    observers: u32,
+    observer_count: u32,
     quorum: u32,
     independent_phases: bool,
 ) -> Result<[TheoryClaim; 3], String> {
@@ -99,12 +99,12 @@ fn decided_by_observers(
     let mean_accuracy: MeanAccuracy = if trusts_living_nodes && announces_intervals {
         // Long gaps between heartbeats have longer timeouts if they are announced.
         Ok(PredictedValue::AtLeast)
-    } else if trusts_living_nodes && (observers == 1 || detect_together) {
+    } else if trusts_living_nodes && (observer_count == 1 || detect_together) {
         Ok(PredictedValue::Exactly)
     } else if trusts_living_nodes && quorum == 1 {
         // The first of several observers decides, and it is faster than the average one.
         Ok(PredictedValue::AtMost)
-    } else if observers == 1 {
+    } else if observer_count == 1 {
         // A node may already be marked down when it crashes. The formula counts such a crash
         // with a negative detection time, but the results leave it out.
         Ok(PredictedValue::AtLeast)
@@ -120,6 +120,7 @@ fn decided_by_observers(
 fn decided_after_report(observer: &Observer<'_>, max_wait: f64) -> [TheoryClaim; 3] {
     let mut wait_s = observer.latency;
     wait_s.mean += max_wait / 2.0;
+    // Any number of reports in a row can be lost, so with packet loss the wait has no maximum.
     wait_s.max += if observer.loss > 0.0 { f64::INFINITY } else { max_wait };
 
     let mean_accuracy: MeanAccuracy = if observer.loss > 0.0 {

@@ -16,7 +16,7 @@ pub(super) struct HeartbeatGap {
     pub(super) mean: f64,
     pub(super) max: f64,
     /// The mean time since the last heartbeat at a random moment. A random moment falls into a long
-    /// gap more often than into a short one, so this is E(G²) / 2 E(G).
+    /// gap more often than into a short one, so for gaps G this is E(G²) / (2 E(G)).
     pub(super) mean_age: f64,
     /// Whether all gaps are equal to the configured interval.
     pub(super) equals_interval: bool,
@@ -30,25 +30,26 @@ impl HeartbeatGap {
         let interval = schedule.interval.seconds();
         // Jitter is a share of the interval.
         let jitter = schedule.jitter.unwrap_or_default();
-        let range = jitter.max - jitter.min;
+        let jitter_range = jitter.max - jitter.min;
         if topology.has_irregular_probes {
             return Err("the time between two probes depends on how they fail");
         }
 
         if schedule.schedule == IntervalMode::FixedRate {
-            if range > 1.0 {
+            if jitter_range > 1.0 {
                 return Err("jitter may be so large that two heartbeats are sent at once");
             }
-            // Jitter moves both ends of a gap, which doubles the variance of a uniform number.
-            let limits =
-                MinMeanMax { min: 1.0 - range, mean: 1.0, max: 1.0 + range }.times(interval);
-            let variance = interval * interval * range * range / 6.0;
+            // The variance of a uniform number is the square of its range, divided by 12. Jitter
+            // moves both ends of a gap, which doubles that.
+            let limits = MinMeanMax { min: 1.0 - jitter_range, mean: 1.0, max: 1.0 + jitter_range }
+                .times(interval);
+            let variance = interval * interval * jitter_range * jitter_range / 6.0;
             return Ok(HeartbeatGap::new(interval, limits, variance));
         }
 
         // With a fixed delay, the interval begins when the previous heartbeat is complete. A reply
         // takes two latencies, and a handshake two more.
-        let reply = match topology.next_heartbeat_waits_for {
+        let wait_for_reply = match topology.next_heartbeat_waits_for {
             WaitsFor::Nothing => MinMeanMax::constant(0.0),
             WaitsFor::Reply(_) if scenario.network.can_lose_messages() => {
                 return Err("after a lost message, the next heartbeat is later");
@@ -61,12 +62,12 @@ impl HeartbeatGap {
             }
         };
         let limits = MinMeanMax {
-            min: interval * (1.0 + jitter.min) + reply.min,
-            mean: interval * (1.0 + f64::midpoint(jitter.min, jitter.max)) + reply.mean,
-            max: interval * (1.0 + jitter.max) + reply.max,
+            min: interval * (1.0 + jitter.min) + wait_for_reply.min,
+            mean: interval * (1.0 + f64::midpoint(jitter.min, jitter.max)) + wait_for_reply.mean,
+            max: interval * (1.0 + jitter.max) + wait_for_reply.max,
         };
-        // The variance of a uniform number is the square of its range, divided by 12.
-        let variance = interval * interval * range * range / 12.0;
+        // Here, each gap contains only one uniform number.
+        let variance = interval * interval * jitter_range * jitter_range / 12.0;
         Ok(HeartbeatGap::new(interval, limits, variance))
     }
 

@@ -14,7 +14,7 @@ use super::sum::Sum;
 use crate::scenario::Scenario;
 
 /// Claims for elections after a random timeout. The follower with the shortest timeout detects the
-/// crash first.
+/// crash first. With `followers_probe`, each follower hears from the leader in its own phase.
 pub(super) fn detection_claims(
     scenario: &Scenario,
     timeout: MinMax<Span>,
@@ -77,22 +77,27 @@ pub(super) fn detection_claims(
     ])
 }
 
-/// The mean of the minimum over all followers of a random part of `range` plus a random part of
-/// `interval`.
-fn mean_first_expiry(range: f64, interval: f64, followers: u32) -> f64 {
+/// How much later than the earliest possible moment the first timeout expires, on average.
+///
+/// Each follower is later by two uniform times: a part of `timeout_range`, and a part of
+/// `interval`, which depends on when it last heard from the leader.
+fn mean_first_expiry(timeout_range: f64, interval: f64, followers: u32) -> f64 {
     const STEPS: u32 = 400;
     let midpoints = |length: f64| {
         (0..STEPS).map(move |step| length * (f64::from(step) + 0.5) / f64::from(STEPS))
     };
 
-    // The probability that the timeout of one follower has not expired at this time.
+    // The probability that the timeout of one follower has not expired at this time. For a given
+    // `timeout_part`, it falls linearly from 1 to 0 within an interval.
     let one_waits = |time: f64| {
-        midpoints(range).map(|part| (1.0 - (time - part) / interval).clamp(0.0, 1.0)).sum::<f64>()
+        midpoints(timeout_range)
+            .map(|timeout_part| (1.0 - (time - timeout_part) / interval).clamp(0.0, 1.0))
+            .sum::<f64>()
             / f64::from(STEPS)
     };
 
     // The mean is the integral of the probability that all still wait (by the midpoint rule).
-    let all_wait =
-        midpoints(range + interval).map(|time| libm::pow(one_waits(time), f64::from(followers)));
-    (range + interval) * all_wait.sum::<f64>() / f64::from(STEPS)
+    let all_wait = midpoints(timeout_range + interval)
+        .map(|time| libm::pow(one_waits(time), f64::from(followers)));
+    (timeout_range + interval) * all_wait.sum::<f64>() / f64::from(STEPS)
 }

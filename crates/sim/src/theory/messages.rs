@@ -1,4 +1,4 @@
-//! The claim about the number of messages.
+//! The *claim* about the number of messages: a predicted value, which a simulation can check.
 //!
 //! For example, 100 members that are each probed every 2 s, and reply, cause 100 × 2 / 2 s = 100
 //! messages per second. Crashes and packet loss lower that number, because fewer replies are sent.
@@ -27,18 +27,23 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         Err(why) => return claim.unknown(why),
     };
 
-    let (exact_or_limit, remark): (fn(f64) -> PredictedValue, _) = match traffic.on_events {
-        EventTraffic::More(why) => (PredictedValue::AtLeast, format!("; more, because {why}")),
-        EventTraffic::Fewer(why) => (PredictedValue::AtMost, format!("; fewer, because {why}")),
-        // Members can only answer each other while both are up.
-        _ if traffic.initiator == Initiator::Peer && traffic.replies > 0.0 && up_share < 1.0 => {
-            (PredictedValue::AtMost, String::new())
-        }
-        _ => (PredictedValue::Exactly, String::new()),
-    };
-
     let members = f64::from(scenario.cluster().members);
     let per_member = messages_per_member(scenario, &traffic, up_share);
+    let per_second = members * per_member / gap.mean;
+
+    // Members can only answer each other while both are up.
+    let peers_miss_replies =
+        traffic.initiator == Initiator::Peer && traffic.replies > 0.0 && up_share < 1.0;
+    let (value, remark) = match traffic.on_events {
+        EventTraffic::More(why) => {
+            (PredictedValue::AtLeast(per_second), format!("; more, because {why}"))
+        }
+        EventTraffic::Fewer(why) => {
+            (PredictedValue::AtMost(per_second), format!("; fewer, because {why}"))
+        }
+        _ if peers_miss_replies => (PredictedValue::AtMost(per_second), String::new()),
+        _ => (PredictedValue::Exactly(per_second), String::new()),
+    };
     let numbers = format!(
         "{} × {} / {}{remark}",
         format_number(members),
@@ -54,7 +59,7 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         ..claim.with_value(
             format!("members × messages per member / {}", gap.name()),
             numbers,
-            exact_or_limit(members * per_member / gap.mean),
+            value,
         )
     }
 }
@@ -64,8 +69,10 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
 fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: f64) -> f64 {
     let TrafficPattern { initiator, replies, observer_initiated, on_events, .. } = *traffic;
     let channels = (scenario.network.channels.len() as f64).max(1.0);
-    // The messages of a member are replies, those that an observer starts, and all others.
-    let initiated = scenario.topology_model().cost.messages - replies - observer_initiated;
+    // There are three sorts of messages: the requests of the `initiator` (heartbeats or probes),
+    // their replies, and what observers send on their own, whether the member is up or not.
+    let all_messages = scenario.topology_model().cost.messages;
+    let requests = all_messages - replies - observer_initiated;
 
     // A request needs a sender that is up. A reply needs both nodes, and a request that
     // arrives.
@@ -76,61 +83,29 @@ fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: 
         (Initiator::Peer, EventTraffic::More(_)) => (2.0 * up_share - 1.0).max(0.0),
         _ => up_share,
     };
-    let answered = 1.0 - scenario.message_delivery().mean_loss();
-    channels * (observer_initiated + initiated * initiator_up + replies * both_up * answered)
+    let request_arrives = 1.0 - scenario.message_delivery().mean_loss();
+    channels * (observer_initiated + requests * initiator_up + replies * both_up * request_arrives)
 }
 
 /// Why a simulation can neither confirm nor refute the claim, if that is so.
 fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
-    let network = &scenario.network;
-    let has_faults = !scenario.faults.is_empty();
-    let sends_replies = traffic.replies > 0.0;
-    let depends_on_link = network.has_special_links()
-        || !network.channels.is_empty()
-        || scenario.members.capacity.is_some();
-    let is_fixed_rate =
-        scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
-
     if let EventTraffic::Other(why) = traffic.on_events {
         return Some(why.to_owned());
     }
-    if sends_replies && !is_fixed_rate && has_faults {
-        return Some("the next probe of a crashed node waits for a timeout".to_owned());
+
+    let has_faults = !scenario.faults.is_empty();
+    let sends_replies = traffic.replies > 0.0;
+    if has_faults && let Some(why) = why_faults_delay_messages(scenario, traffic) {
+        return Some(why.to_owned());
     }
-    if scenario.topology_properties().process.needs_application()
-        && has_faults
-        && (scenario.load().is_some() || !scenario.members.startup.is_zero())
-    {
-        return Some("a busy or starting application delays its messages".to_owned());
+    if sends_replies && let Some(why) = why_network_changes_replies(scenario) {
+        return Some(why.to_owned());
+    }
+    if has_faults && let Some(why) = why_lone_member_matters(scenario) {
+        return Some(why.to_owned());
     }
 
-    if sends_replies && depends_on_link {
-        return Some("the number of replies depends on the link and the queue".to_owned());
-    }
-    if sends_replies && scenario.has_handshakes() && latency_range(scenario).varies() {
-        return Some("a slow handshake can outlast its request".to_owned());
-    }
-    let (_, packets) = scenario.message_size();
-    if sends_replies && packets > 1 && network.can_lose_messages() {
-        return Some("how often a message is lost depends on its size".to_owned());
-    }
-    if sends_replies && network.has_tcp() && network.can_lose_messages() {
-        return Some("a request that is sent again can come too late for a reply".to_owned());
-    }
-
-    let has_two_probing_members =
-        matches!(scenario.topology_model().detection, DetectionModel::Probes { others: 1, .. });
-    if has_two_probing_members && has_faults {
-        return Some("a member that is left alone probes nobody".to_owned());
-    }
-    let cluster = scenario.cluster();
-    if matches!(scenario.topology, TopologyConfig::Pairs(_))
-        && cluster.members % 2 == 1
-        && has_faults
-    {
-        return Some("a fault may or may not hit the node without a partner".to_owned());
-    }
-
+    // Of all faults, the formula only covers crashes of members.
     let observers_send = sends_replies || traffic.observer_initiated > 0.0;
     for fault in &scenario.faults {
         if !fault.is_crash() {
@@ -139,9 +114,59 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
                 fault.kind()
             ));
         }
-        if observers_send && fault.implementation().affects_observers(&cluster) {
+        if observers_send && fault.implementation().affects_observers(&scenario.cluster()) {
             return Some("observers that send messages crash, too".to_owned());
         }
     }
     None
+}
+
+fn why_faults_delay_messages(
+    scenario: &Scenario,
+    traffic: &TrafficPattern,
+) -> Option<&'static str> {
+    let is_fixed_rate =
+        scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
+    if traffic.replies > 0.0 && !is_fixed_rate {
+        Some("the next probe of a crashed node waits for a timeout")
+    } else if scenario.topology_properties().process.needs_application()
+        && (scenario.load().is_some() || !scenario.members.startup.is_zero())
+    {
+        Some("a busy or starting application delays its messages")
+    } else {
+        None
+    }
+}
+
+/// The formula assumes that every request gets its reply with the same, known probability.
+fn why_network_changes_replies(scenario: &Scenario) -> Option<&'static str> {
+    let network = &scenario.network;
+    let (_, packets) = scenario.message_size();
+    if network.has_special_links()
+        || !network.channels.is_empty()
+        || scenario.members.capacity.is_some()
+    {
+        Some("the number of replies depends on the link and the queue")
+    } else if scenario.has_handshakes() && latency_range(scenario).varies() {
+        Some("a slow handshake can outlast its request")
+    } else if packets > 1 && network.can_lose_messages() {
+        Some("how often a message is lost depends on its size")
+    } else if network.has_tcp() && network.can_lose_messages() {
+        Some("a request that is sent again can come too late for a reply")
+    } else {
+        None
+    }
+}
+
+/// The formula assumes that all living members send equally many messages.
+fn why_lone_member_matters(scenario: &Scenario) -> Option<&'static str> {
+    if let DetectionModel::Probes { others: 1, .. } = scenario.topology_model().detection {
+        Some("a member that is left alone probes nobody")
+    } else if let TopologyConfig::Pairs(_) = scenario.topology
+        && scenario.cluster().members % 2 == 1
+    {
+        Some("a fault may or may not hit the node without a partner")
+    } else {
+        None
+    }
 }

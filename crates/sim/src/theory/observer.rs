@@ -108,12 +108,12 @@ impl Observer<'_> {
             return Err("every heartbeat arrives after its timeout");
         }
 
-        let age = if self.gap.equals_interval {
+        let age_name = if self.gap.equals_interval {
             "interval / 2"
         } else {
             "mean age of the last heartbeat"
         };
-        let (check, wait) = match self.wait_after_tick() {
+        let (wait_name, wait) = match self.wait_after_tick() {
             Some(wait) => ("time from a tick to the next check", wait),
             None => ("check interval / 2", self.check_interval / 2.0),
         };
@@ -122,10 +122,10 @@ impl Observer<'_> {
         // makes the timeout start one interval sooner.
         Ok(Sum::of(self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
             .plus("latency", self.latency_term().mean)
-            .minus(age, self.gap.mean_age)
+            .minus(age_name, self.gap.mean_age)
             .plus("jitter", self.jitter_term().mean)
             .minus("interval × loss / (1 − loss)", self.gap.mean * loss / (1.0 - loss))
-            .plus(check, wait)
+            .plus(wait_name, wait)
             .plus("confirmation", self.confirmation + self.confirmation_jitter / 2.0))
     }
 

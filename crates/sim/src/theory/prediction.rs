@@ -31,21 +31,23 @@ impl Prediction {
     pub fn of(scenario: &Scenario) -> Prediction {
         let mut detected_by = DetectedBy::Authority;
         let [earliest, mean, latest] = match detection_claims(scenario) {
-            Ok(claims) => {
-                if let Some(Observable::ShortestDetection(by)) = claims[0].observable {
+            Ok([earliest, mean, latest]) => {
+                // All three claims are about the same observers.
+                if let Some(Observable::ShortestDetection(by)) = earliest.observable {
                     detected_by = by;
                 }
-                claims.map(|claim| claim.value)
+                [earliest.value, mean.value, latest.value]
             }
             Err(why) => std::array::from_fn(|_| PredictedValue::Unknown(why.clone())),
         };
-        let messages_per_s = messages_per_second(scenario, 1.0).value;
+        let up_share = 1.0;
+        let messages_per_s = messages_per_second(scenario, up_share).value;
         Prediction { detected_by, earliest, mean, latest, messages_per_s }
     }
 }
 
 /// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it
-/// includes the time until the last one has failed.
+/// includes the time until the last one has failed. `None` if it is not known in advance.
 pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
     if let DetectionModel::Observers { .. } = scenario.topology_model().detection
         && let Ok(Observer { timeout, .. }) = Observer::of(scenario)
@@ -55,6 +57,8 @@ pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
             max: Span::from_seconds(timeout.max),
         });
     }
+
+    // Without a formula, take the range that the topology states, or else that of the detector.
     if let Timeout::Between(range) = scenario.timeout() {
         return Some(range);
     }

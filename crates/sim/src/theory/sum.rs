@@ -1,4 +1,7 @@
 //! A sum that can be printed as a formula, in words and in numbers.
+//!
+//! `Sum::of("timeout", 3.0).minus("interval", 1.0)` has the formula "timeout − interval", and the
+//! value 2.
 
 use hbsim_base::units::format_seconds;
 
@@ -23,7 +26,8 @@ impl Sum {
         if value == 0.0 {
             return self;
         }
-        let operator = match (self.formula.is_empty(), value < 0.0) {
+        let is_first_term = self.formula.is_empty();
+        let operator = match (is_first_term, value < 0.0) {
             (true, false) => "",
             (true, true) => "−",
             (false, false) => " + ",

@@ -46,6 +46,7 @@ pub(super) fn detection_claims(
     let detected_by = if is_by_majority { DetectedBy::First } else { DetectedBy::Authority };
     let [earliest, mean, latest] = claims_without_values(detected_by);
 
+    // The latency is subtracted, because a probe that is on its way at the crash fails, too.
     let sum = Sum::of("interval", interval).plus("suspicion", suspicion.min.seconds());
     Ok([
         earliest.with_sum(sum.clone().minus("latency", latency.max), PredictedValue::AtLeast),
@@ -62,6 +63,10 @@ pub(super) fn detection_claims(
 fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
     let network = &scenario.network;
     let longest_round_trip = 2.0 * latency_range(scenario).max;
+    let disturbing_fault = scenario
+        .faults
+        .iter()
+        .find(|fault| !fault.is_crash() || fault.crash_profile().refuses_connections);
 
     let why = if network.can_lose_messages() {
         "with packet loss, a node may be suspected before it crashes"
@@ -76,11 +81,10 @@ fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
         "members do not probe at a fixed interval with random phases"
     } else if may_restart_within(scenario, longest_suspicion_s) {
         "nodes may restart before their crash is detected"
-    } else {
-        let mut faults = scenario.faults.iter();
-        let fault =
-            faults.find(|fault| !fault.is_crash() || fault.crash_profile().refuses_connections)?;
+    } else if let Some(fault) = disturbing_fault {
         &format!("a fault of kind {} may change which messages arrive", fault.kind())
+    } else {
+        return None;
     };
     Some(why.to_owned())
 }
@@ -94,6 +98,7 @@ impl ProbedMembers {
     /// an interval, x falls linearly, so the integral is added up one interval at a time.
     fn mean_intervals_until_first_probe(self) -> f64 {
         const NEGLIGIBLE: f64 = 1e-15;
+        // A member is probed by as many others as it probes itself.
         let probers = f64::from(self.count);
 
         let mut mean = 0.0;

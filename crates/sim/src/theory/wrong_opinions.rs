@@ -43,11 +43,12 @@ pub(super) fn false_positive_claims(
     scenario: &Scenario,
     records: &[RunRecord],
 ) -> Vec<TheoryClaim> {
-    let claim = |what: &str, unit, metric| {
+    let measured_claim = |what: &str, unit, metric| {
         TheoryClaim::of(ClaimTopic::FalsePositives, what, unit)
             .measured_by(Observable::Metric(metric))
     };
-    let total = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
+    let total =
+        measured_claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
     let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
         Ok(opinions) => opinions,
         Err(why) => return vec![total.unknown(why)],
@@ -59,7 +60,8 @@ pub(super) fn false_positive_claims(
     let cluster = scenario.cluster();
     let observers = scenario.topology_model().cost.watches;
     let counted_s = (scenario.duration - scenario.warmup).seconds();
-    let (runs, pairs) = if records.is_empty() {
+    let is_only_planned = records.is_empty();
+    let (runs, pairs) = if is_only_planned {
         (f64::from(scenario.replications), f64::from(cluster.members) * observers)
     } else {
         let runs = records.len() as f64;
@@ -70,12 +72,12 @@ pub(super) fn false_positive_claims(
     let expected = pairs * counted_s * runs / recurrence_s;
 
     let per_node_day =
-        claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
+        measured_claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
     // Wrong opinions of several observers at once are one false positive, or none without a quorum.
     let exact_or_limit =
         if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
     vec![
-        claim(
+        measured_claim(
             "time between wrong opinions",
             ValueUnit::Seconds,
             Metric::WrongOpinionRecurrenceMean,
@@ -207,6 +209,7 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
     /// Longer timeouts would take too long to calculate.
     const MAX_INTERVALS: f64 = 1000.0;
     let topology = scenario.topology_model();
+    // `Observer::of` has refused scenarios without a policy.
     let policy = scenario.verdict.policy?;
     let is_probed = scenario.heartbeat_timing().probe_timeout.is_some();
     let exchanges_votes =
@@ -284,16 +287,21 @@ fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
         // The link may change its state before the next heartbeat is sent.
         let good = silent_and_good * (1.0 - good_to_bad) + silent_and_bad * bad_to_good;
         let bad = silent_and_good * good_to_bad + silent_and_bad * (1.0 - bad_to_good);
-        let late = delivery.latency.tail(time_left);
-        silent_and_good = good * (1.0 - arrives_if_good + arrives_if_good * late);
-        silent_and_bad = bad * (1.0 - arrives_if_bad + arrives_if_bad * late);
+        let late_probability = delivery.latency.tail(time_left);
+        silent_and_good = good * (1.0 - arrives_if_good + arrives_if_good * late_probability);
+        silent_and_bad = bad * (1.0 - arrives_if_bad + arrives_if_bad * late_probability);
         time_left -= interval;
     }
     silent_and_good + silent_and_bad
 }
 
 /// The mean number of trials until `count` consecutive successes, which each have this probability.
+/// For example, three heads in a row take 14 tosses of a coin.
 fn mean_trials_until_streak(probability: f64, count: u32) -> f64 {
-    let all = libm::pow(probability, f64::from(count));
-    if probability >= 1.0 { f64::from(count) } else { (1.0 - all) / ((1.0 - probability) * all) }
+    let streak_probability = libm::pow(probability, f64::from(count));
+    if probability >= 1.0 {
+        f64::from(count)
+    } else {
+        (1.0 - streak_probability) / ((1.0 - probability) * streak_probability)
+    }
 }
