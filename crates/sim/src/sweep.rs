@@ -94,19 +94,20 @@ impl Sweep {
     /// there is one combination.
     pub fn extract(
         document: &mut Document,
-        sweeps: &[Assignment],
-        conditions: &[String],
+        sweep_arguments: &[Assignment],
+        where_arguments: &[String],
     ) -> Result<Sweep, Error> {
         let diagnostics = Diagnostics::default();
-        let (axes, conditions) = reading::read_sweep(document, sweeps, conditions, &diagnostics);
+        let (axes, conditions) =
+            reading::read_sweep(document, sweep_arguments, where_arguments, &diagnostics);
         if diagnostics.count() > 0 {
             return Err(document.error(diagnostics));
         }
 
-        let words_at = |path| axes.iter().flat_map(|axis| axis.words_at(path)).collect();
+        let labels_at = |path| axes.iter().flat_map(|axis| axis.labels_at(path)).collect();
         let kinds = TriedKinds {
-            topologies: words_at(TOPOLOGY_KIND),
-            detectors: words_at(DETECTOR_KIND),
+            topologies: labels_at(TOPOLOGY_KIND),
+            detectors: labels_at(DETECTOR_KIND),
             swept: axes.iter().map(|axis| axis.path.clone()).collect(),
         };
         Ok(Sweep { axes, conditions, kinds })
@@ -235,11 +236,12 @@ impl Sweep {
         let mut combination = Combination::at(position);
         let mut unused_keys = Vec::new();
         loop {
-            let scenario = self.read_without(&unused_keys, &mut combination, base, files);
+            let scenario =
+                self.read_and_mark_unused_axes(&unused_keys, &mut combination, base, files);
             if let Err(error) = &scenario {
                 // No key is left out twice, so the loop ends.
                 if let Some(path) = next_unused_key(error, &unused_keys) {
-                    combination.unused_axes |= self.axes_within(&path);
+                    combination.unused_axes |= self.bits_of_axes_within(&path);
                     unused_keys.push((path, error.clone()));
                     continue;
                 }
@@ -253,7 +255,7 @@ impl Sweep {
 
     /// Reads a combination without `unused_keys`. If its topology leaves nothing of a fault, this
     /// marks the axes of that fault as unused.
-    fn read_without(
+    fn read_and_mark_unused_axes(
         &self,
         unused_keys: &[(String, Error)],
         combination: &mut Combination,
@@ -262,7 +264,7 @@ impl Sweep {
     ) -> Result<Scenario, Error> {
         let change = change_kinds(self.document(base, *combination)?, files, &self.kinds)?;
         for fault in &change.dropped_faults {
-            combination.unused_axes |= self.axes_within(fault);
+            combination.unused_axes |= self.bits_of_axes_within(fault);
         }
 
         let mut document = change.document;
@@ -270,7 +272,7 @@ impl Sweep {
             let was_written = document.remove(path).is_some();
             // The user is told what was left out. A swept key needs no such note, because its
             // column is empty in this row.
-            let is_swept = self.axes_within(path) != 0;
+            let is_swept = self.bits_of_axes_within(path) != 0;
             if was_written && !is_swept {
                 document.left_out.push(path.clone());
             }
@@ -279,7 +281,7 @@ impl Sweep {
     }
 
     /// A bit for each axis that sweeps this key, or a key in this table.
-    fn axes_within(&self, path: &str) -> u32 {
+    fn bits_of_axes_within(&self, path: &str) -> u32 {
         let mut bits = 0;
         for (number, axis) in self.axes.iter().enumerate() {
             if is_within(&axis.path, path) {

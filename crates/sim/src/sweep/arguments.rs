@@ -10,15 +10,15 @@ use super::axis::VALUES_EXAMPLE;
 pub fn split_axes(argument: &str) -> Vec<String> {
     let mut axes = Vec::new();
     let mut start = 0;
-    let mut depth = 0u32;
-    let mut quote = None;
+    let mut open_brackets = 0u32;
+    let mut open_quote = None;
     for (position, c) in argument.char_indices() {
-        match (quote, c) {
-            (Some(open), _) if open == c => quote = None,
-            (None, '"' | '\'') => quote = Some(c),
-            (None, '[' | '{') => depth += 1,
-            (None, ']' | '}') => depth = depth.saturating_sub(1),
-            (None, ',') if depth == 0 && starts_with_path(&argument[position + 1..]) => {
+        match (open_quote, c) {
+            (Some(open), _) if open == c => open_quote = None,
+            (None, '"' | '\'') => open_quote = Some(c),
+            (None, '[' | '{') => open_brackets += 1,
+            (None, ']' | '}') => open_brackets = open_brackets.saturating_sub(1),
+            (None, ',') if open_brackets == 0 && starts_with_path(&argument[position + 1..]) => {
                 axes.push(argument[start..position].to_owned());
                 start = position + 1;
             }

@@ -70,14 +70,14 @@ impl SweepAxis {
         }
 
         let mut seen = BTreeSet::new();
-        for Value { kind, origin } in &mut values {
+        for Value { kind, origin: value_origin } in &mut values {
             // Tables and charts need percentages such as "5%" as numbers.
             if let Some(share) = kind.as_share() {
                 *kind = ValueKind::Float(share);
             }
             if !seen.insert(normalized(kind).to_string()) {
                 let reason = format!("{} appears twice", printable(&kind.to_string()));
-                return fail(origin, &reason, "every value must be different");
+                return fail(value_origin, &reason, "every value must be different");
             }
         }
         Some(SweepAxis::new(written.steps, written.key, values))
@@ -120,7 +120,7 @@ impl SweepAxis {
     }
 
     /// The values that the axis sets at `path`, as texts and without duplicates.
-    pub(super) fn words_at(&self, path: &str) -> BTreeSet<String> {
+    pub(super) fn labels_at(&self, path: &str) -> BTreeSet<String> {
         self.all_settings()
             .filter(|setting| with_kind(setting.steps.clone(), &setting.value).join(".") == path)
             .map(|setting| label(&setting.value.kind))
@@ -174,7 +174,7 @@ fn normalized(value: &ValueKind) -> ValueKind {
         ValueKind::Integer(Some(number)) if number.unsigned_abs() < 1 << 53 => {
             ValueKind::Float(*number as f64)
         }
-        // The pattern matches -0.0, too.
+        // This turns -0.0 into 0.0, because the pattern matches both.
         ValueKind::Float(0.0) => ValueKind::Float(0.0),
         ValueKind::List(items) => {
             let mut items = items.clone();

@@ -68,9 +68,9 @@ fn read_case(
         diagnostics.add(&entry.key, "this is not a valid name for a case", Some(help.to_owned()));
         return None;
     }
-    let case = format!("the case `{}`", printable(name));
+    let the_case = format!("the case `{}`", printable(name));
     let ValueKind::Table(entries) = &entry.value.kind else {
-        let reason = format!("{case} must be a table, found {}", entry.value.kind.describe());
+        let reason = format!("{the_case} must be a table, found {}", entry.value.kind.describe());
         diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
         return None;
     };
@@ -92,7 +92,7 @@ fn read_case(
             settings.push(Setting { steps, ..setting });
         }
     }
-    report_duplicates(&settings, &case, diagnostics);
+    report_duplicates(&settings, &the_case, diagnostics);
     Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
 }
 
@@ -126,8 +126,8 @@ fn overlaps(setting: &Setting, axis: &SweepAxis) -> bool {
         .is_some_and(|inner| setting.value.get(inner).is_some())
 }
 
-/// Reports paths that are set twice. `case` names the case in the error message.
-fn report_duplicates(settings: &[Setting], case: &str, diagnostics: &Diagnostics) {
+/// Reports paths that are set twice. `the_case` is how the error message names their case.
+fn report_duplicates(settings: &[Setting], the_case: &str, diagnostics: &Diagnostics) {
     for (index, setting) in settings.iter().enumerate() {
         let is_duplicate = settings.iter().enumerate().any(|(other_index, other)| {
             match setting.steps.strip_prefix(&other.steps[..]) {
@@ -140,7 +140,7 @@ fn report_duplicates(settings: &[Setting], case: &str, diagnostics: &Diagnostics
         });
         if is_duplicate {
             let path = printable(&setting.path());
-            let reason = format!("`{path}` is set twice in {case}");
+            let reason = format!("`{path}` is set twice in {the_case}");
             diagnostics.add(&setting.key, reason, Some("keep one of them".to_owned()));
         }
     }
@@ -166,15 +166,15 @@ fn report_useless_arguments(cases: &[NamedCase], document: &Document, diagnostic
     }
 }
 
-/// The cases that a setting such as `case = ["a", "b"]` names, in that order.
+/// The cases that a selection such as `case = ["a", "b"]` names, in that order.
 pub(super) fn select_cases(
-    cases: Vec<NamedCase>,
+    cases: &[NamedCase],
     Setting { key, value, .. }: &Setting,
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
     if cases.is_empty() {
         diagnostics.add(key, "this sweep has no cases", Some(EXAMPLE.to_owned()));
-        return cases;
+        return Vec::new();
     }
     let names = match &value.kind {
         ValueKind::List(items) if !items.is_empty() => items.as_slice(),

@@ -20,6 +20,10 @@ use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 use super::{Cell, Combination, Sweep};
 use crate::scenario::Scenario;
 
+// The results of a condition. The third is `None`, if the condition needs a key that is missing.
+const HOLDS: Option<bool> = Some(true);
+const FAILS: Option<bool> = Some(false);
+
 /// All valid cells with their positions. The iterator ends after the first error.
 pub struct SweepCells<'a> {
     sweep: &'a Sweep,
@@ -32,10 +36,10 @@ pub struct SweepCells<'a> {
     first_contradiction: Option<Error>,
     /// The keys that have applied to no valid cell so far, each with its error. `None` until there
     /// is a valid cell.
-    unused_keys: Option<Vec<(String, Error)>>,
+    never_used_keys: Option<Vec<(String, Error)>>,
     /// The keys that the errors of impossible cells blame. Such a key does apply somewhere, so it
-    /// is no mistake if it is among `unused_keys`. For example, sweep the topology with a quorum
-    /// of 3. Gossip has no quorum, but the quorum makes the cell with one monitor impossible.
+    /// is no mistake if it is among `never_used_keys`. For example, sweep the topology with a
+    /// quorum of 3. Gossip has no quorum, but the quorum makes a cell with one monitor impossible.
     contradicted_keys: BTreeSet<String>,
     path_search: PathSearch,
 }
@@ -60,7 +64,7 @@ impl<'a> SweepCells<'a> {
             positions: 0..sweep.combinations(),
             has_ended: false,
             first_contradiction: None,
-            unused_keys: None,
+            never_used_keys: None,
             contradicted_keys: BTreeSet::new(),
             path_search,
         }
@@ -70,7 +74,7 @@ impl<'a> SweepCells<'a> {
     /// ruled out, which is usually after the first cell.
     pub fn check(mut self) -> Result<(), Error> {
         while self.next_valid_cell()?.is_some() {
-            let all_keys_apply = self.unused_keys.as_ref().is_some_and(Vec::is_empty);
+            let all_keys_apply = self.never_used_keys.as_ref().is_some_and(Vec::is_empty);
             if all_keys_apply && self.path_search.missing.is_empty() {
                 break;
             }
@@ -86,7 +90,9 @@ impl<'a> SweepCells<'a> {
 
             match scenario {
                 Ok(scenario) => {
-                    let never_used = self.unused_keys.get_or_insert_with(|| unused_keys.clone());
+                    // Keep the keys that are unused in this cell and in all earlier ones.
+                    let never_used =
+                        self.never_used_keys.get_or_insert_with(|| unused_keys.clone());
                     never_used
                         .retain(|(path, _)| unused_keys.iter().any(|(other, _)| other == path));
                     return Ok(Some((position, scenario)));
@@ -98,12 +104,15 @@ impl<'a> SweepCells<'a> {
                 }
             }
         }
-        self.mistake_after_last_cell().map_or(Ok(None), Err)
+        match self.mistake_after_last_cell() {
+            Some(mistake) => Err(mistake),
+            None => Ok(None),
+        }
     }
 
     fn mistake_after_last_cell(&self) -> Option<Error> {
         let diagnostics = Diagnostics::default();
-        let Some(unused_keys) = &self.unused_keys else {
+        let Some(unused_keys) = &self.never_used_keys else {
             if self.first_contradiction.is_some() {
                 return self.first_contradiction.clone();
             }
@@ -160,13 +169,12 @@ pub(super) fn selected_cell(
     }
 
     // First try the conditions on the written keys, so that they can exclude a cell with errors.
-    // A condition that needs any other key has the result `None`.
     let document = sweep.document(base, Combination::at(position as u32)).map_err(in_cell)?;
     let written = document.root();
     search.missing.retain(|(steps, _)| written.get(steps).is_none());
     let results =
         Vec::from_iter(sweep.conditions.iter().map(|condition| condition.matches(written)));
-    if results.contains(&Ok(Some(false))) {
+    if results.contains(&Ok(FAILS)) {
         // A path that is still missing may be among this cell's defaults, and is then not misspelt.
         if !search.missing.is_empty()
             && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
@@ -178,7 +186,7 @@ pub(super) fn selected_cell(
 
     let cell = read()?;
     let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
-    if search.missing.is_empty() && results.iter().all(|result| *result == Ok(Some(true))) {
+    if search.missing.is_empty() && results.iter().all(|result| *result == Ok(HOLDS)) {
         return Ok(Some(cell));
     }
 
@@ -189,7 +197,7 @@ pub(super) fn selected_cell(
     let diagnostics = Diagnostics::default();
     for condition in &sweep.conditions {
         match condition.matches(&resolved) {
-            Ok(holds) => is_selected &= holds != Some(false),
+            Ok(result) => is_selected &= result != FAILS,
             Err(FormulaError { span, reason, help }) => {
                 diagnostics.add(&condition.source.location_of(&span), reason, help);
             }

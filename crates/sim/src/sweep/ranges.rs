@@ -50,19 +50,19 @@ const MAX_DIGITS: u32 = 18;
 
 /// The values of a range.
 pub(super) fn range_values(range: &str) -> Result<Vec<ValueKind>, RangeError> {
-    let text = &printable(range.trim());
+    let shown = &printable(range.trim());
     let Some((first, rest)) = range.split_once("..") else {
         let help = format!(
-            "write [\"{text}\"] for a single value, or a range such as \"1s..10s step 1s\""
+            "write [\"{shown}\"] for a single value, or a range such as \"1s..10s step 1s\""
         );
-        return invalid(format!("`{text}` is not a range"), help);
+        return invalid(format!("`{shown}` is not a range"), help);
     };
     let with_step = rest.split_once("step");
     let with_log = rest.split_once("log");
     let last = with_step.or(with_log).map_or(rest, |(last, _)| last);
 
-    let first = parse_bound(first, text)?;
-    let last = parse_bound(last, text)?;
+    let first = parse_bound(first, shown)?;
+    let last = parse_bound(last, shown)?;
     if (first.kind == NumberKind::Duration) != (last.kind == NumberKind::Duration) {
         return invalid(
             "the range mixes a duration and a number",
@@ -76,14 +76,14 @@ pub(super) fn range_values(range: &str) -> Result<Vec<ValueKind>, RangeError> {
     }
 
     if let Some((_, step)) = with_step {
-        linear_steps(first, last, parse_bound(step, text)?)
+        linear_steps(first, last, parse_bound(step, shown)?)
     } else if let Some((_, count)) = with_log {
         logarithmic_steps(first, last, count.trim())
     } else if first.kind.max(last.kind) == NumberKind::Integer {
-        linear_steps(first, last, Decimal { digits: 1, ..first })
+        linear_steps(first, last, Decimal { digits: 1, decimals: 0, kind: NumberKind::Integer })
     } else {
         let help =
-            format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
+            format!("write \"{shown} step …\", or \"{shown} log 5\" for five logarithmic steps");
         invalid("the range has no step", help)
     }
 }
@@ -151,7 +151,8 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
         return None;
     }
 
-    let kind = if whole == text { NumberKind::Integer } else { NumberKind::Float };
+    let has_point_or_exponent = whole != text;
+    let kind = if has_point_or_exponent { NumberKind::Float } else { NumberKind::Integer };
     Some(Decimal { digits, decimals, kind })
 }
 
@@ -232,16 +233,16 @@ fn linear_steps(
 fn logarithmic_steps(
     first: Decimal,
     last: Decimal,
-    count: &str,
+    count_text: &str,
 ) -> Result<Vec<ValueKind>, RangeError> {
     /// The precisions that are tried. An `f64` has no more than 15 reliable digits.
     const SIGNIFICANT_DIGITS: RangeInclusive<usize> = 3..=15;
 
-    let count = match count.parse() {
+    let count = match count_text.parse() {
         Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
         _ => {
             let limit = Sweep::MAX_VALUES;
-            let found = printable(count);
+            let found = printable(count_text);
             let reason =
                 format!("expected a number of values from 2 to {limit} after log, found `{found}`");
             return invalid(reason, "write for example \"1s..100s log 5\"");
@@ -264,9 +265,9 @@ fn logarithmic_steps(
     // and 100.67. Three digits would turn them into the two ends, but four digits keep both.
     let kind = first.kind.max(last.kind);
     let mut most_kept = Vec::new();
-    for digits in SIGNIFICANT_DIGITS {
+    for precision in SIGNIFICANT_DIGITS {
         let mut kept = Vec::new();
-        for number in inner.iter().filter_map(|value| round_to_digits(*value, digits, kind)) {
+        for number in inner.iter().filter_map(|value| round_to_digits(*value, precision, kind)) {
             let previous = *kept.last().unwrap_or(&first);
             if is_less(previous, number) && is_less(number, last) {
                 kept.push(number);
@@ -284,11 +285,11 @@ fn logarithmic_steps(
     Ok(all.map(|number| Decimal { kind, ..number }.to_toml()).collect())
 }
 
-/// Rounds `value` to this many significant digits, and to a whole number unless `kind` is `Float`.
+/// Rounds `value` to `precision` significant digits, and to a whole number unless it is a `Float`.
 /// `None` if the result has too many digits for a [`Decimal`].
-fn round_to_digits(value: f64, digits: usize, kind: NumberKind) -> Option<Decimal> {
+fn round_to_digits(value: f64, precision: usize, kind: NumberKind) -> Option<Decimal> {
     // Formatting does the rounding: with three digits, 12345.6 becomes `1.23e4`.
-    let text = format!("{value:.*e}", digits - 1);
+    let text = format!("{value:.*e}", precision - 1);
     if kind == NumberKind::Float {
         return parse_decimal(&text);
     }

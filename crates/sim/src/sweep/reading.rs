@@ -24,7 +24,7 @@ use super::cases::{NamedCase, read_cases, select_cases};
 use super::{Setting, Sweep, SweepAxis};
 use crate::scenario::{TOPOLOGY_KIND, full_path};
 
-/// The content of `[sweep]`.
+/// The content of `[sweep]` and of the arguments, before the values of the axes are parsed.
 #[derive(Default)]
 struct WrittenSweep {
     axes: Vec<Setting>,
@@ -33,7 +33,7 @@ struct WrittenSweep {
 }
 
 /// Removes `[sweep]` from `document` and reads it, together with the arguments of `--sweep` and
-/// `--where`. Returns the axes and the conditions, which are only valid without `diagnostics`.
+/// `--where`. Returns the axes and the conditions, which are invalid if an error was reported.
 pub(super) fn read_sweep(
     document: &mut Document,
     sweep_arguments: &[Assignment],
@@ -41,56 +41,92 @@ pub(super) fn read_sweep(
     diagnostics: &Diagnostics,
 ) -> (Vec<SweepAxis>, Vec<Formula>) {
     let table = document.remove("sweep");
-    let document = &without_swept_topology(document, table.as_ref(), sweep_arguments);
-    let WrittenSweep { mut axes, mut conditions, mut cases } = match &table {
-        Some(table) => read_table(table, document, diagnostics),
+    let at_table = table.as_ref().map(|table| &table.key);
+    let for_lookup = &without_swept_topology(document, table.as_ref(), sweep_arguments);
+
+    let mut written = match &table {
+        Some(table) => read_table(table, for_lookup, diagnostics),
         None => WrittenSweep::default(),
     };
+    written.add_arguments(sweep_arguments, where_arguments, for_lookup, diagnostics);
+    written.expand_names_in_conditions(for_lookup);
+    written.apply_case_selection(diagnostics);
+    written.report_missing_values(at_table, diagnostics);
+    report_invalid_paths(&written.axes, for_lookup, diagnostics);
 
-    for argument in sweep_arguments {
-        let Some(axis) = read_argument(argument, document, diagnostics) else { continue };
-        match axes.iter_mut().find(|other| other.steps == axis.steps) {
-            Some(other) => *other = axis,
-            None => axes.push(axis),
+    let axes = parse_axes(written.axes, written.cases, diagnostics);
+    report_too_many_combinations(&axes, at_table.unwrap_or(&SourceLocation::Document), diagnostics);
+    (axes, written.conditions)
+}
+
+impl WrittenSweep {
+    /// An axis from an argument replaces an earlier axis with the same path.
+    fn add_arguments(
+        &mut self,
+        sweep_arguments: &[Assignment],
+        where_arguments: &[String],
+        document: &Document,
+        diagnostics: &Diagnostics,
+    ) {
+        for argument in sweep_arguments {
+            let Some(axis) = read_argument(argument, document, diagnostics) else { continue };
+            match self.axes.iter_mut().find(|other| other.steps == axis.steps) {
+                Some(other) => *other = axis,
+                None => self.axes.push(axis),
+            }
+        }
+        for argument in where_arguments {
+            let origin = SourceLocation::Argument(format!("--where {argument}").into());
+            let value = Value { kind: ValueKind::Text(argument.clone()), origin };
+            read_conditions(&value, &mut self.conditions, diagnostics);
         }
     }
-    for argument in where_arguments {
-        let origin = SourceLocation::Argument(format!("--where {argument}").into());
-        let value = Value { kind: ValueKind::Text(argument.clone()), origin };
-        read_conditions(&value, &mut conditions, diagnostics);
+
+    /// Expands short names such as `interval`, but only to keys that exist. Any other word may be a
+    /// text that lacks its quotes, which has an error of its own.
+    fn expand_names_in_conditions(&mut self, document: &Document) {
+        for path in self.conditions.iter_mut().flat_map(|condition| &mut condition.paths) {
+            if let Ok(full) = full_path(document, &path.steps.join("."))
+                && let Ok(steps) = parse_path(&full)
+                && (self.axes.iter().any(|axis| axis.steps == steps)
+                    || document.at(&full).is_some())
+            {
+                path.steps = steps;
+            }
+        }
     }
 
-    // Expand the short names in conditions, but only to keys that exist. Any other word may be a
-    // text that lacks its quotes, which has an error of its own.
-    for path in conditions.iter_mut().flat_map(|condition| &mut condition.paths) {
-        if let Ok(full) = full_path(document, &path.steps.join("."))
-            && let Ok(steps) = parse_path(&full)
-            && (axes.iter().any(|axis| axis.steps == steps) || document.at(&full).is_some())
+    /// `--sweep case=a,b` is not an axis, but selects among the named cases.
+    fn apply_case_selection(&mut self, diagnostics: &Diagnostics) {
+        if let Some(index) =
+            self.axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN])
         {
-            path.steps = steps;
+            self.cases = select_cases(&self.cases, &self.axes.remove(index), diagnostics);
         }
     }
 
-    // `--sweep case=a,b` is not an axis, but selects among the named cases.
-    if let Some(index) = axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]) {
-        cases = select_cases(cases, &axes.remove(index), diagnostics);
+    /// `[sweep]` or `--where` without any axis is a mistake. Having neither is fine.
+    fn report_missing_values(&self, at_table: Option<&SourceLocation>, diagnostics: &Diagnostics) {
+        let at_condition = self.conditions.first().map(|condition| &condition.source.origin);
+        if self.axes.is_empty()
+            && self.cases.is_empty()
+            && diagnostics.count() == 0
+            && let Some(location) = at_table.or(at_condition)
+        {
+            let help = "write a path and its values: \"topology.interval\" = [\"1s\", \"2s\"]";
+            diagnostics.add(location, "the sweep has no values", Some(help.to_owned()));
+        }
     }
+}
 
-    // `[sweep]` or `--where` without any axis is a mistake. Having neither is fine.
-    let at_table = table.as_ref().map(|table| &table.key);
-    let at_condition = conditions.first().map(|condition| &condition.source.origin);
-    if axes.is_empty()
-        && cases.is_empty()
-        && diagnostics.count() == 0
-        && let Some(location) = at_table.or(at_condition)
-    {
-        let help = "write a path and its values: \"topology.interval\" = [\"1s\", \"2s\"]";
-        diagnostics.add(location, "the sweep has no values", Some(help.to_owned()));
-    }
-    report_invalid_paths(&axes, document, diagnostics);
-
+/// Parses the lists and ranges. The named cases become a further axis, which comes first.
+fn parse_axes(
+    written: Vec<Setting>,
+    cases: Vec<NamedCase>,
+    diagnostics: &Diagnostics,
+) -> Vec<SweepAxis> {
     let mut axes: Vec<_> =
-        axes.into_iter().filter_map(|axis| SweepAxis::read(axis, diagnostics)).collect();
+        written.into_iter().filter_map(|axis| SweepAxis::read(axis, diagnostics)).collect();
     report_overlaps(&axes, diagnostics);
     for case in &cases {
         case.report_overlaps(&axes, diagnostics);
@@ -98,12 +134,19 @@ pub(super) fn read_sweep(
     if !cases.is_empty() {
         axes.insert(0, SweepAxis::of_cases(cases));
     }
+    axes
+}
 
+fn report_too_many_combinations(
+    axes: &[SweepAxis],
+    location: &SourceLocation,
+    diagnostics: &Diagnostics,
+) {
     let counts = axes.iter().map(|axis| axis.values.len() as u64);
     if counts.clone().fold(1, u64::saturating_mul) > Sweep::MAX_COMBINATIONS {
         let factors = Vec::from_iter(counts.map(|count| count.to_string())).join(" × ");
         diagnostics.add(
-            at_table.unwrap_or(&SourceLocation::Document),
+            location,
             format!(
                 "{factors} combinations are more than the limit of {}",
                 Sweep::MAX_COMBINATIONS
@@ -111,7 +154,6 @@ pub(super) fn read_sweep(
             Some("use fewer values, or sweep fewer keys".to_owned()),
         );
     }
-    (axes, conditions)
 }
 
 /// Reads the table `[sweep]` of the file.
@@ -123,12 +165,14 @@ fn read_table(table: &TableEntry, document: &Document, diagnostics: &Diagnostics
         return sweep;
     };
 
-    // An empty table counts as an axis, so that it gets an error about its missing values.
-    let is_empty = |table: &Value| matches!(&table.kind, ValueKind::Table(keys) if keys.is_empty());
-    let mut axes = Vec::new();
+    // Each key of a nested table is an axis. But an empty table counts as an axis itself, so that
+    // it gets an error about its missing values.
+    let is_axis_itself =
+        |nested: &Value| matches!(&nested.kind, ValueKind::Table(keys) if keys.is_empty());
+    let mut with_short_names = Vec::new();
     for (key, entry) in entries {
         if key != "where" && key != "cases" {
-            axes.extend(Setting::all_in(key, entry, is_empty, diagnostics));
+            with_short_names.extend(Setting::all_in(key, entry, is_axis_itself, diagnostics));
         }
     }
     if let Some(entry) = entries.get("where") {
@@ -138,12 +182,13 @@ fn read_table(table: &TableEntry, document: &Document, diagnostics: &Diagnostics
         sweep.cases = read_cases(entry, document, diagnostics);
     }
 
-    // The keys of a table are sorted by name, so restore the order of the file.
-    axes.sort_by_key(|axis| match axis.value.origin {
+    // The keys of a table are sorted by name, so restore the order of the file. Axes that are not
+    // from the file come last.
+    with_short_names.sort_by_key(|axis| match axis.value.origin {
         SourceLocation::File { start, .. } => start,
         _ => usize::MAX,
     });
-    for axis in axes {
+    for axis in with_short_names {
         sweep.axes.extend(with_full_path(axis, document, diagnostics));
     }
 
@@ -183,8 +228,10 @@ fn with_full_path(
     document: &Document,
     diagnostics: &Diagnostics,
 ) -> Option<Setting> {
-    // The step `0` leads to the first item of a list. A range has no items.
-    let first_value = axis.value.get(&["0".to_owned()]).unwrap_or(&axis.value);
+    let first_value = match &axis.value.kind {
+        ValueKind::List(items) if !items.is_empty() => &items[0],
+        _ => &axis.value,
+    };
     Some(Setting { steps: axis.full_steps(first_value, document, diagnostics)?, ..axis })
 }
 

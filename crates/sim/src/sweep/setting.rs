@@ -17,21 +17,21 @@ pub(super) struct Setting {
 
 impl Setting {
     /// The settings in the entry at `path`. A nested table continues the path, so
-    /// `network = { loss = 0.1 }` gives `network.loss = 0.1`, unless `is_one_value` holds for it.
+    /// `network = { loss = 0.1 }` gives `network.loss = 0.1`, unless `keeps_table_whole` says so.
     pub(super) fn all_in(
         path: &str,
         entry: &TableEntry,
-        is_one_value: fn(&Value) -> bool,
+        keeps_table_whole: fn(&Value) -> bool,
         diagnostics: &Diagnostics,
     ) -> Vec<Setting> {
         let TableEntry { key, value, .. } = entry;
         let mut settings = Vec::new();
         match (parse_path(path), &value.kind) {
             (Err(reason), _) => diagnostics.add(key, reason, None),
-            (Ok(steps), ValueKind::Table(entries)) if !is_one_value(value) => {
+            (Ok(steps), ValueKind::Table(entries)) if !keeps_table_whole(value) => {
                 for (name, inner) in entries {
                     let path = format!("{}.{name}", steps.join("."));
-                    settings.extend(Setting::all_in(&path, inner, is_one_value, diagnostics));
+                    settings.extend(Setting::all_in(&path, inner, keeps_table_whole, diagnostics));
                 }
             }
             (Ok(steps), _) => {
@@ -45,16 +45,18 @@ impl Setting {
         self.steps.join(".")
     }
 
-    /// The path with its short name expanded; `None` after an error was reported. It depends on the
-    /// `value` to be set: with a text such as `gossip`, `topology` becomes `topology.kind`.
+    /// The path with its short name expanded; `None` after an error was reported.
+    ///
+    /// The path depends on what is set there: with a text such as `gossip`, `topology` becomes
+    /// `topology.kind`. A case passes its value as `single_value`, and an axis its first value.
     pub(super) fn full_steps(
         &self,
-        value: &Value,
+        single_value: &Value,
         document: &Document,
         diagnostics: &Diagnostics,
     ) -> Option<Vec<String>> {
         match full_path(document, &self.path()).and_then(|path| parse_path(&path)) {
-            Ok(steps) => Some(with_kind(steps, value)),
+            Ok(steps) => Some(with_kind(steps, single_value)),
             Err(reason) => {
                 diagnostics.add(&self.key, reason, None);
                 None
