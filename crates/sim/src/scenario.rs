@@ -200,25 +200,24 @@ impl Scenario {
         }
 
         // The parameters of a real system, and formulas, are first replaced by plain values.
-        let original = document;
-        let document = &*formulas::resolve(parameters::resolve(original)?)?;
+        let resolved = &*formulas::resolve(parameters::resolve(document)?)?;
         let loader = loader.into();
-        let scenario = read_document(document, "the scenario", &diagnostics, |table| {
-            reading::read_scenario(table, document, &loader)
+        let scenario = read_document(resolved, "the scenario", &diagnostics, |table| {
+            reading::read_scenario(table, resolved, &loader)
         });
 
         match scenario {
             Some(mut scenario) if diagnostics.count() == 0 => {
                 for entry in &mut scenario.not_simulated {
-                    entry.remember_given(original);
+                    entry.remember_given(document);
                 }
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
             _ => {
-                diagnostics.revise_after(0, |error| keys::explain_unknown_key(error, document));
+                diagnostics.revise_after(0, |error| keys::explain_unknown_key(error, resolved));
                 // A side effect of an option may have caused the error, so list these effects.
-                let notes = document.notes.iter().map(|note| format!("note: {note}"));
-                Err(notes.fold(document.error(diagnostics), Error::with_context))
+                let notes = resolved.notes.iter().map(|note| format!("note: {note}"));
+                Err(notes.fold(resolved.error(diagnostics), Error::with_context))
             }
         }
     }

@@ -23,8 +23,8 @@ struct AvailableTargets {
     has_channels: bool,
 }
 
-/// Changes the faults of a document, and notes that there. Returns the paths of the faults that are
-/// left out.
+/// Adapts the faults of a document, and lists what they lose in `document.left_out`. Returns the
+/// paths of the faults that are dropped as a whole.
 pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles) -> Vec<String> {
     // The faults may name absent nodes, so read the scenario without them to see which it has.
     let mut without_faults = document.clone();
@@ -37,10 +37,10 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
     let targets = AvailableTargets {
         cluster: scenario.cluster(),
         has_leader: scenario.topology_properties().elects_leader,
-        has_channels: !scenario.network.channel_names().is_empty(),
+        has_channels: !scenario.network.channels.is_empty(),
     };
 
-    let mut left_out = Vec::new();
+    let mut dropped_faults = Vec::new();
     for (number, fault) in faults.iter().enumerate() {
         let path = format!("faults.{number}");
         let kind = document.text_at(&format!("{path}.kind")).unwrap_or_default().to_owned();
@@ -52,17 +52,22 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
             document.left_out.push(format!("{kind} of {}", absent.join(", ")));
             let nothing = Value::from_argument("{ kind = \"none\" }", &fault.origin);
             replace(document, &path, nothing.expect("it is TOML"));
-            left_out.push(path);
+            dropped_faults.push(path);
         }
     }
-    left_out
+    dropped_faults
 }
 
 impl AvailableTargets {
     /// Removes from a fault what the topology lacks, and adds those names to `absent`. Returns
     /// whether enough is left for a fault.
-    fn fit_fault(&self, document: &mut Document, fault: &str, absent: &mut Vec<String>) -> bool {
-        if let Some(channel) = document.text_at(&format!("{fault}.channel"))
+    fn fit_fault(
+        &self,
+        document: &mut Document,
+        fault_path: &str,
+        absent: &mut Vec<String>,
+    ) -> bool {
+        if let Some(channel) = document.text_at(&format!("{fault_path}.channel"))
             && !self.has_channels
         {
             absent.push(channel.to_owned());
@@ -70,7 +75,7 @@ impl AvailableTargets {
         }
 
         for key in SELECTOR_KEYS {
-            let path = format!("{fault}.{key}");
+            let path = format!("{fault_path}.{key}");
             let Some(written) = document.at(&path) else { continue };
             let Some(fitted) = self.fit_selectors(written, absent) else { return false };
 

@@ -1,8 +1,9 @@
-//! How many living nodes one random fault can *evict* (get declared dead) at once.
+//! How many living nodes one random fault can *evict* (get declared dead) at once, in a *burst*.
+//! An *incident* is one occurrence of such a fault.
 //!
 //! Ten runs may contain fifty pauses of the monitor, but no long one. Their count of false
 //! positives is then zero, and only the settings tell that a long pause would evict every node. So
-//! these figures are generous guesses. They only widen intervals, and never change a value.
+//! these figures are generous guesses. They only widen 95 % intervals, and never change a value.
 
 use hbsim_engine::faults::{FaultConfig, Incidents};
 use hbsim_engine::metrics::PossibleBursts;
@@ -23,17 +24,17 @@ struct Evictions {
     /// How many occur in an average run.
     per_run: f64,
     /// About how long the nodes stay marked down.
-    seconds: f64,
+    marked_down_s: f64,
 }
 
 /// What one occurrence of a random fault can cause.
 pub(crate) fn possible_bursts(scenario: &Scenario) -> PossibleBursts {
     let mut bursts = PossibleBursts::default();
-    for Evictions { nodes, per_run, seconds, .. } in evictions(scenario) {
+    for Evictions { nodes, per_run, marked_down_s, .. } in evictions(scenario) {
         let nodes = f64::from(nodes);
         bursts.false_positives.add(nodes, per_run);
         bursts.wrong_opinions.add(nodes * f64::from(observers_per_node(scenario)), per_run);
-        bursts.false_downtime_s.add(nodes * seconds, per_run);
+        bursts.false_downtime_s.add(nodes * marked_down_s, per_run);
     }
     bursts
 }
@@ -74,16 +75,18 @@ fn evictions(scenario: &Scenario) -> Vec<Evictions> {
                 continue;
             }
 
-            // Each heartbeat of an incident can begin a series of losses that is long enough.
-            let excess = incidents.mean_excess(harmless_s, scenario.duration);
+            // An incident may lose only some heartbeats, but each of them can begin a series of
+            // losses that is long enough. With a gap of 1 s, 3 harmless seconds and 10 % loss, an
+            // incident of 7 s has 1 + 4 such beginnings, each with a chance of 0.1³.
+            let excess_s = incidents.mean_excess(harmless_s, scenario.duration);
             let losses_needed = (harmless_s / scale.gap).ceil().max(1.0);
             let all_lost = libm::pow(incidents.loss, losses_needed);
-            let chance = (all_lost * (1.0 + excess / scale.gap)).min(1.0);
+            let chance = (all_lost * (1.0 + excess_s / scale.gap)).min(1.0);
             evictions.push(Evictions {
                 fault: position,
                 nodes: most_evicted_by(scenario, &incidents),
                 per_run: long_incidents * chance,
-                seconds: excess + scale.recovery,
+                marked_down_s: excess_s + scale.recovery,
             });
         }
     }
@@ -99,6 +102,7 @@ fn declares_silent_regions_dead(scenario: &Scenario) -> bool {
 /// `gap` is the mean time between two heartbeats that arrive. All times are in seconds.
 fn harmless_seconds(scenario: &Scenario, fault: &FaultConfig, timeout: f64, gap: f64) -> f64 {
     let properties = scenario.topology_properties();
+    // In gossip, a heartbeat is passed on in tables, and so is older when it arrives.
     let age_of_heartbeat = if properties.has_tables() {
         properties.time_to_spread(scenario.cluster()).seconds()
     } else {

@@ -59,15 +59,17 @@ fn region_sizes(document: &Document) -> Option<Vec<(String, u64)>> {
 
 /// Distributes `total` in proportion to `sizes`. Each share is rounded down, but not below 1. Then
 /// the shares with the largest rounding error are corrected by 1 until the sum is right.
+///
+/// For example, 10 nodes in the proportion 1 : 2 are first 3 and 6, and then 3 and 7.
 fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
     // `total` and a size each fit into a `u32`, so their product does not overflow.
-    let sum: u64 = sizes.iter().sum();
-    let mut shares = Vec::from_iter(sizes.iter().map(|size| (total * size / sum).max(1)));
+    let old_total: u64 = sizes.iter().sum();
+    let mut shares = Vec::from_iter(sizes.iter().map(|size| (total * size / old_total).max(1)));
 
     loop {
-        // The rounding error of a share, multiplied by `sum` so that it is a whole number.
+        // The rounding error of a share, multiplied by `old_total` so that it is a whole number.
         let excess = |index: usize| {
-            i128::from(shares[index]) * i128::from(sum) - i128::from(total * sizes[index])
+            i128::from(shares[index]) * i128::from(old_total) - i128::from(total * sizes[index])
         };
         let indices = 0..shares.len();
         match shares.iter().sum::<u64>().cmp(&total) {

@@ -24,6 +24,7 @@ const BUILT_IN: [(&str, &str); 5] = [
     ("wan", include_str!("../../conditions/wan.toml")),
 ];
 
+// `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
     /// How the network and the processes behave.
     pub struct Conditions(context: FaultReadContext<'_>) {
@@ -102,7 +103,8 @@ impl Conditions {
         /// As in the conditions `quiet`.
         const LOOPBACK_LATENCY: Span = Span::from_nanos(100_000);
         self.faults.retain(|named| !named.fault.is_between_hosts());
-        if self.single_losses.is_none() {
+        let is_measured = self.single_losses.is_some();
+        if !is_measured {
             self.latency = Some(LatencyDistribution::constant(LOOPBACK_LATENCY));
             self.loss = 0.0;
         }
@@ -129,7 +131,7 @@ pub fn use_conditions_file(
     text: &str,
     set: &[Assignment],
 ) -> Result<(), Error> {
-    let kind = Document::parse(name, text)?.root().kind.clone();
+    let table = Document::parse(name, text)?.root().kind.clone();
     let origin = SourceLocation::Argument(format!("--in {name}").into());
 
     let mut replaced = Vec::new();
@@ -164,7 +166,7 @@ pub fn use_conditions_file(
     }
 
     document
-        .insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
+        .insert(&["conditions".to_owned()], Value { kind: table, origin: origin.clone() }, &origin)
         .map_err(Error::invalid)
 }
 
@@ -187,13 +189,13 @@ fn has_own_network(scenario: &Scenario) -> bool {
 
 /// The words with which results name the conditions: `on a quiet network`.
 pub(super) fn conditions_text(scenario: &Scenario) -> String {
-    let has_faults = scenario
+    let disturbs_living_nodes = scenario
         .own_faults()
         .iter()
         .any(|fault| !fault.stops_nodes() && !scenario.has_no_effect(fault));
     let conditions = scenario.conditions.as_ref();
     let about = conditions.map_or("on a quiet network", |conditions| &conditions.about);
-    let own = match (has_own_network(scenario), has_faults) {
+    let own = match (has_own_network(scenario), disturbs_living_nodes) {
         (true, true) => "network and faults",
         (true, false) => "network",
         (false, true) => "faults",

@@ -1,4 +1,4 @@
-//! `[[expect]]`: a goal for the result.
+//! `[[expect]]`: a goal for the result, such as `metric = "detection_s_p99"` with `below = "20s"`.
 
 use hbsim_base::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, optional, required,
@@ -7,6 +7,7 @@ use hbsim_base::units::Span;
 use hbsim_engine::metrics::Metric;
 use serde::Serialize;
 
+// `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
     /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % interval
     /// counts.
@@ -45,6 +46,7 @@ impl ExpectationLimit {
 
 impl Expectation {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        // No metric is negative, so without `above` the lower limit is 0.
         if let Some(below) = self.below.map(ExpectationLimit::as_number)
             && below <= self.above.map_or(0.0, ExpectationLimit::as_number)
         {
@@ -62,10 +64,10 @@ impl Expectation {
                 ),
             }
         }
-        let is_duration = self.metric.is_duration();
+
         for (key, limit) in [("below", self.below), ("above", self.above)] {
             if let Some(ExpectationLimit::Duration(_)) = limit
-                && !is_duration
+                && !self.metric.is_duration()
             {
                 let reason = format!("{} is a number, not a duration", self.metric.name());
                 table.report(key, reason, format!("write a number: {key} = 3"));

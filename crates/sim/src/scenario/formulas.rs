@@ -69,14 +69,14 @@ pub(super) fn resolve(mut document: Cow<'_, Document>) -> Result<Cow<'_, Documen
             };
 
             match duration.into_toml() {
-                Ok(kind) => {
-                    let result = Value { kind, origin: value.origin.clone() };
+                Ok(as_toml) => {
+                    let result = Value { kind: as_toml, origin: value.origin.clone() };
                     let inserted =
                         document.to_mut().insert(&steps_of(&path), result, &value.origin);
                     has_progress |= inserted.is_ok();
                 }
-                // The duration cannot be written, for example because it is negative. As a misfit,
-                // that only makes one row of a sweep impossible, instead of the whole sweep.
+                // The duration cannot be written, for example because it is negative. That counts
+                // as a conflict between keys, which only rules out one row of a sweep, and not all.
                 Err(reason) => {
                     let misfit = Misfit { path, cause: MisfitCause::Conflict };
                     diagnostics.add_misfit(&value.origin, reason, EXAMPLE, misfit);

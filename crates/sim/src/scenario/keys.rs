@@ -32,7 +32,8 @@ pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {
     keys
 });
 
-/// Adds the keys of a table and of the tables in it. `outer` names the tables around it.
+/// Adds the keys of a table and of the tables in it. `outer` names the tables around it. For the
+/// top of the file, `table` and `heading` are empty.
 fn collect(
     declaration: &TableDeclaration,
     table: &str,
@@ -47,17 +48,18 @@ fn collect(
     let outer = &[outer, &[declaration.name]].concat();
 
     let kinds = declaration.all_kinds().iter().map(|(kind, of_kind)| (Some(*kind), of_kind));
+    // First the keys that all kinds share, then those of each kind.
     for (kind, part) in [(None, declaration)].into_iter().chain(kinds) {
-        for key in part.all_keys() {
+        for key_declaration in part.all_keys() {
             let table = table.to_owned();
             let heading = heading.to_owned();
-            let key = DeclaredKey { table, heading, kind, declaration: key.clone() };
+            let key = DeclaredKey { table, heading, kind, declaration: key_declaration.clone() };
             if let Some(inner) = key.declaration.value_type.table() {
-                let heading = match key.declaration.value_type {
+                let inner_heading = match key.declaration.value_type {
                     ValueType::List(..) => format!("[[{}]]", key.path()),
                     _ => format!("[{}]", key.path()),
                 };
-                collect(&inner, &key.path(), &heading, outer, keys);
+                collect(&inner, &key.path(), &inner_heading, outer, keys);
             }
             keys.push(key);
         }
@@ -89,13 +91,14 @@ pub fn nearest_keys(is_meant: impl Fn(&DeclaredKey) -> bool) -> Vec<&'static Dec
 }
 
 /// Improves the help for an unknown key. The reader of a table only knows its own keys, but not
-/// those of other kinds and tables.
+/// those of other kinds and tables. A key of another kind also gets the cause `Unused`.
 pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
     let Some(misfit) = &mut error.misfit else { return };
     if misfit.cause != MisfitCause::Unknown {
         return;
     }
     let (table, name) = misfit.path.rsplit_once('.').unwrap_or(("", &misfit.path));
+    let is_at_top = table.is_empty();
     let declared_table = without_item_numbers(table);
 
     // The key may belong to another kind of the same table.
@@ -124,17 +127,18 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
         // comes first.
         let original_help = error.help.take().unwrap_or_default();
         let elsewhere = format!("There is a key `{name}` {places}");
-        error.help = Some(if original_help.ends_with('?') {
+        let suggests_spelling = original_help.ends_with('?');
+        error.help = Some(if suggests_spelling {
             format!("{original_help} {elsewhere}")
-        } else if table.is_empty() {
+        } else if is_at_top {
             // A key at the top of the file most likely just lacks its table.
             format!("it belongs {places}; see hbsim help {name}")
         } else {
             format!("{original_help}. {elsewhere}")
         });
-    } else if table.is_empty() {
+    } else if is_at_top {
         // An option can name a key without its table, so look for a similar key in all tables.
-        error.help = similar_key(name).or(error.help.take());
+        error.help = suggest_similar_key(name).or(error.help.take());
     }
 }
 
@@ -149,7 +153,7 @@ fn places_of(name: &str) -> Option<String> {
     (!places.is_empty()).then(|| places.join(" and "))
 }
 
-fn similar_key(name: &str) -> Option<String> {
+fn suggest_similar_key(name: &str) -> Option<String> {
     let names = || ALL_KEYS.iter().map(|key| key.declaration.name);
     let has_word = |key: &&str| key.split('_').any(|word| word == name);
     let meant = names().find(has_word).or_else(|| closest_match(name, names()))?;

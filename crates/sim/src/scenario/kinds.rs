@@ -97,7 +97,8 @@ impl TriedKinds {
         for with_topology in with_each_kind(document, TOPOLOGY_KIND, &self.topologies) {
             for combination in with_each_kind(&with_topology, DETECTOR_KIND, &self.detectors) {
                 // All misfits may be dropped here, so the keys that remain are in use.
-                let Ok(draft) = adapt(&combination, old, files, |_| true) else { continue };
+                let may_drop_any = |_: &str| true;
+                let Ok(draft) = adapt(&combination, old, files, may_drop_any) else { continue };
                 let adapted = draft.finish(&self.swept).document;
                 if adapted.at(path).is_some() && Scenario::read(&adapted, files.clone()).is_ok() {
                     return true;

@@ -275,7 +275,7 @@ impl NetworkConfig {
     }
 
     fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
-        self.check_channels(table, context);
+        self.check_and_complete_channels(table, context);
         self.check_unused_connection_keys(table);
         self.check_connections(table, context);
         if self.on_disconnect.is_some() {
@@ -391,7 +391,11 @@ impl NetworkConfig {
 
     /// Checks `[[network.channels]]`. If there are channels, also sets `required_channels` to its
     /// default.
-    fn check_channels(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+    fn check_and_complete_channels(
+        &mut self,
+        table: &TableReader<'_>,
+        context: &NetworkReadContext<'_>,
+    ) {
         let count = self.channels.len();
         if count == 0 {
             return;

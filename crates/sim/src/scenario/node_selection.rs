@@ -15,6 +15,8 @@ pub fn select_nodes(
     option: &str,
     selectors: &str,
 ) -> Result<Vec<Range<u32>>, Error> {
+    // A selector only depends on the nodes. The fields for files, channels, leaves and hosts are
+    // placeholders.
     let loader = FileLoader::from(std::path::Path::new(""));
     let context = FaultReadContext {
         cluster: scenario.cluster(),
@@ -33,7 +35,8 @@ pub fn select_nodes(
     let mut ranges = Vec::new();
     for selector in selectors.split(',') {
         let mut document = Document::parse(option, "")?;
-        document.set_value(&argument, "nodes", &format!("{:?}", selector.trim()))?;
+        let quoted = format!("{:?}", selector.trim());
+        document.set_value(&argument, "nodes", &quoted)?;
         let diagnostics = Diagnostics::default();
         let nodes: Option<NodeSet> = read_table(document.root(), option, &diagnostics, |table| {
             let entry = table.entry("nodes")?;

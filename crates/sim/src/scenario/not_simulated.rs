@@ -8,6 +8,7 @@ use hbsim_engine::faults::FaultConfig;
 
 use super::{Description, Scenario};
 
+// `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
     /// Settings of a real system that are accepted but have no effect, or anything else that the
     /// scenario leaves out.
@@ -101,10 +102,13 @@ pub(super) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omis
             ),
             Affected::Restarts => (has_restart_loop, "The loop"),
             Affected::Recovery => (scenario.clients.is_some(), "The recovery"),
+            // This only concerns the limits that `tune` finds.
             Affected::Survival => continue,
         };
 
-        if is_relevant && entry.names.is_empty() {
+        // Behaviour that is left out always matters, but a setting only if the user has given it.
+        let is_behaviour = entry.names.is_empty();
+        if is_relevant && is_behaviour {
             omissions.push(Omission {
                 affects,
                 text: format!("{subject} is not simulated in full: {}", entry.note.0),

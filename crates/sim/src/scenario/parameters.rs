@@ -363,7 +363,7 @@ pub(super) fn lines_of<'a>(
     parameters: impl Iterator<Item = &'a Parameter>,
 ) -> Vec<String> {
     // For each place, such as a file: a heading, followed by its lines.
-    let mut places = Vec::<Vec<String>>::new();
+    let mut sections = Vec::<Vec<String>>::new();
     let values = ParameterValues::of(&scenario.parameters);
     for parameter in parameters {
         let Some(value) = parameter.usable_value() else { continue };
@@ -382,14 +382,14 @@ pub(super) fn lines_of<'a>(
         for (Description(place), Description(line)) in lines {
             let heading = format!("# {place}");
             let line = line.replace("{}", &text);
-            match places.iter_mut().find(|lines| lines[0] == heading) {
-                Some(lines) if lines.contains(&line) => (),
-                Some(lines) => lines.push(line),
-                None => places.push(vec![heading, line]),
+            match sections.iter_mut().find(|section| section[0] == heading) {
+                Some(section) if section.contains(&line) => (),
+                Some(section) => section.push(line),
+                None => sections.push(vec![heading, line]),
             }
         }
     }
-    places.concat()
+    sections.concat()
 }
 
 /// The rules whose conditions hold. None count as long as all parameters have their defaults.

@@ -47,11 +47,11 @@ pub(super) fn read_scenario(
     {
         members.groups.clone_from(&hierarchy.named_groups);
     }
-    let count = members.as_ref().map_or(UNKNOWN_NODE_COUNT, ClusterConfig::node_count);
+    let member_count = members.as_ref().map_or(UNKNOWN_NODE_COUNT, ClusterConfig::node_count);
     let cluster = match &topology {
-        Some(topology) => topology.cluster(count),
+        Some(topology) => topology.cluster(member_count),
         None => Cluster {
-            members: count,
+            members: member_count,
             monitors: UNKNOWN_NODE_COUNT,
             coordinators: UNKNOWN_NODE_COUNT,
             globals: UNKNOWN_NODE_COUNT,
@@ -71,6 +71,7 @@ pub(super) fn read_scenario(
     };
     let verdict =
         table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
+    // A large run may save work by following only a sample of the nodes.
     let follows_sample = properties.is_some_and(|properties| properties.speed.follows_sample);
     if follows_sample && verdict.and_then(|verdict| verdict.policy?.limit).is_some() {
         let reason = "a `limit` counts all suspected nodes, but only a sample of them is followed";
@@ -78,7 +79,7 @@ pub(super) fn read_scenario(
     }
 
     // What clients, links and faults can refer to.
-    let known_nodes = if topology.is_some() { cluster } else { Cluster::of_peers(count) };
+    let known_nodes = if topology.is_some() { cluster } else { Cluster::of_peers(member_count) };
     let regions = members.as_ref().map(|members| members.machines_by_region(known_nodes));
     let mut context = FaultReadContext {
         cluster,
@@ -247,8 +248,8 @@ fn read_actions_and_clients(
     let actions = table.optional_table("actions", |table| Actions::read(table, &()));
     let FaultReadContext { cluster, has_leader, .. } = *context;
     let is_elected_by_majority = has_leader && cluster.non_members() == 0;
-    let context = ClientsReadContext { cluster, has_leader, is_elected_by_majority, actions };
-    let clients = table.optional_table("clients", |table| Clients::read(table, &context));
+    let for_clients = ClientsReadContext { cluster, has_leader, is_elected_by_majority, actions };
+    let clients = table.optional_table("clients", |table| Clients::read(table, &for_clients));
 
     if let Some(actions) = actions
         && let Some(action) = actions.only_for_clients()

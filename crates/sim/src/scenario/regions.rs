@@ -6,7 +6,8 @@ use hbsim_base::config::{FromValue, MAX_COUNT, Value, ValueKind, ValuePosition, 
 use hbsim_base::error::printable;
 use serde::{Serialize, Serializer};
 
-/// The members of each region. They are numbered in the alphabetical order of the regions.
+/// The members of each region. They are numbered in the alphabetical order of the regions, so in
+/// the example eu has `0..200` and us has `200..600`.
 #[derive(Clone, Debug)]
 pub(super) struct Regions(pub(super) Vec<(String, Range<u32>)>);
 
@@ -30,6 +31,7 @@ impl<C> FromValue<C> for Regions {
         let mut regions = Vec::new();
         let mut total = 0u32;
         for (name, entry) in entries {
+            // This reports an invalid count, even if the name is invalid, too.
             let count = position.read(&entry.value, context);
             if !is_name(name) {
                 let reason = format!("`{}` is not a valid region name", printable(name));
@@ -88,7 +90,8 @@ pub(super) fn is_name(name: &str) -> bool {
         && name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_')
 }
 
-/// [`is_name`] as a regular expression for the JSON schema.
+/// [`is_name`] as a regular expression for the JSON schema. To allow the letters of all scripts,
+/// it lists what is forbidden: all of ASCII except for letters, digits, `-` and `_`.
 pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 
 /// Writes regions as they appear in a file: each name with its number of members.

@@ -1,4 +1,8 @@
 //! The JSON schemas of scenario files and conditions files.
+//!
+//! Most of a schema is generated from the declarations of the tables, in two parts: which keys are
+//! allowed, and which are required. This file adds the rules that span several tables, and
+//! `[sweep]`. A rule with `"additionalProperties": true` leaves all other keys alone.
 
 use hbsim_base::config::schema::{
     allowed_keys, definitions, duration_pattern, has_kind, reference, required_keys,
@@ -64,6 +68,7 @@ fn with_header(mut schema: Value, id: &str, title: &str) -> String {
 }
 
 /// The kinds of topologies that need no `[detector]`.
+/// They are found by reading a small scenario of each kind.
 fn kinds_without_detector() -> Vec<&'static str> {
     let is_valid_without_detector = |kind: &&str| {
         let text = format!("cluster.nodes = 9\ntopology.kind = '{kind}'");
@@ -124,8 +129,9 @@ fn axis() -> Value {
 /// A pattern for ranges: two numbers or two durations, and the steps between them.
 fn range_pattern() -> String {
     let number = r"[-+]?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+|\s*%)?";
-    let duration = duration_pattern(false);
-    let duration = duration.trim_start_matches('^').trim_end_matches('$');
+    let must_be_positive = false;
+    let anchored = duration_pattern(must_be_positive);
+    let duration = anchored.trim_start_matches('^').trim_end_matches('$');
     let integer = r"[-+]?[0-9]+";
     let integers = format!(r"({integer})\s*\.\.\s*({integer})");
     let numbers = format!(r"({number})\s*\.\.\s*({number})\s*(step\s*({number})|log\s*[0-9]+)");

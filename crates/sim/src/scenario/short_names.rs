@@ -22,6 +22,10 @@ use super::{TOPOLOGY_KIND, own_protocol};
 const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
 const OPTIONAL_TABLES: [&str; 3] = ["detector", "actions", "clients"];
 
+/// The "table" of the keys that are in no table.
+const TOP_LEVEL: &str = "";
+const ANY_KIND: Option<&str> = None;
+
 /// A word in the place of one of these tables is its kind.
 const WITH_KINDS: [&str; 2] = ["topology", "detector"];
 
@@ -101,7 +105,7 @@ fn candidates(document: &Document, key: &str) -> Result<Vec<String>, String> {
     }
 
     // 4. A key at the top of the file, such as `seed`.
-    if declares("", None, name) {
+    if declares(TOP_LEVEL, ANY_KIND, name) {
         return Ok(vec![key.to_owned()]);
     }
 
@@ -201,7 +205,7 @@ fn in_other_kinds(document: &Document, name: &str) -> impl Iterator<Item = &'sta
     let is_added = document.added_kinds.iter().any(|kind| kind.keys.contains(&name));
     WITH_KINDS
         .into_iter()
-        .filter(move |table| declares(table, None, name) || (is_added && *table == "topology"))
+        .filter(move |table| declares(table, ANY_KIND, name) || (is_added && *table == "topology"))
 }
 
 /// Whether a table of this kind can have a key of this name. Without a `kind`, the keys of all

@@ -12,7 +12,8 @@ pub(crate) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
     let HeartbeatTiming { interval, probe_timeout, .. } = scenario.heartbeat_timing();
     let latency = delivery.latency.mean();
     let loss = delivery.mean_loss();
-    // The deviation takes long to calculate, and only detectors that learn need it.
+    // The deviation takes long to calculate, and only detectors that learn need it. The others get
+    // infinity, which stands for an unknown deviation.
     let learns = scenario.detector.kind.implementation().learns();
     let deviation = if learns { standard_deviation(&delivery.latency) } else { f64::INFINITY };
 
@@ -31,8 +32,8 @@ pub(crate) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
     }
 }
 
-/// The standard deviation of a distribution in seconds; infinite if the longest of a billion values
-/// still contribute.
+/// The standard deviation of a distribution in seconds; infinite if even the rarest latencies
+/// still contribute noticeably.
 ///
 /// The variance is the integral of the squared distance between quantile and mean. The steps are
 /// equal in the logarithm of the tail probability, because rare long latencies can contribute most.
@@ -58,12 +59,12 @@ fn standard_deviation(latency: &impl Latency) -> f64 {
         if step_index % STEPS_PER_DECADE == 0 {
             last_decade = 0.0;
         }
-        // Walk from the median into both tails. A step covers the probability `share * step`.
-        let share = 0.5 * libm::exp(-step * (f64::from(step_index) + 0.5));
-        let short = latency.quantile(share) - mean;
-        let long = latency.quantile(1.0 - share) - mean;
-        last_decade += long * long * share * step;
-        variance += (short * short + long * long) * share * step;
+        // Walk from the median into both tails. A step covers the probability `tail * step`.
+        let tail = 0.5 * libm::exp(-step * (f64::from(step_index) + 0.5));
+        let low_offset = latency.quantile(tail) - mean;
+        let high_offset = latency.quantile(1.0 - tail) - mean;
+        last_decade += high_offset * high_offset * tail * step;
+        variance += (low_offset * low_offset + high_offset * high_offset) * tail * step;
     }
     if last_decade > MAX_LAST_DECADE * variance { f64::INFINITY } else { variance.sqrt() }
 }

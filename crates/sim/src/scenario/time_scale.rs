@@ -17,13 +17,14 @@ const WARMUP_HEARTBEATS: f64 = 10.0;
 /// A rate limit on verdicts starts full, so it allows more verdicts at first than in the long term.
 /// The warm-up therefore lasts this many times as long as it takes to refill the whole burst.
 const REFILLS_IN_WARMUP: f64 = 4.0;
-/// A warm-up does not wait longer for that, nor for a push-pull. Either can take hours.
+/// A warm-up does not wait longer for that, nor for a *push-pull*, in which two members of SWIM
+/// exchange all that they know. Either can take hours.
 const MOST_HEARTBEATS_TO_SETTLE: f64 = 200.0;
 /// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
 /// by a tenth or more, the pattern repeats within this many cycles.
 const CYCLES_WITH_DRIFT: f64 = 10.0;
 /// Experiments do not wait for a restart that takes longer. A node that is fenced may never return.
-const LONGEST_RESTART: f64 = 600.0;
+const LONGEST_RESTART_S: f64 = 600.0;
 
 /// How long a node may be silent before an observer gives up on it.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -112,23 +113,12 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
     let jitter = policy.confirm_jitter.seconds();
     let longest_timeout = timeout + (max - min) + jitter + checks * check_period;
 
-    // The warm-up lasts until the slowest mechanism has settled.
-    let learning = if detector.learns() {
-        detector.time_to_learn(Span::from_seconds(gap)).seconds()
-    } else {
-        0.0
-    };
-    let verdict_rate = policy.limit.and_then(|limit| limit.steady_rate);
-    let one_refill =
-        verdict_rate.map_or(0.0, |rate| f64::from(rate.burst) * rate.interval().seconds());
-    let longest_wait = MOST_HEARTBEATS_TO_SETTLE * gap;
-    let all_refills = (REFILLS_IN_WARMUP * one_refill).min(longest_wait);
-    let push_pull = topology.push_pull_interval.seconds().min(longest_wait);
-    let warmup = learning.max(all_refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
+    let push_pull = topology.push_pull_interval.seconds().min(MOST_HEARTBEATS_TO_SETTLE * gap);
+    let warmup = seconds_to_settle(scenario, policy, gap).max(push_pull);
 
     let restart_time =
         scenario.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
-    let restart = (restart_time <= LONGEST_RESTART)
+    let restart = (restart_time <= LONGEST_RESTART_S)
         .then_some(restart_time + scenario.time_to_start().seconds());
 
     let cycles = if scenario.has_clock_drift() { CYCLES_WITH_DRIFT } else { 1.0 };
@@ -143,6 +133,22 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
         warmup,
         heartbeats,
     }
+}
+
+/// The time until the detector has learned, a rate limit on verdicts has settled, and every
+/// observer has heard from every node.
+fn seconds_to_settle(scenario: &Scenario, policy: VerdictPolicy, gap: f64) -> f64 {
+    let detector = scenario.detector.kind.implementation();
+    let learning = if detector.learns() {
+        detector.time_to_learn(Span::from_seconds(gap)).seconds()
+    } else {
+        0.0
+    };
+    let verdict_rate = policy.limit.and_then(|limit| limit.steady_rate);
+    let one_refill =
+        verdict_rate.map_or(0.0, |rate| f64::from(rate.burst) * rate.interval().seconds());
+    let all_refills = (REFILLS_IN_WARMUP * one_refill).min(MOST_HEARTBEATS_TO_SETTLE * gap);
+    learning.max(all_refills).max(WARMUP_HEARTBEATS * gap)
 }
 
 /// The timeout that the settings state.

@@ -27,6 +27,7 @@ pub struct SearchKey {
 
 /// The key that makes the cluster wait longer.
 pub(super) fn timeout_key(scenario: &Scenario) -> SearchKey {
+    // SWIM detects failures itself, but can be given a timeout in `[detector]`.
     if scenario.protocol_timeout.is_some() {
         return SearchKey { path: "detector.timeout", step: None };
     }
@@ -44,21 +45,22 @@ pub(super) fn timeout_key(scenario: &Scenario) -> SearchKey {
 }
 
 /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,
-/// or both ends of an election timeout. `None` if it is enough to set `key`. With `is_literal`,
-/// `detector.margin` means only the margin. `round` rounds the longest election timeout, in
-/// seconds.
+/// or both ends of an election timeout. `None` if it is enough to set `key`.
+///
+/// The key `detector.margin` stands for the whole timeout, unless `margin_is_literal`. Misses are
+/// counted in units of `interval`, which defaults to that of the scenario.
 pub(super) fn keys_of_timeout(
     scenario: &Scenario,
     key: &str,
     timeout: Span,
     interval: Option<Span>,
-    is_literal: bool,
-    round: fn(f64) -> f64,
+    margin_is_literal: bool,
+    round_seconds: fn(f64) -> f64,
 ) -> Option<Vec<String>> {
     let counts_misses =
         scenario.detector.kind.implementation().timeout_key() == TimeoutKey::MissesAndMargin;
     match (key, scenario.topology_model().detection) {
-        (MISSES_AND_MARGIN, _) if counts_misses && !is_literal => {
+        (MISSES_AND_MARGIN, _) if counts_misses && !margin_is_literal => {
             let interval = interval.unwrap_or(scenario.heartbeat_timing().interval);
             let misses = timeout.nanos().checked_div(interval.nanos()).unwrap_or(0);
             let margin = in_one_unit(timeout - interval.times(misses));
@@ -66,11 +68,11 @@ pub(super) fn keys_of_timeout(
         }
         (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
             let ratio = (max.seconds() / min.seconds()).max(NARROWEST_ELECTION_RANGE);
-            let longest = Span::from_seconds(round(timeout.scaled(ratio).seconds()));
-            let [min, max] = [timeout, longest].map(in_one_unit);
+            let longest = Span::from_seconds(round_seconds(timeout.scaled(ratio).seconds()));
+            let [new_min, new_max] = [timeout, longest].map(in_one_unit);
             Some(vec![
-                format!("{ELECTION_TIMEOUT}=[\"{min}\",\"{max}\"]"),
-                format!("detector={{kind=\"timeout\",timeout=\"{max}\"}}"),
+                format!("{ELECTION_TIMEOUT}=[\"{new_min}\",\"{new_max}\"]"),
+                format!("detector={{kind=\"timeout\",timeout=\"{new_max}\"}}"),
             ])
         }
         _ => None,

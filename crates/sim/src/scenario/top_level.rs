@@ -18,6 +18,7 @@ use serde::Serialize;
 
 use super::{ClusterConfig, Conditions, Expectation, NetworkConfig, NotSimulated, Parameter, Rule};
 
+// `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
     /// The keys of a scenario that are not in a table.
     pub(super) struct ScenarioKeys(file_name: String) {
@@ -45,7 +46,7 @@ hbsim_base::table! {
 }
 
 impl ScenarioKeys {
-    fn check(&mut self, table: &TableReader<'_>, _: &String) {
+    fn check(&mut self, table: &TableReader<'_>, _file_name: &String) {
         let ScenarioKeys { warmup, duration, .. } = self;
         if warmup >= duration {
             let reason = format!("warmup ({warmup}) must be shorter than duration ({duration})");
@@ -83,7 +84,8 @@ impl VerdictConfig {
 /// All keys of a scenario.
 pub(super) fn declaration() -> TableDeclaration {
     let table = ValueType::Table;
-    let list = |declaration| table(declaration).list(0);
+    let min_items = 0;
+    let list = |declaration| table(declaration).list(min_items);
     let tables = [
         ("cluster", "The nodes.", <ClusterConfig as FromValue>::value_type()),
         (

@@ -1,4 +1,5 @@
-//! Warns of links and faults that no message of the topology meets.
+//! Warns of links and faults that affect no message of the topology. For example, a lossy link
+//! between two members has no effect if members only talk to the monitor.
 //!
 //! The check only knows which roles talk to each other. In doubt, it assumes that they do.
 
@@ -15,10 +16,10 @@ type Route = [Range<u32>; 2];
 pub(super) fn unused_link_warnings(scenario: &Scenario) -> Vec<String> {
     let routes = routes(scenario);
     let kind = scenario.topology.kind();
-    let is_used = |[from, to]: [Vec<Range<u32>>; 2]| {
-        routes.iter().any(|route| leads_from_to(route, &from, &to))
+    let is_used = |from: &[Range<u32>], to: &[Range<u32>]| {
+        routes.iter().any(|route| leads_from_to(route, from, to))
     };
-    let unused =
+    let warning_about =
         |what: String| format!("{what} has no effect, because {kind} sends no message that way");
 
     let mut warnings = Vec::new();
@@ -28,8 +29,8 @@ pub(super) fn unused_link_warnings(scenario: &Scenario) -> Vec<String> {
         );
     }
     for (position, link) in scenario.network.links.iter().enumerate() {
-        if !is_used([link.from.ranges(), link.to.ranges()]) {
-            warnings.push(unused(format!("network.links.{position}")));
+        if !is_used(&link.from.ranges(), &link.to.ranges()) {
+            warnings.push(warning_about(format!("network.links.{position}")));
         }
     }
     for (position, fault) in scenario.own_faults().iter().enumerate() {
@@ -37,10 +38,10 @@ pub(super) fn unused_link_warnings(scenario: &Scenario) -> Vec<String> {
         if matches!(fault, FaultConfig::Partition(_)) && scenario.clients.is_some() {
             continue;
         }
-        if let Some(links) = fault.affected_links(scenario.cluster())
-            && !links.into_iter().any(|links| is_used([links.senders, links.receivers]))
+        if let Some(affected) = fault.affected_links(scenario.cluster())
+            && !affected.iter().any(|links| is_used(&links.senders, &links.receivers))
         {
-            warnings.push(unused(scenario.fault_name(position)));
+            warnings.push(warning_about(scenario.fault_name(position)));
         }
     }
     warnings
@@ -60,13 +61,14 @@ fn routes(scenario: &Scenario) -> Vec<Route> {
         Watches::Groups(groups) if !properties.elects_leader => {
             groups.into_iter().map(|group| [group.subjects, group.observers]).collect()
         }
-        // All talk to the store of the lease, whoever watches its holder.
+        // With a lease, for example, all members talk to its store, whoever holds the lease.
         _ => vec![[members, non_members.clone()]],
     };
     // Replies go the other way, and so do the acknowledgements of TCP.
     if !properties.heartbeats.are_one_way || scenario.network.has_tcp() {
         routes.extend(routes.clone().into_iter().map(|[from, to]| [to, from]));
     }
+    // Monitors and coordinators may talk to each other.
     routes.push([non_members.clone(), non_members]);
     routes
 }
@@ -81,7 +83,7 @@ fn leads_from_to([senders, receivers]: &Route, from: &[Range<u32>], to: &[Range<
             .take(2)
             .collect()
     };
-    let from = first_two(from, senders);
-    let to = first_two(to, receivers);
-    from.iter().any(|sender| to.iter().any(|receiver| sender != receiver))
+    let some_senders = first_two(from, senders);
+    let some_receivers = first_two(to, receivers);
+    some_senders.iter().any(|sender| some_receivers.iter().any(|receiver| sender != receiver))
 }

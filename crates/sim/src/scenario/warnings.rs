@@ -30,7 +30,7 @@ pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
     }
     warnings.extend(pause_guard_warning(scenario));
 
-    // In memberlist, a suspicion lasts at least an interval.
+    // In memberlist, the usual library for SWIM, a suspicion lasts at least an interval.
     let interval = scenario.heartbeat_timing().interval;
     if scenario.protocol_timeout.is_some()
         && let Some(timeout) = scenario.timeout().shortest()
@@ -81,7 +81,8 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     if let Some(silence) = scenario.detector_silence()
         && has_too_short_timeout(scenario)
     {
-        let when = if scenario.topology_model().cost.tables > 0.0 {
+        let spreads_by_gossip = scenario.topology_model().cost.tables > 0.0;
+        let when = if spreads_by_gossip {
             "before their heartbeats have spread"
         } else {
             "between two heartbeats"
@@ -210,10 +211,11 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
     }
 
     // A preset gets no warning, because it is ready for a `local_share` that the user adds.
+    let is_preset = !scenario.parameters.is_empty();
     if let Some(clients) = scenario.clients
         && clients.async_replication
         && clients.local_share == 0.0
-        && scenario.parameters.is_empty()
+        && !is_preset
         && !matches!(scenario.topology, TopologyConfig::Leader(_))
     {
         warnings.push(

@@ -3,6 +3,9 @@
 //! [`adapt`] *drops* the keys that the new kinds refuse, and *chooses* values for those that they
 //! need, so that the cluster waits about as long as before. If a new kind needs a value for another
 //! key, add a rule to `complete_topology` or `complete_detector`.
+//!
+//! A key is *given* if it comes from an option or a sweep, and not from the file. A *misfit* is a
+//! key that is refused when the scenario is read.
 
 use std::sync::LazyLock;
 

@@ -1,8 +1,9 @@
-//! How a scenario behaves before its kinds are changed.
+//! How a scenario behaves before the kind of its topology or detector is changed.
 //!
-//! Given keys count for that if they fit the old kinds. With `--set topology=gossip`,
-//! `--set interval=5s` and `--set fanout=2`, a centralized file is read with an interval of 5 s,
-//! but without the fanout.
+//! There are two documents: the file as it is `written`, and the `requested` one, which also has
+//! the keys that options or a sweep have *given*. Given keys count if they fit the old kinds. With
+//! `--set topology=gossip`, `--set interval=5s` and `--set fanout=2`, a centralized file is read
+//! with an interval of 5 s, but without the fanout.
 
 use hbsim_base::config::{Document, InputFiles, ValueKind};
 use hbsim_base::error::Error;
@@ -49,7 +50,7 @@ pub(super) struct Timing {
 impl Timing {
     fn of(scenario: Scenario) -> Timing {
         let interval = scenario.heartbeat_timing().interval;
-        // The wait for a confirmation has a key of its own.
+        // `confirm_after` has a key of its own, so a new timeout must not include it again.
         let confirmation =
             scenario.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let timeout = rounded_up(Span::from_seconds(scenario.time_scale().timeout - confirmation));
@@ -101,6 +102,8 @@ fn given_keys_with_old_kinds(
             set(&mut document, path, ValueKind::Text(kind.to_owned()));
         }
     }
+
+    // Remove one key at a time, because the other errors may only follow from that key.
     while let Some(given) =
         misfits(&document, files).into_iter().find(|path| requested.is_given(path))
     {

@@ -1,4 +1,7 @@
 //! The keys that `[network]`, `[[network.links]]` and `[[network.channels]]` have in common.
+//!
+//! A key that a table leaves out is *inherited*: links and channels take it from `[network]`, and
+//! `[network]` takes it from the conditions, or else from a quiet local network.
 
 use hbsim_base::config::{Keyword, TableReader, optional};
 use hbsim_base::units::Span;
@@ -8,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::NetworkReadContext;
 
+// `.or("…")` is only the text that the manual shows. The value of a field follows its `=>`.
 hbsim_base::table! {
     /// Latency, packet loss and transport of a link or channel.
     pub struct DeliveryConfig(context: NetworkReadContext<'_>) {
@@ -76,7 +80,7 @@ impl DeliveryConfig {
         }
     }
 
-    /// The share of lost messages, if each is one packet.
+    /// The share of lost messages, if each is one packet. TCP loses none, because it sends again.
     pub fn mean_loss(&self) -> f64 {
         if self.transport == TransportKind::Tcp { 0.0 } else { self.packet_loss() }
     }
@@ -103,7 +107,7 @@ impl DeliveryConfig {
         self.rto.map_or(Transport::Udp, |rto| Transport::Tcp { rto })
     }
 
-    /// Whether a message can be lost.
+    /// Whether a message can be lost on its way, even if TCP then sends it again.
     pub(crate) fn can_lose_messages(&self) -> bool {
         self.loss > 0.0 || self.bursts.is_some_and(|bursts| bursts.mean_loss() > 0.0)
     }

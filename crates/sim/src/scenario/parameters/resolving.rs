@@ -14,6 +14,9 @@ use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation,
 use super::{NODES, Parameter, ParameterValues, Rule, is_multiple, names, read_tables};
 use crate::scenario::{NODES_KEY, NotSimulated, Scenario};
 
+/// The path without steps. Looking it up converts a value to what formulas see.
+const VALUE_ITSELF: &[String] = &[];
+
 /// A duration with a unit can have three decimals.
 const FINEST_STEP: f64 = 0.001;
 
@@ -46,7 +49,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     // Formulas can use the size of the cluster like a parameter that was set.
     let mut values = ParameterValues::of(&parameters);
     if let Some(nodes) = original.at(NODES_KEY) {
-        if let Some(number) = nodes.lookup(&[]) {
+        if let Some(number) = nodes.lookup(VALUE_ITSELF) {
             values.0.insert(NODES.to_owned(), number);
         }
         set_by_user.insert(NODES.to_owned(), nodes.origin.clone());
@@ -61,9 +64,9 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     }
 
     // Report the values that the real system would refuse, if the user has set one of them.
-    let values = ParameterValues::of(&parameters);
+    let final_values = ParameterValues::of(&parameters);
     for Rule { when, error, .. } in rules {
-        if values.satisfy(Some(&when))
+        if final_values.satisfy(Some(&when))
             && let Some(error) = error
             && let Some(origin) = first_origin(&when, &set_by_user)
         {
@@ -102,7 +105,8 @@ fn take_parameters(
     set_by_user
 }
 
-/// The value that the user wrote for a parameter, or what is wrong with it.
+/// The value that the user wrote for a parameter, or what is wrong with it. If the parameter
+/// takes words instead of numbers, its value is the position of the word.
 fn read_value(parameter: &Parameter, written: &Value) -> Result<f64, String> {
     let Parameter { name, words, .. } = parameter;
     if !words.is_empty() {
@@ -128,7 +132,7 @@ fn read_value(parameter: &Parameter, written: &Value) -> Result<f64, String> {
     let min = parameter.min.unwrap_or(step);
     let max = parameter.max.unwrap_or(f64::INFINITY);
 
-    let number = written.lookup(&[]).and_then(|value| parameter.number_of(&value));
+    let number = written.lookup(VALUE_ITSELF).and_then(|value| parameter.number_of(&value));
     let expected = match number.filter(|number| number.is_finite()) {
         None if parameter.unit.is_some() => "a number or a duration".to_owned(),
         None => "a number".to_owned(),
