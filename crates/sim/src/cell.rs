@@ -1,4 +1,4 @@
-//! What the runner returns for a scenario, and what answers describe.
+//! The results of a *cell*: one scenario with its runs, such as one row of a sweep.
 
 use hbsim_base::error::Error;
 use hbsim_engine::metrics::RunRecord;
@@ -27,7 +27,8 @@ impl CellResult {
             }
             let mut record = journal.record(id, &scenario)?;
             record.drop_details();
-            // The record may come from a plan with more runs, which together covered more time.
+            // Whether rare faults occur often enough depends on the number of runs, and the record
+            // may have been stored by a plan with more runs.
             record.possible.stands_for_long_term =
                 record.possible.stands_for_long_term && scenario.shows_long_term();
             records.push(record);

@@ -75,8 +75,8 @@ impl RunCost {
         let mut per_member = cost_of_member(scenario);
         let has_tables = per_member.table_entries > 0.0;
         if has_tables && intervals > f64::from(u16::MAX) {
-            // Only gossip has tables, and all the bytes that it states are heartbeat counters. They
-            // now need 32 bits instead of 16.
+            // In gossip, each member has a table of heartbeat counters, which grow by one per
+            // interval. In so long a run, they need 32 bits instead of 16.
             per_member.bytes *= 2.0;
             per_member.payload_bytes *= 2.0;
         }
@@ -102,8 +102,8 @@ impl RunCost {
 
         // How many bytes they need.
         let footprint = footprint_of(scenario);
-        let detector = detector_cost(scenario);
-        // The footprint of a node includes the scorer's part, but `detector` counts that.
+        let of_detector = detector_cost(scenario);
+        // The footprint of a node includes the scorer's part, but `of_detector` counts that.
         let node_state = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64;
         let periodic_timers = members * footprint.periodic_timer as f64;
         let topology_state = members * per_member.bytes;
@@ -122,7 +122,7 @@ impl RunCost {
             + fault_plan
             + message_counts
             + FIXED_BYTES
-            + detector.detector_bytes;
+            + of_detector.detector_bytes;
 
         RunCost {
             messages: heartbeat_messages * copies_per_message(network),
@@ -131,7 +131,7 @@ impl RunCost {
             kept_bytes: fault_changes * size_of::<CrashRecord>() as f64
                 + size_of::<RunRecord>() as f64
                 + COUNTS_BY_KIND * message_kinds * BYTES_PER_COUNT,
-            ..detector
+            ..of_detector
         }
     }
 
@@ -175,7 +175,8 @@ impl RunCost {
     }
 }
 
-/// The cost of a member in the simulation. Its tables may only have a sample of the others.
+/// The cost of a member in the simulation. To save memory, gossip may *follow* only a sample of
+/// the members, so that each table of heartbeat counters has only their entries.
 fn cost_of_member(scenario: &Scenario) -> Cost {
     let cost = scenario.topology_model().cost;
     if !scenario.topology_properties().speed.follows_sample {

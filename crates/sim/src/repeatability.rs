@@ -11,14 +11,17 @@ use super::single_run::run_in_detail;
 use crate::scenario::Scenario;
 use crate::short_runs::short_runs;
 
-/// This many events are compared one by one. The digest covers the later ones.
+/// This many events are compared one by one. The digest, a hash of the run, covers the rest.
 const COMPARED_EVENTS: usize = 200_000;
 /// The run lasts for this many timeouts after its first crashes. The nodes are back by then.
 const TIMEOUTS_AFTER_CRASHES: f64 = 3.0;
 
 /// Simulates a short run with crashes twice. Returns an error if the two differ.
 pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(), Error> {
-    let mut short = short_runs(scenario, 1.0);
+    let longer_by = 1.0;
+    let mut short = short_runs(scenario, longer_by);
+
+    // The crashes begin when the warm-up ends. Here, the time before them counts, too.
     let after_crashes =
         Span::from_seconds(TIMEOUTS_AFTER_CRASHES * scenario.time_scale().longest_timeout);
     short.duration = short.warmup + after_crashes;
@@ -32,12 +35,12 @@ pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(),
         // between the runs but does not affect them.
         selects: Arc::new(|event| !matches!(event, Event::Printed { .. })),
     };
-    let run = || {
+    let simulate_run_zero = || {
         run_in_detail(&short, 0, Some(filter.clone()), control)
             .ok_or_else(|| control.reason_to_stop())
     };
-    let first = run()?;
-    let second = run()?;
+    let first = simulate_run_zero()?;
+    let second = simulate_run_zero()?;
 
     for (one, other) in first.event_log.events.iter().zip(&second.event_log.events) {
         if format!("{one:?}") != format!("{other:?}") {

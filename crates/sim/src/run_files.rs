@@ -1,4 +1,7 @@
 //! Writes the files of a run record by record, so that they need not fit into memory.
+//!
+//! For each run, `wrong_opinions.csv` has a row per wrong opinion, `messages.csv` a row per kind of
+//! message, and the optional `traffic.csv` a row per second.
 
 use std::io;
 
@@ -15,7 +18,8 @@ pub struct RunFiles<'a> {
     wrong_opinions: CsvTable,
     messages: CsvTable,
     traffic: Option<CsvTable>,
-    /// The number of wrong opinions that are counted but not listed.
+    /// The number of wrong opinions that are counted but not listed, because a record only keeps a
+    /// limited number of them.
     pub wrong_opinions_left_out: u64,
 }
 
@@ -60,10 +64,10 @@ impl<'a> RunFiles<'a> {
 
         Ok(RunFiles {
             scenario,
-            wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinion_columns)?,
-            messages: table(folder, "messages.csv", &message_columns)?,
+            wrong_opinions: create_table(folder, "wrong_opinions.csv", &wrong_opinion_columns)?,
+            messages: create_table(folder, "messages.csv", &message_columns)?,
             traffic: with_traffic
-                .then(|| table(folder, "traffic.csv", &traffic_columns))
+                .then(|| create_table(folder, "traffic.csv", &traffic_columns))
                 .transpose()?,
             wrong_opinions_left_out: 0,
         })
@@ -90,8 +94,8 @@ impl RunSink for RunFiles<'_> {
         self.wrong_opinions_left_out +=
             record.outcome.wrong_opinions_total() - record.outcome.wrong_opinions.len() as u64;
 
-        for kind in 0..record.traffic.kinds.len() {
-            self.messages.write_record(message_cells(record, kind))?;
+        for kind_index in 0..record.traffic.kinds.len() {
+            self.messages.write_record(message_cells(record, kind_index))?;
         }
 
         if let Some(traffic) = &mut self.traffic {
@@ -106,7 +110,11 @@ impl RunSink for RunFiles<'_> {
 }
 
 /// Creates a table with these columns.
-fn table(folder: &ResultsFolder, name: &str, columns: &[impl AsRef<[u8]>]) -> io::Result<CsvTable> {
+fn create_table(
+    folder: &ResultsFolder,
+    name: &str,
+    columns: &[impl AsRef<[u8]>],
+) -> io::Result<CsvTable> {
     let mut table = csv::Writer::from_writer(folder.file(name)?);
     table.write_record(columns)?;
     Ok(table)
@@ -137,25 +145,25 @@ fn wrong_opinion_cells(
         late.map_or(String::new(), exact_seconds),
     ];
     if !scenario.knows_causes() {
-        diagnosis = Default::default();
+        diagnosis.fill(String::new());
     }
     facts.into_iter().chain(diagnosis)
 }
 
-fn message_cells(record: &RunRecord, kind: usize) -> [String; 8] {
+fn message_cells(record: &RunRecord, kind_index: usize) -> [String; 8] {
     let traffic = &record.traffic;
-    let count_if = |is_possible: bool, counts: &[u64]| {
-        if is_possible { counts[kind].to_string() } else { String::new() }
+    let count_or_blank = |is_possible: bool, counts: &[u64]| {
+        if is_possible { counts[kind_index].to_string() } else { String::new() }
     };
     [
         record.number.to_string(),
-        traffic.kinds[kind].to_owned(),
-        traffic.sent[kind].to_string(),
-        traffic.delivered[kind].to_string(),
-        traffic.lost[kind].to_string(),
-        count_if(record.can_block_messages(), &traffic.blocked),
-        count_if(record.can_drop_messages(), &traffic.dropped),
-        precise_number(traffic.sent[kind] as f64 / (record.counted_s * record.nodes)),
+        traffic.kinds[kind_index].to_owned(),
+        traffic.sent[kind_index].to_string(),
+        traffic.delivered[kind_index].to_string(),
+        traffic.lost[kind_index].to_string(),
+        count_or_blank(record.can_block_messages(), &traffic.blocked),
+        count_or_blank(record.can_drop_messages(), &traffic.dropped),
+        precise_number(traffic.sent[kind_index] as f64 / (record.counted_s * record.nodes)),
     ]
 }
 

@@ -59,13 +59,15 @@ pub fn short_runs(scenario: &Scenario, longer_by: f64) -> Scenario {
     // The next round begins when the cluster is back to normal.
     let recovery = scale.recovery + scale.restart.unwrap_or(0.0);
     let rest = rounds.rest_in_detections * detection_time;
+    // The first interval of the window fits into the heartbeats between two rounds.
     let until_normal = downtime + recovery + rest + (crash_window - interval);
     let round_length = ((until_normal / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
 
     // A node that an action has killed would not be back for another crash. And a detector that
     // recovers slowly would need a whole warm-up after each.
+    let may_not_return = scale.restart.is_none();
     let needs_run_per_round =
-        scale.restart.is_none() || scenario.detector.kind.implementation().recovers_slowly();
+        may_not_return || scenario.detector.kind.implementation().recovers_slowly();
     let runs = if needs_run_per_round { rounds.count.min(CRASHES) } else { RUNS };
     let rounds_per_run = if needs_run_per_round { 1 } else { rounds.count.div_ceil(RUNS) };
 

@@ -50,11 +50,11 @@ pub fn run_together(
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
     let options = RunOptions { detector, details, event_filter: None };
-    let results = simulate_scenarios(scenarios, options, run, control)
+    let outputs = simulate_scenarios(scenarios, options, run, control)
         .map_err(|end| end.stop_all(scenarios[0], Some(run), control))
         .ok()?;
-    let records = scenarios.iter().zip(results);
-    Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
+    let pairs = scenarios.iter().zip(outputs);
+    Some(pairs.map(|(scenario, output)| to_record(scenario, run, output)).collect())
 }
 
 /// Simulates one run, and returns all that the engine knows of it, with the events that
@@ -69,7 +69,7 @@ pub fn run_in_detail(
     let outputs = simulate_scenarios(&[scenario], options, run, control)
         .map_err(|end| end.stop_all(scenario, Some(run), control))
         .ok()?;
-    only_output(outputs, scenario).map_err(|error| control.fail(error)).ok()
+    checked_single_output(outputs, scenario).map_err(|error| control.fail(error)).ok()
 }
 
 /// How a run with an event log has ended.
@@ -93,7 +93,7 @@ pub fn run_traced(
         event_filter: Some(event_filter),
     };
     match simulate_scenarios(&[scenario], options, run, control) {
-        Ok(outputs) => Ok(TracedRun::Complete(Box::new(only_output(outputs, scenario)?))),
+        Ok(outputs) => Ok(TracedRun::Complete(Box::new(checked_single_output(outputs, scenario)?))),
         Err(EarlyEnd::Failed(failure)) => Ok(TracedRun::Failed(failure)),
         Err(EarlyEnd::Stopped) => Err(control.reason_to_stop()),
     }
@@ -119,21 +119,21 @@ pub struct PlannedRun<'a> {
 /// Simulates a run with its own faults and its own duration.
 pub fn run_planned(
     scenario: &Scenario,
-    run: PlannedRun<'_>,
+    planned: PlannedRun<'_>,
     control: &RunControl,
 ) -> Result<EngineOutput, Error> {
     let setup = &RunSetup {
         cluster: scenario.cluster(),
-        network: run.network,
-        faults: &with_monitor_lease(run.faults, scenario),
-        random_streams: run.random_streams,
-        count_from: run.measured.start,
-        end: run.measured.end,
+        network: planned.network,
+        faults: &with_monitor_lease(planned.faults, scenario),
+        random_streams: planned.random_streams,
+        count_from: planned.measured.start,
+        end: planned.measured.end,
         details: RunDetails::NONE,
         event_filter: None,
         keeps_history: true,
-        restart: run.restart,
-        startup: run.startup,
+        restart: planned.restart,
+        startup: planned.startup,
         load: scenario.load(),
     };
 
@@ -141,7 +141,7 @@ pub fn run_planned(
     control.plan(1);
     let outputs = start_engine(&[scenario], None, setup, &control.with_work(1))
         .map_err(|end| end.stop_all(scenario, None, control))?;
-    only_output(outputs, scenario)
+    checked_single_output(outputs, scenario)
 }
 
 /// What a run does besides following its scenario.
@@ -247,7 +247,10 @@ fn start_engine(
 }
 
 /// The output for a single scenario, or an error if a message was too large for UDP.
-fn only_output(mut outputs: Vec<EngineOutput>, scenario: &Scenario) -> Result<EngineOutput, Error> {
+fn checked_single_output(
+    mut outputs: Vec<EngineOutput>,
+    scenario: &Scenario,
+) -> Result<EngineOutput, Error> {
     let output = outputs.remove(0);
     match output.traffic.too_large {
         Some(bytes) => Err(scenario.too_large_error(bytes)),
@@ -290,8 +293,8 @@ fn with_monitor_lease(
     faults
 }
 
-/// Converts the result of a run to the record that is kept.
-fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
+/// Converts the output of a run to the record that is kept.
+fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
     let counted_time = scenario.duration - scenario.warmup;
     // A partition or a pause is a fault of that kind, or is replayed from a log.
     let has_fault = |kind, replayed| {
@@ -315,7 +318,7 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let measured = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
     let mut client_outcome = None;
     if let Some(clients) = scenario.clients
-        && let Some(history) = &result.history
+        && let Some(history) = &output.history
     {
         let mut outcome = clients.outcome(history, scenario.links_of(clients), measured);
         // If the scenario leaves out work that the real system does after a verdict, its failover
@@ -328,7 +331,7 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
 
     RunRecord {
         clients: client_outcome,
-        ..RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible)
+        ..RunRecord::new(run, output, counted_time, scenario.cluster().nodes(), possible)
     }
 }
 

@@ -1,4 +1,7 @@
 //! Writes the events of one run as JSON lines: one object for each event, ordered by time.
+//!
+//! The first line describes the trace. Then come the earlier events that still last when the traced
+//! time begins, such as a partition, and then the events within that time.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -39,7 +42,7 @@ struct Metadata<'a> {
     until_s: Time,
     #[serde(skip_serializing_if = "Option::is_none")]
     nodes: Option<&'a str>,
-    /// How many events are missing at the end because of the limit.
+    /// How many events are missing at the end because the event log was full.
     #[serde(skip_serializing_if = "is_zero")]
     omitted_events: u64,
     /// How many events are missing in the state at the start.
@@ -63,8 +66,8 @@ struct JsonLine<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     packet: Option<Box<RawValue>>,
     /// Whether it is an earlier event that still lasts when the trace begins.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    before: bool,
+    #[serde(rename = "before", skip_serializing_if = "std::ops::Not::not")]
+    is_earlier: bool,
 }
 
 /// The packet of a message event. A packet that is JSON stays JSON, so that tools can select its
@@ -90,7 +93,7 @@ impl Trace<'_> {
         };
         let mut lines = serde_json::to_string(&metadata)?;
 
-        for (logged_events, before) in
+        for (logged_events, is_earlier) in
             [(&self.event_log.active_before, true), (&self.event_log.events, false)]
         {
             for TimedEvent { at, event } in logged_events {
@@ -99,7 +102,7 @@ impl Trace<'_> {
                     names: self.names_in(event),
                     event,
                     packet: packet_in(event),
-                    before,
+                    is_earlier,
                 };
                 lines.push('\n');
                 lines.push_str(&serde_json::to_string(&line)?);
@@ -115,32 +118,32 @@ impl Trace<'_> {
             .nodes()
             .map(|(role, node)| (role, self.scenario.node_name(node).into()))
             .collect();
-        let list = |ranges: &Vec<Range<u32>>| -> Value {
+        let range_names = |ranges: &Vec<Range<u32>>| -> Value {
             ranges.iter().map(|range| self.scenario.range_name(range)).collect()
         };
 
-        let mut channel = None;
+        let mut channel_number = None;
         match event {
-            Event::Message { message, .. } => channel = Some(message.channel),
+            Event::Message { message, .. } => channel_number = Some(message.channel),
             Event::OpinionChanged(change) => {
                 if let Some(node) = change.reported_by {
                     names.insert("reported_by", self.scenario.node_name(node).into());
                 }
             }
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
-                channel = fault.effect.channel();
+                channel_number = fault.effect.channel();
                 match &fault.effect {
                     FaultEffect::Partition(partition) if !partition.sides.is_empty() => {
-                        names.insert("sides", partition.sides.iter().map(list).collect());
+                        names.insert("sides", partition.sides.iter().map(range_names).collect());
                     }
                     FaultEffect::Degradation(degradation) => match &degradation.links {
                         DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => (),
                         DegradedLinks::ToAndFrom(nodes) => {
-                            names.insert("nodes", list(nodes));
+                            names.insert("nodes", range_names(nodes));
                         }
                         DegradedLinks::Between(from, to) => {
-                            names.insert("from", list(from));
-                            names.insert("to", list(to));
+                            names.insert("from", range_names(from));
+                            names.insert("to", range_names(to));
                         }
                     },
                     _ => (),
@@ -149,9 +152,10 @@ impl Trace<'_> {
             _ => (),
         }
 
+        // The channel is only worth naming if there are several.
         let channels = &self.scenario.network.channels;
         if channels.len() > 1
-            && let Some(number) = channel
+            && let Some(number) = channel_number
             && let Some(channel) = channels.get(usize::from(number))
         {
             names.insert("channel", channel.name.as_str().into());

@@ -28,13 +28,15 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
     let nodes = f64::from(cluster.nodes());
     let cost = cost_of_member(scenario);
     let pairs = members * cost.watches;
+    // Memory is also reserved for pairs that are not in use from the start.
     let pair_slots = pairs + members * cost.reserved_watches;
     let table_entries = members * cost.table_entries;
 
     let footprint = footprint_of(scenario);
-    let history = history_bytes(scenario);
+    let history_per_pair = history_bytes(scenario);
     // With channels, a pair has a further state and history for each of them.
     let channels = scenario.network.channels.len() as f64;
+    // A detector that counts unanswered probes needs no timer for each pair.
     let pending_checks = match scenario.detector_silence() {
         Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
         _ => pairs,
@@ -49,8 +51,8 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
     let detector_bytes = nodes * Scorer::BYTES_PER_NODE as f64
         + pair_slots * footprint.pair as f64
         + table_entries * footprint.table_entry as f64
-        + (pair_slots + table_entries) * history
-        + channels * pair_slots * (footprint.pair as f64 + history)
+        + (pair_slots + table_entries) * history_per_pair
+        + channels * pair_slots * (footprint.pair as f64 + history_per_pair)
         + pending_checks * footprint.event as f64 * QUEUE_SLACK
         // All watches start together, so their first checks are all queued at once.
         + pending_checks * (footprint.event + size_of::<u64>()) as f64
@@ -63,7 +65,7 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
     RunCost {
         detector_bytes,
         pairs: pairs + table_entries,
-        pair_bytes: history + fixed_pair_bytes as f64,
+        pair_bytes: history_per_pair + fixed_pair_bytes as f64,
         ..RunCost::default()
     }
 }
@@ -74,8 +76,8 @@ fn history_bytes(scenario: &Scenario) -> f64 {
     let boxed_bytes = scenario.detector.kind.detector().boxed_bytes() as f64;
     let duration = scenario.duration.seconds();
 
-    // A detector may do without a history if it knows how many heartbeats there can be. Only tables
-    // tell it so, and only if all clocks are right.
+    // A detector may do without a history if it knows how many heartbeats there can be. Only gossip
+    // tells it so, and only if all clocks are right.
     if let Some(interval) = scenario.topology_properties().speed.shortest_interval
         && !scenario.has_clock_drift()
         && !detector.needs_history_bytes_for(duration / interval.seconds())
@@ -124,17 +126,17 @@ pub(super) fn wrong_opinions_per_interval(scenario: &Scenario, cost: Cost) -> f6
     }
 
     // The factors below are empirical: they were measured with 20 to 1000 members.
-    let tables = cost.tables * (1.0 - steady_heartbeats(scenario).loss);
+    let arriving_tables = cost.tables * (1.0 - steady_heartbeats(scenario).loss);
     let interval = scenario.heartbeat_timing().interval;
     // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
-    let loss = libm::exp(-0.8 * tables);
+    let loss = libm::exp(-0.8 * arriving_tables);
     let heartbeats = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss };
     let detector = scenario.detector.kind.implementation();
     let Some(silence) = detector.time_to_suspicion(&heartbeats) else { return 0.0 };
 
     // The more tables a pair receives within a timeout, the rarer its wrong opinions are.
-    let missed = tables * (silence.min.seconds() / interval.seconds() - 1.5);
-    let of_pair = 0.27 * libm::exp(-0.45 * missed - 0.05 * missed * missed.abs());
+    let spare_tables = arriving_tables * (silence.min.seconds() / interval.seconds() - 1.5);
+    let of_pair = 0.27 * libm::exp(-0.45 * spare_tables - 0.05 * spare_tables * spare_tables.abs());
     f64::from(scenario.cluster().members) * cost.table_entries * of_pair.min(MAX_WRONG_OPINIONS)
 }
 

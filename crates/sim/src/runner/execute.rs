@@ -64,14 +64,15 @@ impl Runner<'_> {
         control: &RunControl,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
-        let scenarios = Vec::from_iter((0..self.plan.groups()).map(|_| SharedScenarios::default()));
+        let scenarios_by_group =
+            Vec::from_iter((0..self.plan.groups()).map(|_| SharedScenarios::default()));
         let mut units = Vec::new();
         for unit in self.missing_units(journal) {
             control.plan(self.work(unit.group));
-            units.push((unit, Arc::clone(&scenarios[unit.group as usize])));
+            units.push((unit, Arc::clone(&scenarios_by_group[unit.group as usize])));
         }
         // Now only the units hold the scenarios, so the last unit of a group frees them.
-        drop(scenarios);
+        drop(scenarios_by_group);
 
         let mut collector = Collector::new(self.plan, journal, sinks);
         // First pass on the runs that an interrupted command has left in the journal.
@@ -142,6 +143,7 @@ impl Runner<'_> {
         if self.preview.is_some() { 0 } else { self.plan.cost(group).messages.max(1.0) as u64 }
     }
 
+    /// `position` is the place of the unit in the order in which units are started.
     fn simulate_unit(
         &self,
         unit: WorkUnit,
@@ -223,14 +225,15 @@ impl<'a, 's> Collector<'a, 's> {
             return Ok(());
         }
 
-        // A plan with sinks has only one cell, whose number is 0.
+        /// A plan with sinks has no other cell.
+        const ONLY_CELL: u32 = 0;
         loop {
-            let id = self.plan.run_id(0, self.delivered);
+            let id = self.plan.run_id(ONLY_CELL, self.delivered);
             let mut record = match self.undelivered.remove(&self.delivered) {
                 Some(record) => record,
                 // The run was finished before this runner started.
                 None if self.journal.contains(id) => {
-                    self.journal.record(id, &self.plan.scenario(0)?)?
+                    self.journal.record(id, &self.plan.scenario(ONLY_CELL)?)?
                 }
                 None => break,
             };
@@ -264,6 +267,7 @@ impl Drop for StopOnPanic<'_> {
 pub fn on_threads(threads: usize, work: impl Fn() + Sync) {
     std::thread::scope(|scope| {
         let start = |_| std::thread::Builder::new().spawn_scoped(scope, &work).ok();
+        // The calling thread works, too, so one thread fewer is started.
         let workers: Vec<_> = (1..threads).map_while(start).collect();
         work();
         for worker in workers {

@@ -261,7 +261,7 @@ impl Journal {
     }
 
     fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), Error> {
-        let block = encode_block(content, self.checksum_seed).0;
+        let (block, _) = encode_block(content, self.checksum_seed);
         let mut storage = lock(&self.storage);
         let written =
             storage.seek(SeekFrom::Start(self.end)).and_then(|_| storage.write_all(&block));
@@ -276,6 +276,7 @@ impl Journal {
     pub(crate) fn record(&mut self, id: RunId, scenario: &Scenario) -> Result<RunRecord, Error> {
         if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?)
         {
+            // The names of the message kinds are not stored.
             record.traffic.kinds = scenario.topology.message_kinds();
             let fits_scenario = || record.number == id.run && is_plausible(&record, scenario);
             if !self.has_foreign_runs || fits_scenario() {
@@ -426,7 +427,7 @@ fn read_up_to(from: &mut dyn Read, length: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The checksum also covers the length, so that zeros are never a valid block.
+/// The checksum also covers the length plus one, so that zeros are never a valid block.
 fn checksum_of(content: &[u8], seed: u32) -> u32 {
     let mut hasher = crc32fast::Hasher::new_with_initial(seed);
     hasher.update(&(content.len() as u32 + 1).to_le_bytes());

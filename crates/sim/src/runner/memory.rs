@@ -1,4 +1,7 @@
 //! Finds out how much memory the system allows.
+//!
+//! Linux states several limits in files below `/proc` and `/sys`, and the tightest one counts. The
+//! argument `root` lets tests supply their own files.
 
 use std::fs;
 use std::path::Path;
@@ -17,8 +20,8 @@ pub fn free_address_space() -> Option<f64> {
 fn free_address_space_in(root: &Path) -> Option<f64> {
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
     let limit = number_after("Max address space", &read("proc/self/limits"))?;
-    let used = number_after("VmSize:", &read("proc/self/status")).unwrap_or(0.0) * 1024.0;
-    Some(limit - used)
+    let used_kib = number_after("VmSize:", &read("proc/self/status")).unwrap_or(0.0);
+    Some(limit - used_kib * 1024.0)
 }
 
 /// Where a version of Linux's control groups states the memory of a group.
@@ -68,11 +71,13 @@ fn available_memory_in(root: &Path) -> f64 {
 
         // The limits of all parent groups apply, too.
         for group in Path::new(path.trim_start_matches('/')).ancestors() {
-            let read = |name| read(&format!("{}/{}/{name}", files.folder, group.display()));
-            if let Ok(limit) = read(files.limit).trim().parse::<f64>()
-                && let Ok(used) = read(files.usage).trim().parse::<f64>()
+            let read_of_group =
+                |name| read(&format!("{}/{}/{name}", files.folder, group.display()));
+            if let Ok(limit) = read_of_group(files.limit).trim().parse::<f64>()
+                && let Ok(used) = read_of_group(files.usage).trim().parse::<f64>()
             {
-                let cache = number_after(files.cache_line, &read("memory.stat")).unwrap_or(0.0);
+                let cache =
+                    number_after(files.cache_line, &read_of_group("memory.stat")).unwrap_or(0.0);
                 available.push(limit - used + cache);
             }
         }

@@ -374,9 +374,10 @@ fn read_all_cells(base: &Document, files: &InputFiles, sweep: &Sweep) -> Result<
     on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
         loop {
             let Some(position) = lock(&unread).next() else { return };
+            // Skip a combination that a condition excludes.
             let Some(cell) = sweep.cell(base, files, position).transpose() else { continue };
             if cell.is_err() {
-                // The later cells no longer matter.
+                // The later cells no longer matter, so leave none for any thread to read.
                 *lock(&unread) = 0..0;
             }
             let result = cell.map(summarize);

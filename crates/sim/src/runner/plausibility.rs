@@ -43,12 +43,13 @@ fn all_nodes_exist(outcome: &Outcome, nodes: u32) -> bool {
         && outcome.first_disturbed.iter().chain(&outcome.first_followed).all(exists)
 }
 
+/// A large run may follow only a sample of the members, each of which stands for several.
 fn has_plausible_sample(outcome: &Outcome, members: u32) -> bool {
     let Some(sample) = outcome.sample else { return true };
     (1..=members).contains(&sample.followed)
         && (1..=members).contains(&sample.largest_weight)
-        && is_amount(&sample.false_positive_variance)
-        && is_amount(&sample.wrong_opinion_variance)
+        && is_plausible_amount(&sample.false_positive_variance)
+        && is_plausible_amount(&sample.wrong_opinion_variance)
 }
 
 /// Whether all that followed a crash lies between the crash and the end of the run, in order.
@@ -62,18 +63,19 @@ fn is_crash_in_order(crash: &CrashRecord, end: Time) -> bool {
 }
 
 fn is_plausible_opinion(opinion: &WrongOpinion, end: Time) -> bool {
-    [opinion.start, opinion.end, end].is_sorted()
-        && opinion.missing.queued.checked_add(opinion.missing.receiver_paused).is_some()
+    let waiting_overflows =
+        opinion.missing.queued.checked_add(opinion.missing.receiver_paused).is_none();
+    [opinion.start, opinion.end, end].is_sorted() && !waiting_overflows
 }
 
 fn has_plausible_counts(outcome: &Outcome) -> bool {
     let leadership = outcome.leadership.unwrap_or_default();
     let restarts = outcome.restarts.unwrap_or_default();
-    are_counts(&outcome.wrong_opinions_by_cause)
-        && are_counts(&outcome.false_suspicions_by_cause)
-        && are_counts(&outcome.false_positives_by_cause)
+    are_plausible_counts(&outcome.wrong_opinions_by_cause)
+        && are_plausible_counts(&outcome.false_suspicions_by_cause)
+        && are_plausible_counts(&outcome.false_positives_by_cause)
         && outcome.false_positives_by_duration.values().all(|count| *count < MAX_COUNT)
-        && are_counts(&[
+        && are_plausible_counts(&[
             outcome.wrong_opinions_without_cause,
             outcome.false_suspicions_without_cause,
             outcome.false_positives,
@@ -88,7 +90,8 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
         ])
         && outcome.leaves_and_joins.is_none_or(
             |LeavesAndJoins { leaves, known, known_to_all, joins }| {
-                are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves
+                are_plausible_counts(&[leaves, known_to_all.count, joins.count])
+                    && known.count <= leaves
             },
         )
         && outcome.false_positives_at_start <= outcome.false_positives
@@ -108,21 +111,21 @@ fn is_plausible_for_clients(clients: &ClientOutcome) -> bool {
         clients.longest_failover_s,
         clients.collapse.unwrap_or_default().seconds,
     ];
-    sums.iter().chain(&clients.failed).all(is_amount)
-        && are_counts(&[clients.failovers, clients.unfinished_failovers])
+    sums.iter().chain(&clients.failed).all(is_plausible_amount)
+        && are_plausible_counts(&[clients.failovers, clients.unfinished_failovers])
 }
 
 fn is_plausible_traffic(traffic: &MessageCounts) -> bool {
     let MessageCounts { kinds, sent, delivered, lost, dropped, blocked, by_second, .. } = traffic;
-    let mut all = [sent, delivered, lost, dropped, blocked].into_iter().chain(by_second);
-    all.all(|by_kind| by_kind.len() == kinds.len() && are_counts(by_kind))
+    let mut counters = [sent, delivered, lost, dropped, blocked].into_iter().chain(by_second);
+    counters.all(|by_kind| by_kind.len() == kinds.len() && are_plausible_counts(by_kind))
 }
 
-fn are_counts(numbers: &[u64]) -> bool {
+fn are_plausible_counts(numbers: &[u64]) -> bool {
     numbers.iter().all(|number| *number < MAX_COUNT)
 }
 
 /// Whether a number is neither negative, nor absurdly large, nor NaN.
-fn is_amount(number: &f64) -> bool {
+fn is_plausible_amount(number: &f64) -> bool {
     (0.0..1e40).contains(number)
 }

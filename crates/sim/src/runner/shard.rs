@@ -1,4 +1,4 @@
-//! Shards: the parts of a sweep that separate processes execute.
+//! Shards: the parts of a sweep that separate processes execute. `3/16` is the third of sixteen.
 
 use std::fmt;
 
@@ -45,6 +45,7 @@ impl fmt::Display for Shard {
     }
 }
 
+// Parses a shard with `read`, and writes it with `Display`.
 written_as_text!(Shard);
 
 /// Parses digits only, so `+3` and `3.0` are invalid.
