@@ -233,7 +233,8 @@ impl<T: LogEntry> Log<T> {
 
 /// Decodes a log. PowerShell writes UTF-16, and older programs use local character sets.
 pub fn decode(bytes: &[u8]) -> String {
-    let Some(bytes) = bytes.strip_prefix(b"\xff\xfe") else {
+    let utf_16_mark = b"\xff\xfe";
+    let Some(bytes) = bytes.strip_prefix(utf_16_mark) else {
         return String::from_utf8_lossy(bytes).replace(['\u{feff}', '\0'], "");
     };
     let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(u16::from_le_bytes).collect();
@@ -245,7 +246,8 @@ fn file_error(file: &str, reason: &str, help: &str) -> FileError {
     FileError::new(format!("{} {reason}", file.escape_debug()), help)
 }
 
-/// The number at the start of a text, and the rest. Some locales write a decimal comma.
+/// The number at the start of a text, and the rest. Some locales write a decimal comma. A number
+/// with more than 20 whole digits counts as damaged.
 fn leading_number(text: &str) -> Option<(f64, &str)> {
     let end =
         text.find(|c: char| !c.is_ascii_digit() && c != '.' && c != ',').unwrap_or(text.len());

@@ -18,6 +18,7 @@ pub struct BaseConditions {
     pub(super) notes: Vec<String>,
     latency: Option<Value>,
     loss: Option<Value>,
+    /// The number of lost pings from which `loss` was estimated.
     single_losses: Option<Value>,
     faults: Vec<Table>,
 }
@@ -46,14 +47,14 @@ impl BaseConditions {
     pub(super) fn network(&self) -> String {
         let mut text = String::new();
         if let Some(latency) = &self.latency {
-            text += &line("latency", latency);
+            text += &toml_line("latency", latency);
         }
         let Some(loss) = &self.loss else {
             return text + "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n";
         };
-        text += &line("loss", loss);
+        text += &toml_line("loss", loss);
         if let Some(count) = &self.single_losses {
-            text += &line("single_losses", count);
+            text += &toml_line("single_losses", count);
         }
         text
     }
@@ -67,13 +68,13 @@ impl BaseConditions {
             // The name comes first.
             entries.sort_by_key(|(key, _)| *key != "name");
             for (key, value) in entries {
-                text += &line(key, value);
+                text += &toml_line(key, value);
             }
         }
         text
     }
 }
 
-fn line(key: &str, value: &Value) -> String {
+fn toml_line(key: &str, value: &Value) -> String {
     format!("{key} = {value}\n")
 }

@@ -10,9 +10,9 @@ use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration,
 use crate::config::FileError;
 use crate::units::range::TimeRange;
 
-/// The number of the first such line in a text.
+/// The number of the first line that reports a collection.
 pub(super) fn first_line(text: &str) -> Option<usize> {
-    text.lines().position(|line| collection(line).is_some()).map(|index| index + 1)
+    text.lines().position(|line| parse_collection(line).is_some()).map(|index| index + 1)
 }
 
 /// Reads all pauses.
@@ -20,10 +20,11 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut log = PauseLog::new(file);
     let mut damaged = Vec::new();
     let mut uptimes = Uptimes::default();
-    let mut at = 0.0;
+    let mut elapsed = 0.0;
     for (number, line) in (1..).zip(text.lines()) {
-        let Some((uptime, phases)) = collection(line) else {
-            if line.contains("gc ") && line.contains(" @") {
+        let Some((uptime, phases)) = parse_collection(line) else {
+            let is_cut_off = line.contains("gc ") && line.contains(" @");
+            if is_cut_off {
                 damaged.push(number);
             }
             continue;
@@ -32,26 +33,27 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
         // After a restart, the uptime begins again.
         let last_uptime = uptimes.last().unwrap_or(uptime);
         let has_restarted = uptime < last_uptime;
-        at += if has_restarted { uptime } else { uptime - last_uptime };
+        elapsed += if has_restarted { uptime } else { uptime - last_uptime };
         uptimes.add(uptime, has_restarted, number);
 
-        let total: f64 = phases.iter().sum();
+        let all_phases: f64 = phases.iter().sum();
         let last_phase = phases[phases.len() - 1];
         // A container or syslog may have added the time at which the collection ended.
-        let time = Timestamp::leading(line).map(|(end, _)| end.plus(-total));
-        let start = Position { at, time, line: Some(number), file: 0 };
+        let time = Timestamp::leading(line).map(|(end, _)| end.plus(-all_phases));
+        let start = Position { at: elapsed, time, line: Some(number), file: 0 };
         log.entries.extend([
             LoggedPause { start, length: phases[0], cause: "sweep termination".to_owned() },
             LoggedPause {
-                start: start.plus(total - last_phase),
+                start: start.plus(all_phases - last_phase),
                 length: last_phase,
                 cause: "mark termination".to_owned(),
             },
         ]);
-        log.duration = log.duration.max(at + total);
+        log.duration = log.duration.max(elapsed + all_phases);
     }
     uptimes.check(file)?;
 
+    // The log only has a period if every pause has a date.
     let times: Option<Vec<_>> = log.entries.iter().map(|pause| pause.start.time).collect();
     if let Some(&[from, .., until]) = times.as_deref() {
         log.period = Some(TimeRange { from, until });
@@ -63,8 +65,8 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
     Ok(log)
 }
 
-/// The uptime at which a collection started, and the lengths of its phases.
-fn collection(line: &str) -> Option<(f64, Vec<f64>)> {
+/// The uptime at which a collection started, and the lengths of its phases, in seconds.
+fn parse_collection(line: &str) -> Option<(f64, Vec<f64>)> {
     let rest = after(after(line, "gc ")?, " @")?;
     let (phases, _) = after(rest, "%: ")?.split_once(" ms clock")?;
     let phases = phases.split('+').map(|phase| Some(leading_number(phase)?.0 / 1e3));

@@ -34,7 +34,7 @@ const MAX_LIMIT_SECONDS: f64 = 1e6;
 /// The counters of some histograms, added up over all machines.
 #[derive(Default)]
 pub(super) struct Histograms {
-    /// By the name of a series, and its label `le` if it has one.
+    /// By the name of a series, and its label `le`, which is empty unless the series is a bucket.
     totals: BTreeMap<(String, String), f64>,
 }
 
@@ -61,6 +61,7 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
             labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
         let value = values.split_whitespace().next().unwrap_or_default();
 
+        // The ranges here and below only keep out `NaN`, and negative or absurd numbers.
         if let Ok(value @ 0.0..1e18) = value.parse() {
             histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value);
         } else if name.ends_with("_bucket") {
@@ -98,8 +99,8 @@ impl Histograms {
         Some(about_now - self.total("process_start_time_seconds")?)
     }
 
-    /// The longest pauses of one histogram, whose counters cover so many `seconds`.
-    pub(super) fn to_pauses(&self, file: &str, seconds: f64) -> Result<PauseLog, FileError> {
+    /// The longest pauses of one histogram, whose counters cover `duration` seconds.
+    pub(super) fn to_pauses(&self, file: &str, duration: f64) -> Result<PauseLog, FileError> {
         let Some(name) = self.choose() else {
             let help =
                 format!("keep only one histogram in seconds, such as {}_bucket", PREFERRED[0]);
@@ -111,14 +112,14 @@ impl Histograms {
             return Err(file_error(file, &reason, "save all of its buckets at the same time"));
         }
 
-        let mut log = PauseLog { duration: seconds, ..PauseLog::new(file) };
-        let total: f64 = buckets.iter().map(|bucket| bucket.count).sum();
+        let mut log = PauseLog { duration, ..PauseLog::new(file) };
+        let observations: f64 = buckets.iter().map(|bucket| bucket.count).sum();
         log.notes.push(format!(
             "These are the longest of {} in a histogram. Each has the upper limit of its bucket.",
-            counted(total, "observation")
+            counted(observations, "observation")
         ));
 
-        for (position, bucket) in buckets.iter().enumerate().rev() {
+        for (index, bucket) in buckets.iter().enumerate().rev() {
             if bucket.count == 0.0 {
                 continue;
             }
@@ -133,12 +134,13 @@ impl Histograms {
             }
 
             // One more pause is kept than is replayed, to show that some are left out.
-            let count = (bucket.count.ceil() as usize).min(MAX_EVENTS + 1 - log.entries.len());
+            let room = MAX_EVENTS + 1 - log.entries.len();
+            let count = (bucket.count.ceil() as usize).min(room);
             // The pauses of a bucket are evenly spaced. Each bucket is shifted by its own share of
             // that space, so that the first pauses of the buckets do not coincide.
-            let shift = position as f64 / buckets.len() as f64;
+            let shift = index as f64 / buckets.len() as f64;
             for number in 0..count {
-                let at = seconds * (number as f64 + shift) / count as f64;
+                let at = duration * (number as f64 + shift) / count as f64;
                 let start = Position { at, ..Position::default() };
                 log.entries.push(LoggedPause { start, length, cause: printable(name) });
             }
@@ -194,9 +196,10 @@ impl Histograms {
     /// The longest observation that the sum of all observations allows: all others are taken to lie
     /// at the lower limit of their bucket, and this one gets the rest of the sum.
     fn longest_possible(&self, name: &str, buckets: &[Bucket]) -> f64 {
-        let least: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
-        let excess =
-            self.total(&format!("{name}_sum")).map_or(f64::INFINITY, |sum| (sum - least).max(0.0));
+        let lowest_sum: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
+        let excess = self
+            .total(&format!("{name}_sum"))
+            .map_or(f64::INFINITY, |sum| (sum - lowest_sum).max(0.0));
         let last = &buckets[buckets.len() - 1];
         (last.above + excess).min(LONGEST_SECONDS).max(last.above)
     }

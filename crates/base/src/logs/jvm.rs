@@ -33,7 +33,7 @@ const ASSUMED_RESTART_SECONDS: f64 = 1.0;
 /// A collection of Java 8 that starts this soon after an open one is a part of it.
 const NESTED_WITHIN_SECONDS: f64 = 0.1;
 /// The cause of a safepoint that has no name.
-const SAFEPOINT: &str = "safepoint";
+const UNNAMED_SAFEPOINT: &str = "safepoint";
 
 /// Reads all pauses.
 pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
@@ -53,7 +53,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
 
 #[derive(Default)]
 struct Reader {
-    /// The current line. `at` is the uptime, summed over all restarts.
+    /// The current line. `at` is the uptime since the first line, summed over all restarts.
     now: Position,
     uptimes: Uptimes,
     /// The earliest and the latest time by the wall clock.
@@ -79,6 +79,9 @@ struct OpenCollection {
 impl Reader {
     /// Reads `[2024-05-17T10:00:00.126+0000][12.345s][info][gc] ` or
     /// `2024-05-17T10:00:00.126+0000: 12.345: `, and returns the rest of the line.
+    ///
+    /// A line can have several dates or uptimes. The last one at the start of the line counts, or
+    /// else the first one in a decoration.
     fn read_times<'a>(&mut self, line: &'a str) -> &'a str {
         let mut rest = line.trim();
         let mut time = None;
@@ -147,10 +150,11 @@ impl Reader {
     fn read_safepoint(&mut self, message: &str) {
         if let Some(rest) = after(message, "Safepoint \"") {
             let length = after(rest, "Total: ").and_then(leading_duration);
-            let pause = self.ended_pause(length, rest.split('"').next().unwrap_or(SAFEPOINT));
+            let pause =
+                self.ended_pause(length, rest.split('"').next().unwrap_or(UNNAMED_SAFEPOINT));
             self.safepoints.extend(pause);
         } else if let Some(rest) = after(message, "threads were stopped: ") {
-            let name = self.safepoint_name.take().unwrap_or(SAFEPOINT.to_owned());
+            let name = self.safepoint_name.take().unwrap_or(UNNAMED_SAFEPOINT.to_owned());
             let pause = self.ended_pause(leading_duration(rest), &name);
             self.safepoints.extend(pause);
         }
@@ -214,8 +218,8 @@ impl Reader {
             }
         }
 
-        for (at, bracket) in message.match_indices(['[', ']']) {
-            let inside = &message[at + 1..];
+        for (offset, bracket) in message.match_indices(['[', ']']) {
+            let inside = &message[offset + 1..];
             if self.open_collection.is_none() && bracket == "[" && starts_collection(inside) {
                 let pause =
                     LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
@@ -230,7 +234,9 @@ impl Reader {
                 _ => open.depth -= 1,
             }
             if open.depth == 0 {
-                if let Some(length) = message[..at].rsplit(", ").next().and_then(leading_duration) {
+                if let Some(length) =
+                    message[..offset].rsplit(", ").next().and_then(leading_duration)
+                {
                     self.collections.push(LoggedPause { length, ..open.pause.clone() });
                 }
                 self.open_collection = None;
@@ -258,52 +264,64 @@ impl Reader {
 
         let has_times = self.uptimes.last().is_some() || self.period.is_some();
         if !has_times {
-            log.notes.push(format!(
-                "It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."
-            ));
             // A collection also appears as a safepoint, and without times the two cannot be merged.
             log.entries =
                 if self.safepoints.is_empty() { self.collections } else { self.safepoints };
             log.entries.extend(self.stalls);
-            for pause in &mut log.entries {
-                pause.start.at = log.duration;
-                log.duration += pause.length + ASSUMED_GAP_SECONDS;
-            }
+            place_evenly(&mut log);
             return log;
         }
 
-        let mut pauses = [self.collections, self.safepoints, self.stalls].concat();
-        let mut last_line_at = self.now.at;
-
+        log.entries = [self.collections, self.safepoints, self.stalls].concat();
         // The wall clock is preferred, because rotated logs may have been joined in any order.
-        let mut first_date = None;
-        if let Some(TimeRange { from, until }) = self.period
-            && pauses.iter().all(|pause| pause.start.time.is_some())
+        if let Some(period) = self.period
+            && log.entries.iter().all(|pause| pause.start.time.is_some())
         {
-            first_date = Some(from);
-            last_line_at = until.unix - from.unix;
-            for pause in &mut pauses {
-                pause.start.at = pause.start.time.unwrap_or(from).unix - from.unix;
-            }
+            place_by_wall_clock(&mut log, period);
+        } else {
+            // The pauses were placed by their uptimes when they were read.
+            extend_to_all_pauses(&mut log, self.now.at);
         }
-
-        // The log also covers pauses that start before its first line, or end after its last.
-        let mut start = last_line_at.min(0.0);
-        let mut end = last_line_at.max(0.0);
-        for pause in &pauses {
-            start = start.min(pause.start.at);
-            end = end.max(pause.start.at + pause.length);
-        }
-        for pause in &mut pauses {
-            pause.start.at -= start;
-        }
-
-        log.entries = with_long_pauses_joined(without_duplicates(pauses));
-        log.duration = end - start;
-        log.period =
-            first_date.map(|date| TimeRange { from: date.plus(start), until: date.plus(end) });
+        log.entries = with_long_pauses_joined(without_duplicates(log.entries));
         log
     }
+}
+
+fn place_evenly(log: &mut PauseLog) {
+    log.notes.push(format!("It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."));
+    for pause in &mut log.entries {
+        pause.start.at = log.duration;
+        log.duration += pause.length + ASSUMED_GAP_SECONDS;
+    }
+}
+
+fn place_by_wall_clock(log: &mut PauseLog, period_of_lines: TimeRange<Timestamp>) {
+    let TimeRange { from, until } = period_of_lines;
+    for pause in &mut log.entries {
+        pause.start.at = pause.start.time.unwrap_or(from).unix - from.unix;
+    }
+    let covered = extend_to_all_pauses(log, until.unix - from.unix);
+    log.period = Some(TimeRange { from: from.plus(covered.from), until: from.plus(covered.until) });
+}
+
+/// Lets the log also cover pauses that start before its first line, or end after its last. Returns
+/// what it then covers, in seconds from its first line.
+///
+/// If the first line ends a pause of 2 s, the log starts at -2, so all positions grow by 2 s.
+fn extend_to_all_pauses(log: &mut PauseLog, last_line_at: f64) -> TimeRange {
+    // If the uptime has fallen a little, the last line can be earlier than the first.
+    let mut from = last_line_at.min(0.0);
+    let mut until = last_line_at.max(0.0);
+    for pause in &log.entries {
+        from = from.min(pause.start.at);
+        until = until.max(pause.start.at + pause.length);
+    }
+
+    for pause in &mut log.entries {
+        pause.start.at -= from;
+    }
+    log.duration = until - from;
+    TimeRange { from, until }
 }
 
 /// The uptime in `12.345: …`, and the rest.
@@ -342,7 +360,7 @@ fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
         if next.length > kept.length {
             std::mem::swap(next, kept);
         }
-        if kept.cause == SAFEPOINT {
+        if kept.cause == UNNAMED_SAFEPOINT {
             kept.cause.clone_from(&next.cause);
         }
         true

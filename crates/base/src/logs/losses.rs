@@ -52,8 +52,10 @@ impl Losses<'_> {
     pub(super) fn of(log: &PingLog) -> Losses<'_> {
         let is_lost = |ping: &Ping| ping.round_trip.is_none();
         let mut groups = Vec::new();
-        for run in log.entries.chunk_by(|a, b| is_lost(a) == is_lost(b) && b.begins != Begins::Host)
-        {
+        let continues = |ping: &Ping, next: &Ping| {
+            is_lost(ping) == is_lost(next) && next.begins != Begins::Host
+        };
+        for run in log.entries.chunk_by(continues) {
             if is_lost(&run[0]) {
                 let length = run.iter().map(|ping| ping.interval).sum();
                 groups.push(LossGroup { start: run[0].sent, pings: run.len(), length });
@@ -97,12 +99,13 @@ impl Losses<'_> {
         for equally_long in candidates.chunk_by(|one, other| one.pings == other.pings) {
             // For each single loss at a probability of `p`, chance brings `p` pairs, `p²` triples,
             // and so on.
-            let power = (equally_long[0].pings - 1) as f64;
-            let expected: f64 = loss_at_singles.iter().map(|loss| libm::pow(*loss, power)).sum();
+            let further_losses = (equally_long[0].pings - 1) as f64;
+            let expected_by_chance: f64 =
+                loss_at_singles.iter().map(|loss| libm::pow(*loss, further_losses)).sum();
             let are_significantly_more =
-                expected < poisson_limits(equally_long.len() as f64, TAIL).low;
+                expected_by_chance < poisson_limits(equally_long.len() as f64, TAIL).low;
             if are_significantly_more {
-                outages.extend(&equally_long[expected as usize..]);
+                outages.extend(&equally_long[expected_by_chance as usize..]);
             }
         }
         outages
@@ -194,21 +197,21 @@ fn lossy_periods(log: &PingLog, groups: &[LossGroup], interval: f64) -> Vec<Loss
             lossy.extend(dense_parts);
         }
     }
+    lossy.into_iter().map(|groups| lossy_period(log, groups, interval)).collect()
+}
 
-    let mut periods = Vec::new();
-    for groups in lossy {
-        // Each group counts as one loss, because the rest of it is an outage.
-        let count = groups.len();
-        let length = first_to_last(groups) + interval;
-        // At least half of the pings are taken to have a reply.
-        let replies = ((length / interval) as usize).saturating_sub(count).max(count);
+/// The period from the first to the last of these groups, with the packet loss in that time.
+fn lossy_period(log: &PingLog, groups: &[LossGroup], interval: f64) -> LossyPeriod {
+    let length = first_to_last(groups) + interval;
+    let sent = (length / interval) as usize;
+    // Each group counts as one loss, because the rest of it is an outage.
+    let lost = groups.len();
+    // At least half of the pings are taken to have a reply.
+    let replies = sent.saturating_sub(lost).max(lost);
 
-        let cause = format!("{count} losses");
-        let mut event = log.event(ReplayKind::Loss, groups[0].start, length, &cause);
-        event.loss = Some(one_way_loss(count, replies));
-        periods.push(LossyPeriod { event, single_losses: single_losses(groups) });
-    }
-    periods
+    let mut event = log.event(ReplayKind::Loss, groups[0].start, length, &format!("{lost} losses"));
+    event.loss = Some(one_way_loss(lost, replies));
+    LossyPeriod { event, single_losses: single_losses(groups) }
 }
 
 /// Splits the groups wherever two of them start at least `gap` apart.

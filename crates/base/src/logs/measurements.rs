@@ -56,19 +56,21 @@ impl Measurements {
         let network = if let Some(log) = &self.pings {
             let (network, replay) = interpret_pings(log);
             replays.push(replay);
-            network
+            network.to_toml()
         } else {
             base.network()
         };
         if let Some(log) = &self.pauses {
-            replays.push(Replay::of(log, with_few_sources(log.longest(pause_limit(log)))));
+            let pauses = log.longest(replayed_pause_count(log));
+            replays.push(Replay::of(log, ranked_by_severity(pauses)));
         }
         if let Some(merged) = self.merge(&replays) {
             replays = vec![merged];
         }
 
-        let about = quoted(&self.about(base));
-        let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
+        let about = toml_string(&self.about(base));
+        let notes =
+            toml_list(self.notes(base).iter().chain(&base.notes).map(|note| toml_string(note)));
         // The faults come last, because TOML puts every key after `[[faults]]` into that table.
         let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n{network}");
         text += &base.faults();
@@ -80,12 +82,14 @@ impl Measurements {
     /// cover nearly the same period.
     fn merge(&self, replays: &[Replay]) -> Option<Replay> {
         let pings = self.pings.as_ref()?;
-        let of_pings = pings.period?;
-        let of_pauses = self.pauses.as_ref()?.period?;
+        let ping_period = pings.period?;
+        let pause_period = self.pauses.as_ref()?.period?;
 
-        let start = of_pings.from.unix.min(of_pauses.from.unix);
-        let period = of_pings.until.unix.max(of_pauses.until.unix) - start + pings.interval();
-        if self.duration() < MIN_OVERLAP * period {
+        let start = ping_period.from.unix.min(pause_period.from.unix);
+        let end = ping_period.until.unix.max(pause_period.until.unix);
+        // The last ping stands for one more interval.
+        let duration = end - start + pings.interval();
+        if self.shortest_duration() < MIN_OVERLAP * duration {
             return None;
         }
 
@@ -96,7 +100,7 @@ impl Measurements {
             event.start.at = time.unix - start;
             events.push(event);
         }
-        Some(Replay { name: self.files(), period, events })
+        Some(Replay { name: self.files(), duration, events })
     }
 
     /// The names of the logs.
@@ -107,7 +111,7 @@ impl Measurements {
     }
 
     /// The time that the shorter log covers.
-    fn duration(&self) -> f64 {
+    fn shortest_duration(&self) -> f64 {
         let pings = self.pings.as_ref().map_or(f64::INFINITY, |log| log.duration);
         self.pauses.as_ref().map_or(pings, |log| pings.min(log.duration))
     }
@@ -117,7 +121,11 @@ impl Measurements {
         if base.has_faults() {
             format!("as measured in {}, with the rare faults of {}", self.files(), base.name)
         } else {
-            format!("judged by {} alone ({})", self.files(), short_duration(self.duration()))
+            format!(
+                "judged by {} alone ({})",
+                self.files(),
+                short_duration(self.shortest_duration())
+            )
         }
     }
 
@@ -129,7 +137,7 @@ impl Measurements {
         }
         if let Some(log) = &self.pauses {
             notes.push(describe(log, &log.summary()));
-            let limit = pause_limit(log);
+            let limit = replayed_pause_count(log);
             if let Some(longest_omitted) = log.longest(limit + 1).get(limit)
                 && longest_omitted.length > SHORT_PAUSE_SECONDS
             {
@@ -147,11 +155,12 @@ impl Measurements {
         const COARSE_SECONDS: f64 = 2.0;
 
         // With a probability of 95 %, a log contains an event that is expected three times in it.
-        let rarest = short_duration(self.duration() / 3.0);
+        let rarest = short_duration(self.shortest_duration() / 3.0);
         let mut missing = vec![format!("events that occur less than once in {rarest}")];
         match self.pings.as_ref().map(PingLog::interval) {
             None => missing.push("the network (add --ping)".to_owned()),
             Some(interval) if interval >= COARSE_SECONDS => {
+                // An outage only shows for certain if it hits two pings in a row.
                 missing.push(format!("outages below {}", short_duration(2.0 * interval)))
             }
             Some(_) => {}
@@ -172,8 +181,8 @@ impl Measurements {
     }
 }
 
-/// Divides a log into the usual latency and packet loss, as TOML, and the events that are replayed.
-fn interpret_pings(log: &PingLog) -> (String, Replay) {
+/// Divides a log into the usual latency and packet loss, and the events that are replayed.
+fn interpret_pings(log: &PingLog) -> (UsualNetwork, Replay) {
     let losses = Losses::of(log);
     let (outages, mut single_losses) = losses.outages(MAX_OUTAGES);
     let mut lossy = Vec::new();
@@ -186,17 +195,19 @@ fn interpret_pings(log: &PingLog) -> (String, Replay) {
     let slow_threshold = log.slow_threshold(MAX_EVENTS);
     let slow = log.slow_replies(slow_threshold);
     let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
-    let events = [outages, slow, lossy, gaps].map(with_few_sources).concat();
+    let events = [outages, slow, lossy, gaps].map(ranked_by_severity).concat();
 
-    let latency = distribution(&log.one_way_latencies(slow_threshold));
-    // One more loss is counted, so that a log without any does not promise a perfect network.
-    let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
-    let network = format!("latency = {latency}\nloss = {loss}\nsingle_losses = {single_losses}\n");
+    let network = UsualNetwork {
+        latencies: log.one_way_latencies(slow_threshold),
+        // One more loss is counted, so that a log without any does not promise a perfect network.
+        loss: one_way_loss(single_losses + 1, log.round_trips().count()),
+        single_losses,
+    };
     (network, Replay::of(log, events))
 }
 
 /// How many of the longest pauses are replayed.
-fn pause_limit(log: &PauseLog) -> usize {
+fn replayed_pause_count(log: &PauseLog) -> usize {
     let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
     long.clamp(DESCRIBED_EVENTS, MAX_EVENTS)
 }
@@ -207,7 +218,7 @@ fn describe<T>(log: &Log<T>, summary: &str) -> String {
 }
 
 /// Sorts the worst events first, and clears the `source` of all but `DESCRIBED_EVENTS` of them.
-fn with_few_sources(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
+fn ranked_by_severity(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
     sort_by_number(&mut events, |event| -event.severity());
     for event in events.iter_mut().skip(DESCRIBED_EVENTS) {
         event.source.clear();
@@ -215,33 +226,51 @@ fn with_few_sources(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
     events
 }
 
+/// The network outside the events that are replayed.
+struct UsualNetwork {
+    /// In one direction, and in ascending order.
+    latencies: Vec<f64>,
+    loss: f64,
+    /// The number of lost pings from which `loss` was estimated.
+    single_losses: usize,
+}
+
+impl UsualNetwork {
+    fn to_toml(&self) -> String {
+        let latency = toml_distribution(&self.latencies);
+        let loss = precise_number(self.loss);
+        format!("latency = {latency}\nloss = {loss}\nsingle_losses = {}\n", self.single_losses)
+    }
+}
+
 /// A fault that replays the events of a log.
 struct Replay {
     name: String,
-    period: f64,
+    /// After so many seconds, the events repeat.
+    duration: f64,
     events: Vec<LogEvent>,
 }
 
 impl Replay {
     fn of<T>(log: &Log<T>, events: Vec<LogEvent>) -> Replay {
-        Replay { name: log.name(), period: log.duration, events }
+        Replay { name: log.name(), duration: log.duration, events }
     }
 
     fn into_toml(mut self) -> String {
         sort_by_number(&mut self.events, |event| event.start.at);
         let mut rows = Vec::new();
         for event in self.events {
-            let at = duration(event.start.at.min(self.period));
-            let length = duration(event.length);
+            let at = toml_duration(event.start.at.min(self.duration));
+            let length = toml_duration(event.length);
             let mut keys = format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word());
             if let Some(latency) = event.latency {
-                keys += &format!(", latency = {}", duration(latency));
+                keys += &format!(", latency = {}", toml_duration(latency));
             }
             if let Some(loss) = event.loss {
                 keys += &format!(", loss = {loss:.6}");
             }
             if !event.source.is_empty() {
-                keys += &format!(", source = {}", quoted(&event.source));
+                keys += &format!(", source = {}", toml_string(&event.source));
             }
             rows.push(format!("{{ {keys} }}"));
         }
@@ -249,18 +278,19 @@ impl Replay {
         format!(
             "\n[[faults]]\nname = {}\nkind = \"replay\"\nnodes = \"each\"\nperiod = {}\n\
              events = {}\n",
-            quoted(&self.name),
-            duration(self.period.max(1.0)),
-            list(rows.into_iter())
+            toml_string(&self.name),
+            toml_duration(self.duration.max(1.0)),
+            toml_list(rows.into_iter())
         )
     }
 }
 
 /// A distribution that has the quantiles of these sorted latencies, and is uniform between them.
-fn distribution(latencies: &[f64]) -> String {
+fn toml_distribution(latencies: &[f64]) -> String {
     const LEVELS: [f64; 9] = [0.0, 0.1, 0.5, 0.9, 0.97, 0.99, 0.997, 0.999, 1.0];
-    let quantile =
-        |level: f64| duration(latencies[libm::ceil(level * (latencies.len() - 1) as f64) as usize]);
+    let quantile = |level: f64| {
+        toml_duration(latencies[libm::ceil(level * (latencies.len() - 1) as f64) as usize])
+    };
     let part = |levels: &[f64]| {
         let weight = precise_number(levels[1] - levels[0]);
         let min = quantile(levels[0]);
@@ -271,21 +301,21 @@ fn distribution(latencies: &[f64]) -> String {
             format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}")
         }
     };
-    format!("{{ kind = \"mixture\", parts = {} }}", list(LEVELS.windows(2).map(part)))
+    format!("{{ kind = \"mixture\", parts = {} }}", toml_list(LEVELS.windows(2).map(part)))
 }
 
 /// A positive duration in whole microseconds, as TOML.
-fn duration(seconds: f64) -> String {
+fn toml_duration(seconds: f64) -> String {
     let microseconds = libm::round(seconds * 1e6).max(1.0) as u64;
     format!("\"{}\"", Span::from_nanos(1000).times(microseconds))
 }
 
-fn quoted(text: &str) -> String {
+fn toml_string(text: &str) -> String {
     toml::Value::from(text).to_string()
 }
 
 /// A TOML list with one item in each line.
-fn list(items: impl Iterator<Item = String>) -> String {
+fn toml_list(items: impl Iterator<Item = String>) -> String {
     let lines: String = items.map(|item| format!("  {item},\n")).collect();
     format!("[\n{lines}]")
 }

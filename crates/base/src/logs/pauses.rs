@@ -34,7 +34,8 @@ impl PauseLog {
         } else if histogram::is_scrape(text) {
             histogram::read_scrape(file, text)?
         } else if let Some(line) = go::first_line(text) {
-            if !jvm::read(file, text)?.entries.is_empty() {
+            let has_java_pauses = !jvm::read(file, text)?.entries.is_empty();
+            if has_java_pauses {
                 let reason = format!("has pauses of Java, and of Go in line {line}");
                 return Err(file_error(
                     file,

@@ -24,9 +24,9 @@ use crate::config::FileError;
 pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
     let is_numbered = text.lines().any(|line| sequence_number(line).is_some());
     let mut reader = Reader { is_numbered, ..Reader::default() };
-    for (number, line) in (1..).zip(text.lines()) {
+    for (line_number, line) in (1..).zip(text.lines()) {
         reader
-            .read_line(line, number)
+            .read_line(line, line_number)
             .map_err(|error| file_error(file, &error.reason, &error.help))?;
     }
     reader.finish_command();
@@ -52,7 +52,7 @@ struct Reader {
 impl Reader {
     /// Refuses a line if skipping it could hide a silence. The caller puts the name of the file
     /// before the reason.
-    fn read_line(&mut self, line: &str, number: usize) -> Result<(), FileError> {
+    fn read_line(&mut self, line: &str, line_number: usize) -> Result<(), FileError> {
         // `DUP!` marks a further reply to the same ping.
         if line.starts_with('#') || line.contains("DUP!") {
             return Ok(());
@@ -61,7 +61,7 @@ impl Reader {
         if pings_in_line > 1 {
             let help =
                 "put each reply on a line of its own, because the others would count as lost";
-            return Err(FileError::new(format!("has several replies in line {number}"), help));
+            return Err(FileError::new(format!("has several replies in line {line_number}"), help));
         }
         // On Windows, a command begins and ends with a line that ends in a colon, in any language:
         // `Pinging db with 32 bytes of data:`. The next command may have another address.
@@ -71,12 +71,15 @@ impl Reader {
 
         let sequence = sequence_number(line);
         let round_trip = round_trip(line);
-        let entry = Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
+        let entry =
+            Entry { round_trip, stamp: Stamp::of(line), line: line_number, is_damaged: false };
 
-        if (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(") {
+        let is_heading =
+            (line.contains("PING ") && line.contains("bytes")) || line.contains("PING6(");
+        if is_heading {
             self.begin_command(line);
         } else if line.contains(" packets transmitted") {
-            self.read_statistics(line, number);
+            self.read_statistics(line, line_number);
         } else if line.contains("ping: send") {
             // `ping: sendmsg: Network is unreachable`. The ping is lost, but the command goes on.
             self.command.entries.push(entry);
@@ -85,7 +88,7 @@ impl Reader {
         } else if round_trip.is_none() && is_reply(line) {
             // The line was cut off. Only the next field shows that its `icmp_seq=3` is not the
             // start of `icmp_seq=31`.
-            self.damaged.push(number);
+            self.damaged.push(line_number);
             if let Some(sequence) = sequence
                 && line.contains(" ttl")
             {
@@ -96,15 +99,15 @@ impl Reader {
             if self.command.restarts_at(sequence, &entry) {
                 self.finish_command();
             }
-            self.record_address(line, &entry)?;
+            self.check_same_address(line, &entry)?;
             self.command.add(sequence, entry)?;
         } else if !self.is_numbered && (round_trip.is_some() || is_windows_error(line)) {
             // `Reply from 192.0.2.1: bytes=32 time=12ms TTL=57`, or `Request timed out.`
-            self.record_address(line, &entry)?;
+            self.check_same_address(line, &entry)?;
             self.command.entries.push(entry);
         }
 
-        check_size(self.finished_pings + self.command.entries.len(), number)
+        check_size(self.finished_pings + self.command.entries.len(), line_number)
     }
 
     fn begin_command(&mut self, heading: &str) {
@@ -125,6 +128,7 @@ impl Reader {
         if let Some(previous) = self.finished.last() {
             self.command.host = previous.host.clone();
         }
+        // Without a sequence number, the series would count as one of Windows.
         self.command.first_sequence = Some(1);
         self.command.entries.push(lost_ping);
         self.finish_command();
@@ -132,7 +136,7 @@ impl Reader {
 
     /// Remembers the address of the first reply, and refuses a reply from another one. The replies
     /// of a second host would hide the outages of the first.
-    fn record_address(&mut self, line: &str, entry: &Entry) -> Result<(), FileError> {
+    fn check_same_address(&mut self, line: &str, entry: &Entry) -> Result<(), FileError> {
         if entry.round_trip.is_none() {
             return Ok(());
         }
@@ -151,7 +155,7 @@ impl Reader {
 
     /// Reads `5 packets transmitted, 3 received, 40% packet loss, time 4005ms`, which ends the
     /// command unless one of the two counts is unreadable.
-    fn read_statistics(&mut self, line: &str, number: usize) {
+    fn read_statistics(&mut self, line: &str, line_number: usize) {
         let Some((before, rest)) = line.split_once(" packets transmitted, ") else { return };
         let last_word = before.rsplit(' ').next().unwrap_or_default();
         let Ok(sent) = last_word.parse::<usize>() else { return };
@@ -161,7 +165,7 @@ impl Reader {
         };
 
         if let Some((received, _)) = leading_number(rest) {
-            self.command.add_statistics(sent, received as usize, number);
+            self.command.add_statistics(sent, received as usize, line_number);
             self.finish_command();
         }
     }

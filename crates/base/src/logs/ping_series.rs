@@ -33,6 +33,8 @@ const MAX_SKIPPED_AT_WRAP: i64 = 1000;
 /// pings in this way.
 const MAX_PINGS_WITHOUT_LINE: usize = 260_000;
 const MAX_PINGS: usize = 10_000_000;
+/// The time between two pings, unless an option of `ping` changes it.
+const DEFAULT_INTERVAL_SECONDS: f64 = 1.0;
 /// Windows waits 4 s for a reply, and another second before the next ping.
 const SECONDS_PER_WINDOWS_LOSS: f64 = 5.0;
 /// `ping -c` waits this long at its end, if it has no reply.
@@ -50,6 +52,7 @@ pub(super) struct PingSeries {
     /// One for each sequence number.
     pub entries: Vec<Entry>,
     /// The sequence number of the first entry; `None` until a heading or a numbered line shows it.
+    /// Windows does not number its pings, so there it stays `None`.
     pub first_sequence: Option<i64>,
     /// The time between two pings, according to the statistics at the end.
     pub interval: Option<f64>,
@@ -102,6 +105,7 @@ impl Stamp {
         if line.contains(" AM") || line.contains(" PM") {
             return None;
         }
+        // The time is among the first four words, as in `Fri May 17 10:00:00`.
         // On the first day of 1970, the Unix time is the time since midnight.
         let mut words = line.split_whitespace().take(4).filter(|word| word.contains(':'));
         words.find_map(|word| {
@@ -196,34 +200,47 @@ impl PingSeries {
         let is_whole_output = replies == received;
         if is_whole_output {
             self.add_losses_until(sent, line);
-            return;
+        } else {
+            let losses_in_excerpt = self.entries.len() - replies;
+            let unseen_losses = sent.saturating_sub(received).saturating_sub(losses_in_excerpt);
+            self.add_losses_after_excerpt(sent, unseen_losses, line);
         }
+    }
 
-        // The log is an excerpt, so the pings after its last line may just have been cut off. They
-        // only count as lost if the statistics have enough losses that the excerpt does not show.
-        let Some(first) = self.first_sequence else { return };
+    /// The pings after the last line of an excerpt may just have been cut off. They only count as
+    /// lost if the statistics have enough `unseen_losses`, which the excerpt does not show.
+    ///
+    /// Suppose that the excerpt ends with number 90, and 100 pings were sent. With 15 unseen
+    /// losses, the last 10 pings count as lost. With 3 unseen losses, none does.
+    fn add_losses_after_excerpt(&mut self, sent: usize, unseen_losses: usize, line: usize) {
+        let Some(first_sequence) = self.first_sequence else { return };
         let shown = self.entries.len();
-        let unseen_losses = sent.saturating_sub(received).saturating_sub(shown - replies);
-        let last = first + shown as i64 - 1;
-        let pings_after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
+        let last_sequence = first_sequence + shown as i64 - 1;
 
-        // There is one ping less if the numbers have started at 0, which an excerpt need not show.
-        if unseen_losses >= pings_after_last.saturating_sub(1) {
-            self.add_losses_until(shown + unseen_losses.min(pings_after_last), line);
+        // One ping less remains if the numbers have started at 0, which an excerpt need not show.
+        let most_remaining = (sent as i64 - last_sequence).rem_euclid(SEQUENCE_NUMBERS) as usize;
+        let fewest_remaining = most_remaining.saturating_sub(1);
+        if unseen_losses >= fewest_remaining {
+            self.add_losses_until(shown + unseen_losses.min(most_remaining), line);
         }
     }
 
     /// Adds lost pings until there are `count` entries. An absurd count is cut to one more than
     /// [`check_size`] allows, so that it is refused without filling the memory.
     fn add_losses_until(&mut self, count: usize, line: usize) {
-        let count = count.min(line + MAX_PINGS_WITHOUT_LINE + 1);
+        let count = count.min(max_pings_in(line) + 1);
         self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
     }
 }
 
+/// How many pings a log of so many lines may have: one in each line, and lost ones without a line.
+fn max_pings_in(lines: usize) -> usize {
+    lines + MAX_PINGS_WITHOUT_LINE
+}
+
 /// Limits the memory that the pings up to this line can take.
 pub(super) fn check_size(pings: usize, line: usize) -> Result<(), FileError> {
-    if pings > line + MAX_PINGS_WITHOUT_LINE {
+    if pings > max_pings_in(line) {
         let reason = format!("has more than {MAX_PINGS_WITHOUT_LINE} lost pings up to line {line}");
         let help =
             "check the numbers in this line, or leave out the time in which the host was down";
@@ -299,35 +316,11 @@ impl PingSeries {
     /// Adds the pings to the end of `log`, and marks the first one with `begins`. A damaged entry
     /// takes its time, but counts neither as a reply nor as a loss.
     fn append_to(self, log: &mut PingLog, mut begins: Begins) {
-        let has_replies = self.entries.iter().any(Entry::has_reply);
         let timed = self.timed_pings();
-        let mut intervals = if let Some(measured) = self.measured_intervals(&timed) {
-            measured
-        } else {
-            let (intervals, note) = self.assumed_intervals();
-            if has_replies && !log.notes.contains(&note) {
-                log.notes.push(note);
-            }
-            intervals
-        };
+        let intervals = self.intervals(&timed, &mut log.notes);
 
-        // A command without any reply waits before it exits. Where each loss has its own wait, the
-        // intervals include that already.
-        if !has_replies
-            && self.wait_per_loss().is_none()
-            && let Some(last) = intervals.last_mut()
-        {
-            *last += SECONDS_UNTIL_EXIT;
-        }
-
-        // Pings without a date get one by counting from a ping that has one.
-        let mut next_time = None;
-        if let Some(first) = timed.first()
-            && let Some(sent) = self.entries[first.index].sent_at()
-        {
-            let since_start: f64 = intervals[..first.index].iter().sum();
-            next_time = Some(sent.plus(-since_start));
-        }
+        // A ping without a date gets one by counting on from the ping before it.
+        let mut next_time = self.start_time(&timed, &intervals);
         for (entry, interval) in self.entries.iter().zip(intervals) {
             let time = entry.sent_at().or(next_time);
             let sent = Position { at: log.duration, time, line: Some(entry.line), file: 0 };
@@ -340,11 +333,42 @@ impl PingSeries {
         }
     }
 
+    /// For each ping, the time until the next one. What has to be assumed is added to `notes`.
+    fn intervals(&self, timed: &[TimedPing], notes: &mut Vec<String>) -> Vec<f64> {
+        let has_replies = self.entries.iter().any(Entry::has_reply);
+        let mut intervals = if let Some(measured) = self.measured_intervals(timed) {
+            measured
+        } else {
+            let (intervals, note) = self.assumed_intervals();
+            if has_replies && !notes.contains(&note) {
+                notes.push(note);
+            }
+            intervals
+        };
+
+        // A command without any reply waits before it exits. Where each loss has its own wait, the
+        // intervals include that already.
+        if !has_replies
+            && self.wait_per_loss().is_none()
+            && let Some(last) = intervals.last_mut()
+        {
+            *last += SECONDS_UNTIL_EXIT;
+        }
+        intervals
+    }
+
+    /// When the first ping was sent, counted back from the first one with a time stamp.
+    fn start_time(&self, timed: &[TimedPing], intervals: &[f64]) -> Option<Timestamp> {
+        let index = timed.first()?.index;
+        let since_start: f64 = intervals[..index].iter().sum();
+        Some(self.entries[index].sent_at()?.plus(-since_start))
+    }
+
     /// How long a lost ping holds up the next one. `None` if pings are sent at a fixed rate.
     fn wait_per_loss(&self) -> Option<f64> {
         let is_windows = self.first_sequence.is_none();
         if self.is_loop {
-            Some(SECONDS_UNTIL_EXIT + 1.0)
+            Some(SECONDS_UNTIL_EXIT + DEFAULT_INTERVAL_SECONDS)
         } else if is_windows {
             Some(SECONDS_PER_WINDOWS_LOSS)
         } else {
@@ -427,10 +451,12 @@ impl PingSeries {
     fn assumed_intervals(&self) -> (Vec<f64>, String) {
         let note = "It has no times: one ping a second is assumed";
         let Some(wait) = self.wait_per_loss() else {
-            return (vec![1.0; self.entries.len()], format!("{note}."));
+            return (vec![DEFAULT_INTERVAL_SECONDS; self.entries.len()], format!("{note}."));
         };
         let system = if self.is_loop { "as with ping -c 1" } else { "as on Windows" };
-        let interval = |entry: &Entry| entry.round_trip.map_or(wait, |time| time.max(1.0));
+        let interval = |entry: &Entry| {
+            entry.round_trip.map_or(wait, |time| time.max(DEFAULT_INTERVAL_SECONDS))
+        };
         (
             self.entries.iter().map(interval).collect(),
             format!("{note}, and {wait} s for each lost one, {system}."),

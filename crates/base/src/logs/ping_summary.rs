@@ -1,4 +1,8 @@
-//! The sentences that tell users what their log of pings contains.
+//! The sentences that tell users what their log of pings contains. For example:
+//!
+//! ```text
+//! 600 pings in 10 min. 2 lost, never 2 in a row. Round trip: p50 12 ms, max 31 ms.
+//! ```
 
 use super::PingLog;
 use super::losses::{Losses, lost_pings, single_losses};
@@ -33,6 +37,7 @@ pub(super) fn summary(log: &PingLog) -> String {
     }
     let interval = log.interval();
     if interval >= COARSE_SECONDS && single_losses(&losses.groups) > 0 {
+        // The replies before and after a single loss are two intervals apart.
         text += &format!(
             " Warning: a failed probe counts as one lost packet, but may be an outage of up to {}.",
             short_duration(2.0 * interval)
@@ -46,9 +51,10 @@ fn describe_losses(losses: &Losses<'_>) -> String {
     let lost = lost_pings(&losses.groups);
     let outages = losses.outage_groups();
     let longest = outages.first().map(|group| losses.outage(group, &outages));
+    let has_losses_in_a_row = losses.groups.len() < lost;
     match longest {
         None if lost == 0 => "None was lost.".to_owned(),
-        None if losses.groups.len() < lost => {
+        None if has_losses_in_a_row => {
             format!("{lost} lost. Chance explains those in a row.")
         }
         None => format!("{lost} lost, never 2 in a row."),

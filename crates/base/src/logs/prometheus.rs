@@ -29,19 +29,24 @@ use crate::units::range::TimeRange;
 /// Labels that distinguish the series of one machine.
 const DETAIL_LABELS: [&str; 7] = ["__name__", "phase", "action", "cause", "gc", "quantile", "le"];
 
+/// The name of a series from which a function in the query has removed it.
+const UNNAMED: &str = "";
+
 #[derive(Deserialize)]
 struct Series {
+    /// Its labels.
     #[serde(default)]
     metric: BTreeMap<String, String>,
     values: Vec<(f64, Value)>,
 }
 
 impl Series {
+    /// The value of a label. As in Prometheus, a missing label is the same as an empty one.
     fn label(&self, name: &str) -> &str {
         self.metric.get(name).map_or("", String::as_str)
     }
 
-    /// The name of the metric. Functions in a query remove it.
+    /// The name of the metric, or [`UNNAMED`].
     fn name(&self) -> &str {
         self.label("__name__")
     }
@@ -99,8 +104,7 @@ fn select<'a, T>(
     metrics: &[&str],
     log: &mut Log<T>,
 ) -> Result<Vec<Vec<&'a Series>>, FileError> {
-    // Series without a name are the last choice.
-    for &name in metrics.iter().chain(&[""]) {
+    for &name in metrics.iter().chain(&[UNNAMED]) {
         // Of the phases of a probe, only the round trip matters.
         let usable = all.iter().filter(|series| matches!(series.label("phase"), "" | "rtt"));
         let machines = by_machine(usable.filter(|series| series.name() == name));
@@ -108,7 +112,7 @@ fn select<'a, T>(
             continue;
         }
 
-        if name.is_empty() {
+        if name == UNNAMED {
             log.notes.push(format!("Its series have no name: they are read as {}.", metrics[0]));
         }
         match machines.len() {
@@ -149,7 +153,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
     let successes: BTreeMap<_, _> = successes.map(|series| (series.machine(), series)).collect();
 
-    let mut has_guessed = false;
+    let mut has_guessed_timeout = false;
     let mut missing = 0.0;
     for series in machines.concat() {
         // `probe_success` says which probes have failed. Without it, a timeout is guessed, which
@@ -160,15 +164,16 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             let failures = success.samples().filter(|(_, value)| *value == 0.0);
             failure_times = sorted(failures.map(|(time, _)| time));
         } else if series.label("phase").is_empty() {
-            timeout = probe_timeout(series);
+            timeout = guess_timeout(series);
         }
-        has_guessed |= timeout.is_some();
+        has_guessed_timeout |= timeout.is_some();
 
         let interval = series.step();
         let mut begins = Begins::Host;
-        for (time, value) in series.durations() {
-            let is_lost = value == 0.0
-                || timeout.is_some_and(|timeout| value >= timeout)
+        for (time, duration) in series.durations() {
+            // A phase that a probe has not completed has a duration of 0.
+            let is_lost = duration == 0.0
+                || timeout.is_some_and(|timeout| duration >= timeout)
                 || failure_times.binary_search_by(|failed| failed.total_cmp(&time)).is_ok();
             let sent = Position {
                 at: log.duration,
@@ -178,7 +183,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             log.entries.push(Ping {
                 sent,
                 interval,
-                round_trip: (!is_lost).then_some(value),
+                round_trip: (!is_lost).then_some(duration),
                 begins,
             });
             begins = Begins::Nothing;
@@ -188,7 +193,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
         missing += missing_samples(series);
     }
 
-    if has_guessed {
+    if has_guessed_timeout {
         log.notes.push(
             "The longest probes seem to have timed out and count as lost; add probe_success to be \
              sure."
@@ -211,7 +216,7 @@ fn missing_samples(series: &Series) -> f64 {
 /// Guesses the duration from which a probe counts as failed. A failed probe takes as long as its
 /// timeout, which is usually a multiple of half a second. So a longest probe of 5.003 s gives 4.98
 /// s, and one of 3.2 s gives `None`.
-fn probe_timeout(series: &Series) -> Option<f64> {
+fn guess_timeout(series: &Series) -> Option<f64> {
     const TOLERANCE_SECONDS: f64 = 0.02;
     let longest = series.durations().map(|(_, value)| value).fold(0.0, f64::max);
     let timeout = libm::round(2.0 * longest) / 2.0;
@@ -257,11 +262,13 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     }
     sort_by_number(&mut log.entries, |entry| entry.start.at);
 
-    let step = short_duration(step);
+    let one_step = short_duration(step);
     log.notes.push(if is_sum {
-        format!("All pauses within {step} count as one; jvm_gc_pause_seconds_max is more exact.")
+        format!(
+            "All pauses within {one_step} count as one; jvm_gc_pause_seconds_max is more exact."
+        )
     } else {
-        format!("It shows at most one pause of each kind in {step}.")
+        format!("It shows at most one pause of each kind in {one_step}.")
     });
     Ok(log)
 }
@@ -270,7 +277,7 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
 fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileError> {
     let mut histograms = Histograms::default();
     for series in all {
-        if series.name().is_empty() {
+        if series.name() == UNNAMED {
             let help = "query the counters without rate() or sum(), such as \
                 etcd_disk_wal_fsync_duration_seconds_bucket";
             return Err(file_error(file, "has buckets without a name", help));

@@ -162,10 +162,10 @@ impl PingLog {
         }
     }
 
-    /// The round trip above which a reply is slow. It is raised until at most `limit` replies are.
-    pub(super) fn slow_threshold(&self, limit: usize) -> f64 {
+    /// The round trip above which a reply is slow. It is raised until at most so many replies are.
+    pub(super) fn slow_threshold(&self, max_slow_replies: usize) -> f64 {
         let times = sorted(self.round_trips());
-        let slowest_of_the_rest = times[times.len().saturating_sub(limit + 1)];
+        let slowest_of_the_rest = times[times.len().saturating_sub(max_slow_replies + 1)];
         slowest_of_the_rest.max(self.usual_round_trip() + SLOW_SECONDS)
     }
 
@@ -176,12 +176,12 @@ impl PingLog {
 
         let mut slow = Vec::new();
         for ping in &self.entries {
-            if let Some(time) = ping.round_trip
-                && time > threshold
+            if let Some(round_trip) = ping.round_trip
+                && round_trip > threshold
             {
-                let cause = format!("reply after {}", short_duration(time));
+                let cause = format!("reply after {}", short_duration(round_trip));
                 let event = self.event(ReplayKind::Latency, ping.sent, interval, &cause);
-                slow.push(LogEvent { latency: Some(time - usual), ..event });
+                slow.push(LogEvent { latency: Some(round_trip - usual), ..event });
             }
         }
         slow
@@ -195,9 +195,10 @@ impl PingLog {
     pub(super) fn one_way_latencies(&self, threshold: f64) -> Vec<f64> {
         let usual = self.usual_round_trip();
         let longest_usual = usual + usual.min(SLOW_SECONDS);
-        let one_way =
-            |time: f64| if time <= longest_usual { time / 2.0 } else { time - usual / 2.0 };
-        sorted(self.round_trips().filter(|time| *time <= threshold).map(one_way))
+        let one_way = |round_trip: f64| {
+            if round_trip <= longest_usual { round_trip / 2.0 } else { round_trip - usual / 2.0 }
+        };
+        sorted(self.round_trips().filter(|round_trip| *round_trip <= threshold).map(one_way))
     }
 
     /// The times in which no ping was sent, as pauses: the machine may have been frozen. The
@@ -219,11 +220,12 @@ impl PingLog {
         // If short gaps fill most of the log, they come from its time stamps. With a ping every
         // 0.01 s and stamps in whole seconds, one ping in 100 seems to take 1 s. That is a gap with
         // a tolerance of 0.1 s, but not with one of 1 s.
-        let short = self
+        let short_gaps = self
             .entries
             .iter()
             .filter(|ping| is_gap(ping, SCHEDULING_DELAY) && !is_gap(ping, COARSE_STAMPS));
-        let has_coarse_stamps = short.map(|ping| ping.interval).sum::<f64>() > self.duration / 2.0;
+        let has_coarse_stamps =
+            short_gaps.map(|ping| ping.interval).sum::<f64>() > self.duration / 2.0;
         let tolerance = if has_coarse_stamps { COARSE_STAMPS } else { SCHEDULING_DELAY };
 
         let mut gaps = Vec::new();

@@ -27,17 +27,19 @@ impl Timestamp {
     /// `2024-05-17 03:02`, or a Unix time. A time without a zone is in UTC.
     pub(crate) fn leading(text: &str) -> Option<(Timestamp, &str)> {
         // The first number is either a whole Unix time or the year of a date.
-        let (year, rest) = leading_number(text)?;
-        if let Some(time) = Timestamp::from_unix(year) {
+        let (first_number, rest) = leading_number(text)?;
+        if let Some(time) = Timestamp::from_unix(first_number) {
             return Some((time, rest));
         }
 
+        let year = first_number;
         let (month, rest) = leading_number(rest.strip_prefix('-')?)?;
         let (day, rest) = leading_number(rest.strip_prefix('-')?)?;
         let (hour, rest) = leading_number(rest.strip_prefix(['T', ' '])?)?;
         let (minute, rest) = leading_number(rest.strip_prefix(':')?)?;
         let (second, rest) = rest.strip_prefix(':').and_then(leading_number).unwrap_or((0.0, rest));
         let (offset, rest) = leading_zone(rest).unwrap_or((0.0, rest));
+        // The years end about where those of `from_unix` do. A leap second has the number 60.
         if year >= 2286.0 || second >= 61.0 {
             return None;
         }

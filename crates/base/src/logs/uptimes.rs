@@ -19,6 +19,8 @@ use crate::config::FileError;
 /// A line continues an earlier uptime if it is this many times nearer to it than to the line
 /// before.
 const NEARER_BY: f64 = 10.0;
+/// A step is unusually long if it is more than this many times the step before it.
+const LONGER_BY: f64 = 10.0;
 /// A process that has restarted can pass an earlier uptime by chance, but hardly this often.
 const MIN_CONTINUATIONS: usize = 3;
 /// More processes than this rarely share a log. The limit keeps reading fast.
@@ -28,8 +30,8 @@ const MAX_PROCESSES: usize = 64;
 #[derive(Default)]
 pub(super) struct Uptimes {
     last: Option<f64>,
-    /// The time between the last two lines, or 0 after a jump.
-    step: f64,
+    /// The time between the last two lines, or 0 after a jump, so that any next step is long.
+    last_step: f64,
     /// The last uptime before each jump.
     interrupted: VecDeque<f64>,
     restarts: usize,
@@ -46,33 +48,45 @@ impl Uptimes {
     /// Adds a line. `has_restarted` says whether it would be a restart of a single process.
     pub(super) fn add(&mut self, uptime: f64, has_restarted: bool, line: usize) {
         let Some(last) = self.last.replace(uptime) else { return };
-        let distance = (uptime - last).abs();
+        let step = (uptime - last).abs();
+        if has_restarted {
+            self.restarts += 1;
+        }
 
         // After a restart, a process passes its earlier uptimes again, but in ordinary steps. So
         // only a step back, or an unusually long one, can be a continuation.
-        let may_be_jump = has_restarted || distance > NEARER_BY * self.step;
-        let is_continued =
-            |earlier: &f64| (0.0..distance / NEARER_BY).contains(&(uptime - earlier));
-        let mut has_jumped = has_restarted;
-        if may_be_jump && let Some(position) = self.interrupted.iter().position(is_continued) {
-            self.interrupted.remove(position);
+        let is_unusual_step = has_restarted || step > LONGER_BY * self.last_step;
+        if is_unusual_step && let Some(index) = self.find_continued(uptime, step) {
+            self.interrupted.remove(index);
             self.continuations.push(line);
-            has_jumped = true;
+            self.jump_from(last);
+        } else if has_restarted {
+            self.jump_from(last);
+        } else {
+            self.last_step = step;
         }
+    }
 
-        self.restarts += usize::from(has_restarted);
-        self.step = distance;
-        if has_jumped {
-            self.step = 0.0;
-            self.interrupted.truncate(MAX_PROCESSES);
-            self.interrupted.push_front(last);
-        }
+    /// The index of the interrupted uptime that `uptime` continues. For example, after a `step` of
+    /// 500 from 1 to 501, that is one between 451 and 501.
+    fn find_continued(&self, uptime: f64, step: f64) -> Option<usize> {
+        let near = 0.0..step / NEARER_BY;
+        self.interrupted.iter().position(|earlier| near.contains(&(uptime - earlier)))
+    }
+
+    fn jump_from(&mut self, uptime: f64) {
+        self.last_step = 0.0;
+        self.interrupted.truncate(MAX_PROCESSES);
+        self.interrupted.push_front(uptime);
     }
 
     /// Refuses a log of several processes. Their pauses could be told apart, but not which of them
     /// sends heartbeats.
     pub(super) fn check(&self, file: &str) -> Result<(), FileError> {
-        if self.continuations.len() < MIN_CONTINUATIONS.max(self.restarts / 2) {
+        // Each real restart is a further chance for an accidental continuation, so 100 restarts
+        // excuse up to 49. With several processes, nearly every jump is continued.
+        let too_many = MIN_CONTINUATIONS.max(self.restarts / 2);
+        if self.continuations.len() < too_many {
             return Ok(());
         }
         let reason = format!(
