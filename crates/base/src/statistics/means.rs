@@ -14,8 +14,8 @@ pub fn mean(values: &[f64]) -> Option<Estimate> {
     // Adding the differences from the first value makes the mean of equal values exact.
     let value = first + sum(values.iter().map(|v| v - first)) / runs;
     let squares = sum(values.iter().map(|v| (v - value) * (v - value)));
-    let variance = squares / (runs * (runs - 1.0));
-    Some(Estimate { value, interval: student_interval(value, variance, values.len()) })
+    let variance_of_mean = squares / (runs * (runs - 1.0));
+    Some(Estimate { value, interval: student_interval(value, variance_of_mean, values.len()) })
 }
 
 /// The ratio `Σx / Σn` over runs `(x, n)`, and its 95 % Student interval with `R - 1` degrees of
@@ -56,7 +56,7 @@ fn student_interval(value: f64, variance: f64, runs: usize) -> Option<Interval> 
     half_width.is_finite().then_some(Interval { low: value - half_width, high: value + half_width })
 }
 
-/// Adds from left to right.
+/// Adds from left to right. Unlike [`Iterator::sum`], it starts at 0.0, so it never gives -0.0.
 fn sum(terms: impl Iterator<Item = f64>) -> f64 {
     terms.fold(0.0, |total, term| total + term)
 }

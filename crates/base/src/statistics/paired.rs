@@ -17,7 +17,8 @@ const BISECTIONS: u32 = 50;
 
 /// What one design has measured.
 pub struct Measured {
-    /// An amount and its units for each run, as for [`ratio`]: seconds and detected crashes.
+    /// An amount and its units for each run, as for [`ratio`]: for a mean detection time, the sum
+    /// of all detection times and the number of detected crashes.
     pub runs: Vec<(f64, f64)>,
     /// The amount per unit, with an interval that allows for bursts.
     pub estimate: Estimate,
@@ -60,8 +61,8 @@ pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Opt
         return Some(Bounds { low: 0.0, value: 1.0, high: f64::INFINITY });
     }
 
-    let degrees = runs as f64 - 1.0;
-    let quantile = student_quantile(1.0 - TAIL / questions as f64, degrees);
+    let degrees_of_freedom = runs as f64 - 1.0;
+    let quantile = student_quantile(1.0 - TAIL / questions as f64, degrees_of_freedom);
     let errors = Vec::from_iter(first.errors(first_mean).into_iter().zip(other.errors(other_mean)));
 
     // The search is for `share = r / (1 + r)`, which maps all ratios from 0 to infinity to the
@@ -69,26 +70,30 @@ pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Opt
     // `(1 - share) * other - share * first = 0`.
     let is_accepted = |share: f64| {
         let rest = 1.0 - share;
-        let differences = errors.iter().map(|(first, other)| rest * other - share * first);
+        let differences = errors
+            .iter()
+            .map(|(first_error, other_error)| rest * other_error - share * first_error);
         let squares: f64 = differences.map(|difference| difference * difference).sum();
-        let noise = quantile * (squares * runs as f64 / degrees).sqrt();
+        let standard_error = (squares * runs as f64 / degrees_of_freedom).sqrt();
+        let noise = quantile * standard_error;
+        // Unseen events of `other` make the difference too low, and those of `first` too high.
         let lowest = -noise - rest * other.allowance_for_unseen_events();
         let highest = noise + share * first.allowance_for_unseen_events();
         (lowest..=highest).contains(&(rest * other_mean - share * first_mean))
     };
 
     // Bisects between the estimate and an end of the range, and turns the share back into a ratio.
-    let limit_towards = |mut outside: f64| {
-        let mut inside = other_mean / (first_mean + other_mean);
+    let limit_towards = |mut rejected: f64| {
+        let mut accepted = other_mean / (first_mean + other_mean);
         for _ in 0..BISECTIONS {
-            let middle = inside.midpoint(outside);
+            let middle = accepted.midpoint(rejected);
             if is_accepted(middle) {
-                inside = middle;
+                accepted = middle;
             } else {
-                outside = middle;
+                rejected = middle;
             }
         }
-        outside / (1.0 - outside)
+        rejected / (1.0 - rejected)
     };
     Some(Bounds {
         low: limit_towards(0.0),

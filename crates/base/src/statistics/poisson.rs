@@ -101,7 +101,7 @@ pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Inter
 /// What the intervals need to know about the runs.
 struct Runs {
     /// How many runs have any exposure.
-    number: f64,
+    count: f64,
     /// The events or amounts of all runs together.
     total: f64,
     exposure: f64,
@@ -114,7 +114,7 @@ struct Runs {
 impl Runs {
     /// Counts vary at least as much as independent events do.
     fn of_counts(events: &[(u64, f64)], bursts: Bursts) -> Option<Runs> {
-        let amounts = events.iter().map(|&(count, exposure)| (count as f64, exposure));
+        let amounts = events.iter().map(|&(amount, exposure)| (amount as f64, exposure));
         let runs = Runs::of(&Vec::from_iter(amounts))?;
         let come_singly = bursts == Bursts::NONE && runs.total < EVENTS_TO_SEE_BURSTS;
         let dispersion = if come_singly { 1.0 } else { runs.dispersion.max(1.0) };
@@ -126,9 +126,9 @@ impl Runs {
         let mut total: f64 = 0.0;
         let mut exposure: f64 = 0.0;
         let mut most_in_one_run = 0.0;
-        for (amount, time) in runs {
+        for (amount, run_exposure) in runs {
             total += amount;
-            exposure += time;
+            exposure += run_exposure;
             most_in_one_run = amount.max(most_in_one_run);
         }
         if !(exposure > 0.0 && exposure.is_finite()) {
@@ -137,17 +137,18 @@ impl Runs {
 
         // The dispersion is Pearson's χ² per degree of freedom (P. McCullagh and J. A. Nelder,
         // "Generalized Linear Models", on over-dispersion).
-        let mut number = 0.0;
+        let mut count = 0.0;
         let mut chi_square = 0.0;
-        for &(amount, time) in runs.iter().filter(|(_, time)| *time > 0.0) {
-            let expected = total / exposure * time;
-            number += 1.0;
+        for &(amount, run_exposure) in runs.iter().filter(|(_, run_exposure)| *run_exposure > 0.0) {
+            let expected = total / exposure * run_exposure;
+            count += 1.0;
             chi_square += (amount - expected) / expected * (amount - expected);
         }
-        let dispersion = chi_square / (number - 1.0);
+        // With a single run or without events, this is not finite, and counts as 0.
+        let dispersion = chi_square / (count - 1.0);
 
         Some(Runs {
-            number,
+            count,
             total,
             exposure,
             most_in_one_run,
@@ -168,10 +169,11 @@ impl Runs {
 
         // With few runs, all events of one run may have come from a single burst. That is ignored
         // if the expected number of bursts is below the probability that the interval leaves out.
-        let most_from_bursts = bursts.most_per_run * self.number;
-        let may_contain_burst = most_from_bursts / bursts.largest >= tail;
+        let most_from_bursts = bursts.most_per_run * self.count;
+        let expected_bursts = most_from_bursts / bursts.largest;
+        let may_contain_burst = expected_bursts >= tail;
         let mut dispersion = self.dispersion;
-        if self.number < RUNS_TO_SEE_BURSTS && may_contain_burst {
+        if self.count < RUNS_TO_SEE_BURSTS && may_contain_burst {
             dispersion = dispersion.max(bursts.largest.min(self.most_in_one_run));
         }
 

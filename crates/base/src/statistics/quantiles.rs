@@ -17,20 +17,20 @@ pub struct PooledSamples {
     /// All observations in ascending order.
     pooled: Vec<f64>,
     /// The observations of each run in ascending order.
-    groups: Vec<Vec<f64>>,
+    runs: Vec<Vec<f64>>,
 }
 
 impl PooledSamples {
     /// Collects the observations of each run, in any order. Runs without observations must be
     /// included, too.
-    pub fn new(groups: impl IntoIterator<Item = Vec<f64>>) -> Self {
-        let mut groups: Vec<Vec<f64>> = groups.into_iter().collect();
-        for group in &mut groups {
-            group.sort_unstable_by(f64::total_cmp);
+    pub fn new(runs: impl IntoIterator<Item = Vec<f64>>) -> Self {
+        let mut runs: Vec<Vec<f64>> = runs.into_iter().collect();
+        for run in &mut runs {
+            run.sort_unstable_by(f64::total_cmp);
         }
-        let mut pooled = groups.concat();
+        let mut pooled = runs.concat();
         pooled.sort_unstable_by(f64::total_cmp);
-        Self { pooled, groups }
+        Self { pooled, runs }
     }
 
     /// The number of infinite observations.
@@ -69,21 +69,22 @@ impl PooledSamples {
         Some(Estimate { value, interval: Some(interval) })
     }
 
-    /// The observations that enclose the quantile at `level`, if there were `effective` independent
-    /// ones.
+    /// The observations that enclose the quantile at `level`, if there were `effective_size`
+    /// independent ones.
     ///
     /// Each effective observation stands for several real ones. The low limit takes the first of
-    /// them, the high limit the last.
-    fn interval(&self, level: f64, effective: f64) -> Interval {
-        let ranks = order_ranks(effective, level, TAIL);
-        let real_per_effective = self.pooled.len() as f64 / effective;
+    /// them, the high limit the last. For example, if 100 are worth 25, the effective rank 3 stands
+    /// for the real ranks 9 to 12.
+    fn interval(&self, level: f64, effective_size: f64) -> Interval {
+        let ranks = order_ranks(effective_size, level, TAIL);
+        let real_per_effective = self.pooled.len() as f64 / effective_size;
         let low = if ranks.low < 1.0 {
             0.0
         } else {
             let before = ((ranks.low - 1.0) * real_per_effective).floor() as usize;
             self.pooled.get(before).copied().unwrap_or(0.0)
         };
-        let high = if ranks.high > effective {
+        let high = if ranks.high > effective_size {
             f64::INFINITY
         } else {
             let rank = (ranks.high * real_per_effective).ceil() as usize;
@@ -99,7 +100,7 @@ impl PooledSamples {
     /// If many observations equal `value`, the share below `value` shows the variance better, so
     /// the larger of the two is used.
     fn design_effect(&self, value: f64) -> f64 {
-        if self.groups.len() < ENOUGH_RUNS {
+        if self.runs.len() < ENOUGH_RUNS {
             return 1.0;
         }
         let up_to = self.design_effect_of_share(|&observation| observation <= value);
@@ -117,24 +118,25 @@ impl PooledSamples {
         }
         let share = below as f64 / size;
         let pairs: Vec<(f64, f64)> = self
-            .groups
+            .runs
             .iter()
-            .map(|group| (group.partition_point(&is_below) as f64, group.len() as f64))
+            .map(|run| (run.partition_point(&is_below) as f64, run.len() as f64))
             .collect();
         ratio_variance(&pairs, share) * size / (share * (1.0 - share))
     }
 }
 
 /// The number of independent observations that the quantile at `level` needs for a finite upper
-/// limit.
+/// limit. All `n` observations lie below the quantile with a probability of `levelⁿ`, which must
+/// not exceed 2.5 %. So the 99th percentile needs 368.
 pub fn observations_to_bound(level: f64) -> u64 {
     (libm::log(TAIL) / libm::log(level)).ceil().max(1.0) as u64
 }
 
 /// The quantile at `level`, with one group of observations per run. For several levels, use
 /// [`PooledSamples`].
-pub fn quantile(groups: &[Vec<f64>], level: f64) -> Option<Estimate> {
-    PooledSamples::new(groups.iter().cloned()).quantile(level)
+pub fn quantile(runs: &[Vec<f64>], level: f64) -> Option<Estimate> {
+    PooledSamples::new(runs.iter().cloned()).quantile(level)
 }
 
 #[cfg(test)]

@@ -46,21 +46,21 @@ struct ContinuedFraction {
     /// The approximation so far.
     value: f64,
     /// The numerator of this approximation, divided by that of the one before.
-    c: f64,
+    numerator_ratio: f64,
     /// The denominator of the approximation before, divided by that of this one.
-    d: f64,
+    denominator_ratio: f64,
 }
 
 impl ContinuedFraction {
     /// Adds levels until the value no longer changes. `level(i)` is `(Nᵢ, Dᵢ)`, from `i = 1` on.
     #[inline]
     fn evaluate(self, mut level: impl FnMut(f64) -> (f64, f64)) -> f64 {
-        let ContinuedFraction { mut value, mut c, mut d } = self;
+        let ContinuedFraction { mut value, mut numerator_ratio, mut denominator_ratio } = self;
         for i in 1..MAX_TERMS {
             let (numerator, denominator) = level(f64::from(i));
-            d = 1.0 / nonzero(denominator + numerator * d);
-            c = nonzero(denominator + numerator / c);
-            let factor = c * d;
+            denominator_ratio = 1.0 / nonzero(denominator + numerator * denominator_ratio);
+            numerator_ratio = nonzero(denominator + numerator / numerator_ratio);
+            let factor = numerator_ratio * denominator_ratio;
             value *= factor;
             // The factor may never become exactly 1.
             if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {

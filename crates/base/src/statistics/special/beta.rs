@@ -107,7 +107,7 @@ fn leading_factor(a: f64, b: f64, x: f64, y: f64) -> f64 {
 fn fraction_below_mean(a: f64, b: f64, x: f64, y: f64) -> f64 {
     let lambda = a * y - b * x;
     let first = nonzero(a * (lambda + 1.0) / (a + 1.0));
-    let start = ContinuedFraction { value: first, c: first, d: 0.0 };
+    let start = ContinuedFraction { value: first, numerator_ratio: first, denominator_ratio: 0.0 };
     start.evaluate(|m| {
         let k = a + 2.0 * m - 1.0;
         let common_term = m * (b - m) * x / k;

@@ -30,8 +30,8 @@ pub fn regularised_gamma(a: f64, x: f64) -> f64 {
     if a > HUGE_SHAPE {
         return wilson_hilferty(a, x);
     }
-    let sum = if x < a + 1.0 { lower_series(a, x) } else { 1.0 - upper_fraction(a, x) };
-    sum.clamp(0.0, 1.0)
+    let probability = if x < a + 1.0 { lower_series(a, x) } else { 1.0 - upper_fraction(a, x) };
+    probability.clamp(0.0, 1.0)
 }
 
 /// `Q(a, x) = 1 - P(a, x)`, precise even where it is tiny.
@@ -93,8 +93,10 @@ fn lower_series(a: f64, x: f64) -> f64 {
 /// `Nᵢ = -i (i - a)` and the denominators `Dᵢ = x + 1 - a + 2i`.
 fn upper_fraction(a: f64, x: f64) -> f64 {
     let mut denominator = x + 1.0 - a;
+    // The first approximation is `1 / D₀`. The one before it is `0 / 1`, with `TINY` for the 0.
     let first = 1.0 / nonzero(denominator);
-    let start = ContinuedFraction { value: first, c: 1.0 / TINY, d: first };
+    let start =
+        ContinuedFraction { value: first, numerator_ratio: 1.0 / TINY, denominator_ratio: first };
     let fraction = start.evaluate(|i| {
         denominator += 2.0;
         (-i * (i - a), denominator)

@@ -40,8 +40,8 @@ fn upper_quantile(tail: f64) -> f64 {
 
     for _ in 0..3 {
         let density = libm::exp(-0.5 * z * z) / (2.0 * PI).sqrt();
-        let newton = (tail - normal_cdf(-z)) / density;
-        let next = z - newton / (1.0 + 0.5 * z * newton);
+        let newton_step = (tail - normal_cdf(-z)) / density;
+        let next = z - newton_step / (1.0 + 0.5 * z * newton_step);
         if !next.is_finite() {
             break;
         }
@@ -64,7 +64,7 @@ pub fn log_normal_tail(z: f64) -> f64 {
     if z < SERIES_FROM {
         return libm::log(normal_cdf(-z));
     }
-    // Abramowitz & Stegun 26.2.12.
+    // The tail is `density / z · (1 - 1/z² + 3/z⁴ - 15/z⁶ + …)` (Abramowitz & Stegun 26.2.12).
     let s = 1.0 / (z * z);
     let series = -s * (1.0 - s * (3.0 - s * (15.0 - s * (105.0 - s * (945.0 - s * 10_395.0)))));
     -0.5 * z * z - libm::log(z * (2.0 * PI).sqrt()) + libm::log1p(series)
@@ -81,7 +81,8 @@ pub fn normal_quantile_of_depth(depth: f64) -> f64 {
     let depth = depth.min(DEEPEST);
 
     // Above the median, the tail is below exp(−z²/2) / 2. Below −40 there is no probability left.
-    let (bracket, start) = if depth > LN_2 {
+    let is_above_median = depth > LN_2;
+    let (bracket, start) = if is_above_median {
         let upper = (2.0 * (depth - LN_2)).sqrt();
         ((0.0, upper), upper)
     } else {
@@ -93,6 +94,7 @@ pub fn normal_quantile_of_depth(depth: f64) -> f64 {
         let hazard = if z < SERIES_FROM {
             libm::exp(-0.5 * z * z - log_tail) / (2.0 * PI).sqrt()
         } else {
+            // This follows from the first two terms of the series in `log_normal_tail`.
             z + 1.0 / z
         };
         (-log_tail - depth, hazard)

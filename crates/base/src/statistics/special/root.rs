@@ -16,35 +16,35 @@ pub(crate) fn rising_root(
     const TOLERANCE: f64 = 1e-14;
 
     let (mut low, mut high) = bracket;
-    let inside = start > low && start < high;
-    let mut at = if inside { start } else { f64::midpoint(low, high) };
+    let starts_inside = start > low && start < high;
+    let mut guess = if starts_inside { start } else { f64::midpoint(low, high) };
     let mut last_step = high - low;
     for _ in 0..MAX_STEPS {
-        let (value, slope) = value_and_slope(at);
+        let (value, slope) = value_and_slope(guess);
         if value == 0.0 || value.is_nan() {
             break;
         }
         if value < 0.0 {
-            low = at;
+            low = guess;
         } else {
-            high = at;
+            high = guess;
         }
 
-        let newton = at - value / slope;
-        let shrinks = (newton - at).abs() <= 0.5 * last_step;
-        let next = if newton > low && newton < high && shrinks {
+        let newton = guess - value / slope;
+        let converges_fast = (newton - guess).abs() <= 0.5 * last_step;
+        let next = if newton > low && newton < high && converges_fast {
             newton
         } else {
             f64::midpoint(low, high)
         };
 
-        last_step = (next - at).abs();
-        at = next;
-        if last_step <= TOLERANCE * at.abs().max(1.0) {
+        last_step = (next - guess).abs();
+        guess = next;
+        if last_step <= TOLERANCE * guess.abs().max(1.0) {
             break;
         }
     }
-    at
+    guess
 }
 
 #[cfg(test)]
