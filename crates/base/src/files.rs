@@ -119,7 +119,8 @@ impl OutputFile {
     }
 }
 
-/// Whether a file begins like a page or a trace of hbsim, with `signature` in its first 1000 bytes.
+/// Whether a file begins like an HTML page or a JSON trace, with `signature` in its first 1000
+/// bytes.
 fn has_signature(path: &Path, signature: &str) -> io::Result<bool> {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|file| file.take(1000).read_to_end(&mut bytes));
@@ -152,6 +153,7 @@ impl ResultsFolder {
         }
         let partial = Partial::create(target, |path| {
             fs::create_dir(path)?;
+            // Windows cannot open a folder in this way.
             Ok(File::open(path).ok())
         })?;
 
@@ -190,7 +192,7 @@ impl ResultsFolder {
         let Partial { path, user_path, .. } = &self.partial;
         let failed = |error| file_error("write results to", user_path, &error);
 
-        let mut checksums = Manifest::new();
+        let mut checksums = toml::Table::new();
         for name in files_in(path).map_err(failed)? {
             let file = path.join(&name);
             sync(&file).map_err(failed)?;
@@ -340,10 +342,10 @@ const MAX_SAME_PROCESS_ID: u32 = 1_000;
 
 impl Partial {
     /// Creates a temporary file or folder in the nearest existing folder above the target, after
-    /// cleaning up the leftovers there. `create` makes it at the given path, and opens it.
+    /// cleaning up the leftovers there.
     fn create(
         user_path: &Path,
-        create: fn(&Path) -> io::Result<Option<File>>,
+        create_and_open: fn(&Path) -> io::Result<Option<File>>,
     ) -> io::Result<Partial> {
         let mut target = user_path.to_path_buf();
         if user_path.is_symlink()
@@ -363,7 +365,7 @@ impl Partial {
             let number =
                 if taken == 0 { process.to_string() } else { format!("{process}-{taken}") };
             let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
-            let handle = match create(&path) {
+            let handle = match create_and_open(&path) {
                 Err(error) if error.kind() == AlreadyExists && taken < MAX_SAME_PROCESS_ID => {
                     taken += 1;
                     continue;

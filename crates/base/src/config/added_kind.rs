@@ -77,7 +77,7 @@ impl AddedKind {
                 given.push((key, value));
             }
         }
-        let reason = match self.build(values.clone()) {
+        let reason_for_all = match self.build(values.clone()) {
             Ok(built) => return Some((values, built)),
             Err(reason) => reason,
         };
@@ -94,7 +94,7 @@ impl AddedKind {
         }
         // If each value is valid alone, their combination is wrong. That is reported at `kind`.
         if errors.is_empty() {
-            errors.push(("kind", reason));
+            errors.push(("kind", reason_for_all));
         }
 
         for (key, reason) in errors {

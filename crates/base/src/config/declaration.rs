@@ -338,11 +338,11 @@ impl<T> Key<T> {
         let earlier_errors = table.diagnostics().count();
         let mut position = table.position(name);
         position.bounds = self.bounds;
-        let read = position.read(value, context);
-        if read.is_none() {
+        let result = position.read(value, context);
+        if result.is_none() {
             show_example(&self.into_declaration(name, about), table, earlier_errors);
         }
-        read
+        result
     }
 }
 

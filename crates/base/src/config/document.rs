@@ -384,6 +384,7 @@ impl Value {
             (ValueKind::List(items), None) => {
                 let position = path.parse().ok().filter(|index| *index < items.len())?;
                 let value = items.remove(position);
+                // An item has no key, so its own location stands in for that of the key.
                 Some(TableEntry { key: value.origin.clone(), position, value })
             }
             (ValueKind::List(items), Some((index, rest))) => {

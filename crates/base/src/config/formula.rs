@@ -123,15 +123,15 @@ impl Formula {
     /// Evaluates a part that must be true or false.
     fn evaluate_bool(
         &self,
-        node: &Expression,
+        part: &Expression,
         context: &dyn PathLookup,
     ) -> Result<Option<bool>, FormulaError> {
-        match self.evaluate_part(node, context)? {
+        match self.evaluate_part(part, context)? {
             Some(Bool(truth)) => Ok(Some(truth)),
             None => Ok(None),
             Some(other) => {
                 let reason = format!("expected true or false, found {}", other.describe());
-                Err(FormulaError::new(node.span.clone(), reason)
+                Err(FormulaError::new(part.span.clone(), reason)
                     .with_help("compare it with a value"))
             }
         }
@@ -140,10 +140,10 @@ impl Formula {
     /// The value of a part of the formula; `None` if it depends on missing paths.
     fn evaluate_part(
         &self,
-        node: &Expression,
+        part: &Expression,
         context: &dyn PathLookup,
     ) -> Result<Option<FormulaValue>, FormulaError> {
-        match &node.kind {
+        match &part.kind {
             ExpressionKind::Value(value) => Ok(Some(value.clone())),
             ExpressionKind::Path(index) => Ok(context.lookup(&self.paths[*index].steps)),
             ExpressionKind::Not(inner) => {
@@ -153,16 +153,16 @@ impl Formula {
             ExpressionKind::Operation(operator @ ("and" | "or"), left, right) => {
                 // One true side decides an `or`, and one false side decides an `and`, even if the
                 // other side is unknown.
-                let deciding = *operator == "or";
-                let mut result = Some(!deciding);
+                let deciding_value = *operator == "or";
+                let mut are_both_known = true;
                 for side in [left, right] {
                     match self.evaluate_bool(side, context)? {
-                        Some(truth) if truth == deciding => return Ok(Some(Bool(truth))),
+                        Some(truth) if truth == deciding_value => return Ok(Some(Bool(truth))),
                         Some(_) => {}
-                        None => result = None,
+                        None => are_both_known = false,
                     }
                 }
-                Ok(result.map(Bool))
+                Ok(are_both_known.then_some(Bool(!deciding_value)))
             }
             ExpressionKind::Operation(operator, left, right) => {
                 let left = self.evaluate_part(left, context)?;
@@ -171,7 +171,7 @@ impl Formula {
 
                 let error = match left.apply(operator, &right) {
                     Ok(value) => return Ok(Some(value)),
-                    Err(reason) => FormulaError::new(node.span.clone(), reason),
+                    Err(reason) => FormulaError::new(part.span.clone(), reason),
                 };
                 if let (Duration(_), Number(_)) | (Number(_), Duration(_)) = (left, right) {
                     return Err(error.with_help("write durations with a unit: 5s"));

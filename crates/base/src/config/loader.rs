@@ -24,7 +24,7 @@ pub struct InputFiles {
     in_memory: Arc<[InputFile]>,
     /// Where all other files are. Without it, the disk is never read.
     folder: Option<PathBuf>,
-    /// Files read from the folder. The cells of a sweep name the same files again and again.
+    /// Files read from the folder. The scenarios of a sweep name the same files again and again.
     cache: Arc<Mutex<BTreeMap<String, Arc<str>>>>,
 }
 
@@ -150,29 +150,36 @@ fn read(name: &str, folder: &Path) -> Result<String, FileError> {
         Err(error) => return unreadable(error),
     };
 
-    let mut bytes = Vec::new();
-    if size <= MAX_FILE_BYTES {
-        // The limit holds even if the file grows in the meantime.
-        let read = File::open(&path)
-            .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
-        if let Err(error) = read {
-            return unreadable(error);
-        }
-    }
-    if size.max(bytes.len() as u64) > MAX_FILE_BYTES {
-        return failed(
-            format!("{name} is larger than 64 MiB"),
-            "keep a random sample of its lines",
-        );
+    let too_large =
+        || failed(format!("{name} is larger than 64 MiB"), "keep a random sample of its lines");
+    if size > MAX_FILE_BYTES {
+        return too_large();
     }
 
+    // The file can have grown since its size was checked. One byte beyond the limit shows that.
+    let mut bytes = Vec::new();
+    match File::open(&path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
+        Ok(length) if length as u64 > MAX_FILE_BYTES => too_large(),
+        Ok(_) => decode(&name.to_string(), bytes),
+        Err(error) => unreadable(error),
+    }
+}
+
+/// The content of the file `name` as text.
+fn decode(name: &str, bytes: Vec<u8>) -> Result<String, FileError> {
     if bytes.starts_with(b"\xff\xfe") {
         let help = "save it as UTF-8; in PowerShell: … | Out-File -Encoding utf8 FILE";
-        return failed(format!("{name} is encoded in UTF-16, as PowerShell writes it"), help);
+        return Err(FileError::new(
+            format!("{name} is encoded in UTF-16, as PowerShell writes it"),
+            help,
+        ));
     }
-    String::from_utf8(bytes).or_else(|error| {
+    String::from_utf8(bytes).map_err(|error| {
         let before = error.utf8_error().valid_up_to();
         let line = error.as_bytes()[..before].iter().filter(|byte| **byte == b'\n').count() + 1;
-        failed(format!("line {line} of {name} is not UTF-8"), "save it as plain text in UTF-8")
+        FileError::new(
+            format!("line {line} of {name} is not UTF-8"),
+            "save it as plain text in UTF-8",
+        )
     })
 }

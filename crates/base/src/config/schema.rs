@@ -44,7 +44,8 @@ pub fn definitions(table: &TableDeclaration) -> Map<String, Value> {
 /// get no definition of their own, because their keys stand in the table that has them.
 fn collect_tables(table: &TableDeclaration, found: &mut BTreeMap<&'static str, TableDeclaration>) {
     for nested in table.keys.iter().filter_map(|key| key.value_type.table()) {
-        if found.insert(nested.name, nested.clone()).is_none() {
+        let is_new = found.insert(nested.name, nested.clone()).is_none();
+        if is_new {
             collect_tables(&nested, found);
         }
     }
@@ -283,16 +284,18 @@ fn type_schema(value_type: &ValueType) -> Value {
     }
 }
 
-/// Adds bounds to a schema. `min` and `max` are the keywords for inclusive bounds, such as
+/// Adds bounds to a schema. The keywords are those for inclusive bounds, such as
 /// `minItems` and `maxItems`. Only numbers can have exclusive bounds.
-fn bounded(mut schema: Value, (low, high): Bounds, min: &str, max: &str) -> Value {
-    for (bound, name, exclusive) in
-        [(low, min, "exclusiveMinimum"), (high, max, "exclusiveMaximum")]
+fn bounded(mut schema: Value, (low, high): Bounds, min_keyword: &str, max_keyword: &str) -> Value {
+    for (bound, inclusive, exclusive) in
+        [(low, min_keyword, "exclusiveMinimum"), (high, max_keyword, "exclusiveMaximum")]
     {
         match bound {
             // Whole numbers are written without a decimal point, because `minItems` requires that.
-            Bound::Included(limit) if limit.fract() == 0.0 => schema[name] = json!(limit as i64),
-            Bound::Included(limit) => schema[name] = json!(limit),
+            Bound::Included(limit) if limit.fract() == 0.0 => {
+                schema[inclusive] = json!(limit as i64)
+            }
+            Bound::Included(limit) => schema[inclusive] = json!(limit),
             Bound::Excluded(limit) => schema[exclusive] = json!(limit),
             Bound::Unbounded => {}
         }
@@ -303,10 +306,10 @@ fn bounded(mut schema: Value, (low, high): Bounds, min: &str, max: &str) -> Valu
 /// A pattern for durations such as `1m 30s`. With `positive`, at least one of the numbers must not
 /// be zero. The pattern also accepts durations that are too long or too precise.
 pub fn duration_pattern(positive: bool) -> String {
-    let any = format!(r"{NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*");
+    let term = format!(r"{NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*");
     if positive {
-        format!(r"^\s*({any})*{POSITIVE_NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*({any})*$")
+        format!(r"^\s*({term})*{POSITIVE_NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*({term})*$")
     } else {
-        format!(r"^\s*({any})+$")
+        format!(r"^\s*({term})+$")
     }
 }

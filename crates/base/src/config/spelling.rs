@@ -7,6 +7,7 @@ pub fn closest_match<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -
     let word = normalized(word);
     let mut similar = Vec::new();
     for candidate in known {
+        // One typo, and one more for every four letters of the shorter word.
         let allowed_typos = 1 + candidate.len().min(word.len()) / 4;
         let spelling = normalized(candidate);
         // The distance is slow to compute, and never less than the difference in length.

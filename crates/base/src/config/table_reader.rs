@@ -260,6 +260,9 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reports an error unless exactly the keys of one of these sets are present.
+    ///
+    /// With the sets `[a, b]` and `[c]`, a table with only `a` lacks a key, and a table with `a`
+    /// and `c` has keys that exclude each other.
     pub fn require_one_of(&mut self, sets: KeySets) {
         let contains_all = |keys: &[&str], part: &[&str]| part.iter().all(|key| keys.contains(key));
         let names = sets.concat();
@@ -269,6 +272,7 @@ impl<'a> TableReader<'a> {
             return;
         }
 
+        // Messages offer only the smallest sets: of `[a]` and `[a, b]`, only `[a]`.
         let mut alternatives = Vec::new();
         let mut examples = Vec::new();
         for set in sets {
@@ -332,7 +336,12 @@ impl<'a> TableReader<'a> {
 
     /// The position of the value of `key`.
     pub fn position<'k>(&'k self, key: &'k str) -> ValuePosition<'k> {
-        ValuePosition { table: &self.path, key, bounds: UNBOUNDED, diagnostics: self.diagnostics }
+        ValuePosition {
+            table_path: &self.path,
+            key,
+            bounds: UNBOUNDED,
+            diagnostics: self.diagnostics,
+        }
     }
 
     /// Reports the keys that are missing, and those that were not read. If one is probably the
@@ -426,7 +435,7 @@ fn assignment(key: &str, example: Option<&str>) -> String {
 /// The key of a value that is being read, to report errors about it.
 #[derive(Clone, Copy)]
 pub struct ValuePosition<'a> {
-    table: &'a str,
+    table_path: &'a str,
     key: &'a str,
     pub(super) bounds: Bounds,
     diagnostics: &'a Diagnostics,
@@ -464,7 +473,7 @@ impl<'a> ValuePosition<'a> {
     }
 
     fn path(&self) -> String {
-        match self.table {
+        match self.table_path {
             "" => self.key.to_owned(),
             table => format!("{table}.{}", self.key),
         }

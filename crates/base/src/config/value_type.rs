@@ -33,7 +33,7 @@ pub enum ValueType {
     OneOf(Vec<&'static str>),
     /// A list of two values.
     Pair(Box<ValueType>),
-    /// A list of any other length within these bounds.
+    /// A list whose length is within these bounds.
     List(Box<ValueType>, Bounds),
     /// A table.
     Table(fn() -> TableDeclaration),
@@ -58,7 +58,8 @@ pub(crate) type Bounds = (Bound<f64>, Bound<f64>);
 /// Any number.
 pub(crate) const UNBOUNDED: Bounds = (Bound::Unbounded, Bound::Unbounded);
 
-/// Whether a number with these bounds can be written in percent.
+/// Whether a number with these bounds can be written in percent. A number that can be at most 1
+/// is taken to be a share, such as a probability.
 pub(super) fn is_share((_, high): Bounds) -> bool {
     high == Bound::Included(1.0)
 }
@@ -126,7 +127,7 @@ impl ValueType {
             {
                 format!("write {key} = {} for {percent} %", percent / 100.0)
             }
-            // A number in quotes, perhaps with a unit.
+            // A number in quotes, perhaps with a unit: `"3"`, `"50ppm"` or `"2x"`.
             (ValueType::Number(bounds), _) => {
                 let number = ["", "ppm", "x"].iter().find_map(|unit| found.number_with_unit(unit));
                 format!("write {key} = {}", number.filter(|number| bounds.contains(number))?)
@@ -139,7 +140,8 @@ impl ValueType {
     }
 
     /// A value of this type as TOML, to show its form. It need not be valid: it ignores patterns,
-    /// and a list always has one item.
+    /// and a list always has one item. Numbers are arbitrary round ones, within the bounds if
+    /// possible.
     pub(super) fn example(&self) -> String {
         match self {
             ValueType::Text { noun, .. } => format!("\"{noun}\""),

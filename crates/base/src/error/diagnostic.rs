@@ -33,7 +33,7 @@ pub enum SourceLocation {
     },
     /// The command line: the whole argument.
     Argument(Arc<str>),
-    /// The document as a whole.
+    /// The document as a whole, or no place at all if the error is not about a document.
     #[default]
     Document,
 }
@@ -166,7 +166,8 @@ pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Rend
     let name = truncated(name, MAX_MESSAGE_CHARS);
     let mut text = String::new();
     for diagnostic in diagnostics.iter().take(MAX_PRINTED) {
-        let level = if text.is_empty() { Level::ERROR.no_name() } else { Level::ERROR };
+        let is_first = text.is_empty();
+        let level = if is_first { Level::ERROR.no_name() } else { Level::ERROR };
         text += &diagnostic.render(level, &name, renderer);
         text += "\n\n";
     }
@@ -245,8 +246,9 @@ impl Diagnostic {
 
                 // A byte order mark is not part of the first line.
                 let text = file.text.trim_start_matches('\u{feff}');
-                let start = start.saturating_sub(file.text.len() - text.len());
-                let mark = AnnotationKind::Primary.span(start..start + marked.len());
+                let start_in_text = start.saturating_sub(file.text.len() - text.len());
+                let mark =
+                    AnnotationKind::Primary.span(start_in_text..start_in_text + marked.len());
                 title.element(Snippet::source(text).path(printable(&file.name)).annotation(mark))
             }
             SourceLocation::Argument(argument) => title.element(Origin::path(printable(argument))),

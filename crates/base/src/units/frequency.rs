@@ -9,7 +9,7 @@ use super::time::Span;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Frequency {
     count: f64,
-    /// An index into [`UNITS`].
+    /// An index into [`UNITS`]. It is kept so that `6/m` is not printed as `0.1/s`.
     unit: usize,
 }
 
@@ -65,14 +65,14 @@ impl FromStr for Frequency {
         let invalid_format = || {
             format!("`{text}` is not a rate; write a number, a slash and a unit, such as \"6/m\"")
         };
-        let (number, unit) = text.split_once('/').ok_or_else(invalid_format)?;
+        let (number, name) = text.split_once('/').ok_or_else(invalid_format)?;
         let number = number.trim();
         if !number.chars().all(|c| c.is_ascii_digit() || c == '.') {
             return Err(invalid_format());
         }
         let count: f64 = number.parse().map_err(|_| invalid_format())?;
 
-        let name = unit.trim();
+        let name = name.trim();
         let Some(unit) =
             UNITS.iter().position(|unit| unit.name == name || unit.aliases.contains(&name))
         else {

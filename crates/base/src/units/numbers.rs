@@ -90,6 +90,7 @@ pub fn format_seconds_in_one_unit<const N: usize>(
     let largest = values.iter().fold(0.0, |largest: f64, value| largest.max(value.abs()));
     let (factor, unit) = unit_for_seconds(largest);
     let step = step * factor;
+    // Two digits of the step are shown, so a step of 0.2 gives two decimals.
     let decimals = if step != 0.0 && step.is_finite() { decimals_for(step, 2).min(9) } else { 3 };
     (values.map(|value| group_thousands(&format_with_decimals(value * factor, decimals))), unit)
 }
@@ -139,15 +140,15 @@ pub fn how_often(per_day: f64) -> String {
 /// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the
 /// limit.
 pub fn how_often_at_most(per_day: f64) -> String {
-    let times = |times: f64| round_with(times.ceil(), 2, f64::ceil);
-    let periods = |periods: f64| round_with(periods.floor(), 2, f64::floor);
-    format!("less than {}", rate_text(per_day, times, periods))
+    let round_up = |times: f64| round_with(times.ceil(), 2, f64::ceil);
+    let round_down = |periods: f64| round_with(periods.floor(), 2, f64::floor);
+    format!("less than {}", rate_text(per_day, round_up, round_down))
 }
 
 /// A rate in words. `round_times` rounds the number in `3 times a day`, and `round_periods` the
 /// number in `once in 8 months`.
 fn rate_text(per_day: f64, round_times: fn(f64) -> f64, round_periods: fn(f64) -> f64) -> String {
-    let times = |times: f64, period: &str| match round_times(times) {
+    let times_in = |times: f64, period: &str| match round_times(times) {
         1.0 => format!("once {period}"),
         times => format!("{} times {period}", format_number(times)),
     };
@@ -160,9 +161,9 @@ fn rate_text(per_day: f64, round_times: fn(f64) -> f64, round_periods: fn(f64) -
     let days = 1.0 / per_day;
     match per_day {
         0.0 => "never".to_owned(),
-        2400.0.. => times(per_day / MINUTES_PER_DAY, "a minute"),
-        100.0.. => times(per_day / 24.0, "an hour"),
-        1.0.. => times(per_day, "a day"),
+        2400.0.. => times_in(per_day / MINUTES_PER_DAY, "a minute"),
+        100.0.. => times_in(per_day / 24.0, "an hour"),
+        1.0.. => times_in(per_day, "a day"),
         _ if days < 90.0 => once_in(days, "day"),
         _ if days < 731.0 => once_in(days / (DAYS_PER_YEAR / 12.0), "month"),
         _ => once_in(days / DAYS_PER_YEAR, "year"),

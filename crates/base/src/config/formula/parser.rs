@@ -186,7 +186,7 @@ impl Parser<'_> {
     }
 
     /// Parses one level deeper. The depth is limited, so that no formula can overflow the stack.
-    fn nested(&mut self, read: impl FnOnce(&mut Self) -> ParseResult) -> ParseResult {
+    fn nested(&mut self, rule: impl FnOnce(&mut Self) -> ParseResult) -> ParseResult {
         if self.depth == MAX_DEPTH {
             return Err(FormulaError::new(
                 self.next_start()..self.end,
@@ -194,9 +194,9 @@ impl Parser<'_> {
             ));
         }
         self.depth += 1;
-        let node = read(self);
+        let expression = rule(self);
         self.depth -= 1;
-        node
+        expression
     }
 }
 

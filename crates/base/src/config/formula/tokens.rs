@@ -19,7 +19,7 @@ pub(super) enum Token {
 }
 
 /// All symbols. Longer ones come first, so that `<=` is not read as `<`.
-const OPERATORS: [&str; 13] = ["<=", ">=", "==", "!=", "<", ">", "+", "-", "*", "/", "(", ")", ","];
+const SYMBOLS: [&str; 13] = ["<=", ">=", "==", "!=", "<", ">", "+", "-", "*", "/", "(", ")", ","];
 
 /// Operators of other languages, and the right ones.
 const FOREIGN_OPERATORS: [(&str, &str); 8] = [
@@ -85,9 +85,9 @@ fn keyword_or_path(word: &str) -> Token {
     }
 }
 
-/// Parses one of the `OPERATORS`. `first` is the first character of `rest`.
+/// Parses one of the `SYMBOLS`. `first` is the first character of `rest`.
 fn symbol(rest: &str, first: char) -> Result<(Token, usize), FormulaError> {
-    for operator in OPERATORS {
+    for operator in SYMBOLS {
         if rest.starts_with(operator) {
             return Ok((Token::Operator(operator), operator.len()));
         }
@@ -124,17 +124,18 @@ fn path_length(rest: &str) -> usize {
 
 /// Parses a number, or a duration such as `5s` or `1m 30s`.
 fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
-    let digits = number_length(rest);
-    let exponent = exponent_length(&rest[digits..]);
-    if exponent == 0 && rest[digits..].starts_with(char::is_alphabetic) {
+    let number_end = number_length(rest);
+    let exponent_bytes = exponent_length(&rest[number_end..]);
+    let has_unit = exponent_bytes == 0 && rest[number_end..].starts_with(char::is_alphabetic);
+    if has_unit {
         let length = duration_length(rest);
-        let span = rest[..length]
+        let duration = rest[..length]
             .parse::<Span>()
             .map_err(|error| FormulaError::new(0..length, error.to_string()))?;
-        return Ok((Token::Value(FormulaValue::Duration(span.nanos() as f64)), length));
+        return Ok((Token::Value(FormulaValue::Duration(duration.nanos() as f64)), length));
     }
 
-    let length = digits + exponent;
+    let length = number_end + exponent_bytes;
     match rest[..length].parse::<f64>() {
         Ok(number) if number.is_finite() => {
             Ok((Token::Value(FormulaValue::Number(number)), length))
@@ -156,7 +157,8 @@ fn exponent_length(text: &str) -> usize {
     let Some(signed) = text.strip_prefix(['e', 'E']) else { return 0 };
     let power = signed.strip_prefix(['-', '+']).unwrap_or(signed);
     let rest = power.trim_start_matches(|c: char| c.is_ascii_digit());
-    if rest == power { 0 } else { text.len() - rest.len() }
+    let has_digits = rest != power;
+    if has_digits { text.len() - rest.len() } else { 0 }
 }
 
 /// The length of a duration: numbers with units, with or without spaces between them.

@@ -1,4 +1,6 @@
 //! The values in a formula: numbers, durations, texts and booleans.
+//!
+//! Units are checked: `2 * 5s` is `10s` and `10s / 5s` is `2`, but `5s + 1` is an error.
 
 use self::FormulaValue::{Bool, Compound, Duration, Number, Text};
 use super::FUNCTIONS;
@@ -136,7 +138,8 @@ impl FormulaValue {
             "round_down" => libm::floor(a / b) * b,
             "round_up" => libm::ceil(a / b) * b,
             "max" => a.max(b),
-            _ => a.min(b),
+            "min" => a.min(b),
+            _ => unreachable!("{function} is no function"),
         };
         match (self, other) {
             (Number(a), Number(b)) => Ok(Number(result(*a, *b))),
@@ -147,16 +150,17 @@ impl FormulaValue {
 
     /// Whether a comparison holds, or why nothing can be said.
     fn compare(&self, operator: &str, other: &FormulaValue) -> Result<bool, String> {
+        let tests_equality = matches!(operator, "==" | "!=");
         let order = match (self, other) {
             (Number(a), Number(b)) | (Duration(a), Duration(b)) => {
                 let is_close = (a - b).abs() <= RELATIVE_TOLERANCE * a.abs().max(b.abs());
                 if is_close { Some(std::cmp::Ordering::Equal) } else { a.partial_cmp(b) }
             }
-            (Text(a), Text(b)) if matches!(operator, "==" | "!=") => Some(a.cmp(b)),
-            (Bool(a), Bool(b)) if matches!(operator, "==" | "!=") => Some(a.cmp(b)),
+            (Text(a), Text(b)) if tests_equality => Some(a.cmp(b)),
+            (Bool(a), Bool(b)) if tests_equality => Some(a.cmp(b)),
             // Some keys can be a text or a table: `check = "timer"`, `check = { every = "1s" }`.
             // So it is no error to test a table for equality. It differs from every value.
-            (Compound(_), _) | (_, Compound(_)) if matches!(operator, "==" | "!=") => {
+            (Compound(_), _) | (_, Compound(_)) if tests_equality => {
                 return Ok(operator == "!=");
             }
             _ => return Err(self.type_mismatch(operator, other)),
@@ -168,7 +172,8 @@ impl FormulaValue {
             ">" => order.is_gt(),
             ">=" => order.is_ge(),
             "==" => order.is_eq(),
-            _ => order.is_ne(),
+            "!=" => order.is_ne(),
+            _ => unreachable!("{operator} is no comparison"),
         })
     }
 }
