@@ -46,7 +46,7 @@ pub struct Program {
     greeting: Greeting,
     is_interrupted: Arc<AtomicBool>,
     /// The process that is asked while scenarios are read. It hosts no node.
-    outside_runs: Mutex<Option<Process>>,
+    idle_process: Mutex<Option<Process>>,
     /// Whether any scenario has named it.
     is_used: AtomicBool,
 }
@@ -60,7 +60,7 @@ impl Program {
             command: command.to_owned(),
             greeting,
             is_interrupted: Arc::clone(is_interrupted),
-            outside_runs: Mutex::new(Some(process)),
+            idle_process: Mutex::new(Some(process)),
             is_used: AtomicBool::new(false),
         }))
     }
@@ -143,7 +143,7 @@ impl Settings {
 
     /// Asks the program who detects failures, without starting a run.
     fn ask_for_detection(&self, nodes: u32) -> Result<Detection, String> {
-        let mut idle = self.program.outside_runs.lock().expect("nothing panics with the lock");
+        let mut idle = self.program.idle_process.lock().expect("nothing panics with the lock");
         let mut process = match idle.take() {
             Some(process) => process,
             None => self.program.start()?,
@@ -157,7 +157,7 @@ impl Settings {
     /// Gives the values to a process, which then says who detects failures.
     fn configure(&self, process: &mut Process, nodes: u32) -> Result<Detection, String> {
         match process.ask(&Configure { settings: &self.values, nodes })? {
-            Configured::ByPeers(most) => Ok(Detection::ByPeers(most)),
+            Configured::ByPeers(max_watched) => Ok(Detection::ByPeers(max_watched)),
             Configured::ByMonitors(count) => Ok(Detection::ByMonitors(count)),
             Configured::ByProtocol { timeout } => {
                 Ok(Detection::ByProtocol { timeout: Span::from_seconds(timeout) })
@@ -195,6 +195,7 @@ impl Node for RemoteNode {
 
         let node = RemoteNode(Arc::clone(process));
         let random = host.random().fraction();
+        // If the node has stored nothing, there are no bytes to parse, which gives `None`.
         let stored = serde_json::from_slice(host.stored()).ok();
         node.handle(host, Event::Start { random, stored });
         node
@@ -234,8 +235,8 @@ impl RemoteNode {
             match action {
                 Action::Send { to, packet, bytes } => {
                     // Unless the program states a size, it is that of the JSON without quotes.
-                    let written = packet.get().trim_matches('"').len() as u32;
-                    host.send_with_size(to, packet.get().as_bytes(), bytes.unwrap_or(written));
+                    let json_bytes = packet.get().trim_matches('"').len() as u32;
+                    host.send_with_size(to, packet.get().as_bytes(), bytes.unwrap_or(json_bytes));
                 }
                 Action::SetTimer { delay, .. } if delay < -ROUNDING_ERROR => fail(format!(
                     "it sets a timer with a negative delay of {delay} s; for a time that has \

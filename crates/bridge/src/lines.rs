@@ -30,7 +30,8 @@ pub(crate) struct Configure<'a> {
     pub nodes: u32,
 }
 
-/// The answer to [`Configure`]: who detects failures, or why the settings are invalid.
+/// The answer to [`Configure`]: who detects failures, or why the settings are invalid. The first
+/// three variants stand for those of `Detection`.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub(crate) enum Configured {
@@ -53,10 +54,23 @@ pub(crate) struct EventOfNode<'a> {
 #[derive(Serialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
 pub(crate) enum Event<'a> {
-    Start { random: f64, stored: Option<Box<RawValue>> },
-    Timer { timer: Box<RawValue> },
-    Packet { from: u32, packet: &'a RawValue },
-    Opinion { subject: u32, opinion: Opinion },
+    /// `random` is a number from 0 to 1 that follows from the seed of the run. `stored` is what the
+    /// node has kept with [`Action::Store`] before a restart.
+    Start {
+        random: f64,
+        stored: Option<Box<RawValue>>,
+    },
+    Timer {
+        timer: Box<RawValue>,
+    },
+    Packet {
+        from: u32,
+        packet: &'a RawValue,
+    },
+    Opinion {
+        subject: u32,
+        opinion: Opinion,
+    },
     Leave,
 }
 

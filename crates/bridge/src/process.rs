@@ -47,7 +47,7 @@ const MAX_BYTES_PER_DRAIN: usize = 1 << 17;
 const TRACED_LINES: usize = 1000;
 /// An error quotes this many printed lines: enough for the place and the message of an exception in
 /// Python.
-const LAST_LINES: usize = 5;
+const QUOTED_LINES: usize = 5;
 /// A line that an error quotes can have the long path of a file.
 const QUOTED_CHARS: usize = 200;
 
@@ -97,13 +97,17 @@ impl Process {
     }
 
     /// Writes a line, and reads the answer. After an error, the process has ended.
-    pub(crate) fn ask<T: DeserializeOwned>(&mut self, line: &impl Serialize) -> Result<T, String> {
-        let mut line = serde_json::to_vec(line).expect("its keys are texts");
+    pub(crate) fn ask<T: DeserializeOwned>(
+        &mut self,
+        question: &impl Serialize,
+    ) -> Result<T, String> {
+        let mut line = serde_json::to_vec(question).expect("its keys are texts");
         line.push(b'\n');
         let answer = self.write(&line).and_then(|()| self.read(TIME_TO_ANSWER));
 
         // The process has printed before it has answered, so those lines are in the pipe by now.
-        if self.for_trace.is_some() || self.answer_count.is_multiple_of(ANSWERS_BETWEEN_DRAINS) {
+        let is_traced = self.for_trace.is_some();
+        if is_traced || self.answer_count.is_multiple_of(ANSWERS_BETWEEN_DRAINS) {
             self.drain_stderr(Duration::ZERO);
         }
         self.answer_count += 1;
@@ -121,12 +125,12 @@ impl Process {
 
     /// Keeps what the process has printed for the trace, or copies it to the standard error.
     fn drain_stderr(&mut self, timeout: Duration) {
-        let mut length = 0;
-        while length < MAX_BYTES_PER_DRAIN
+        let mut drained_bytes = 0;
+        while drained_bytes < MAX_BYTES_PER_DRAIN
             && let Ok(Line { bytes, .. }) = self.stderr.next_within(timeout)
         {
-            length += bytes.len();
-            keep_last(&mut self.stderr_tail, LAST_LINES, quoted(&bytes));
+            drained_bytes += bytes.len();
+            keep_last(&mut self.stderr_tail, QUOTED_LINES, quoted(&bytes));
             match &mut self.for_trace {
                 Some(lines) => {
                     let line = String::from_utf8_lossy(&bytes).trim_end().to_owned();

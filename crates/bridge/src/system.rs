@@ -24,7 +24,7 @@ pub(crate) struct Line {
 mod unix {
     use std::fs::File;
     use std::io::{self, BufRead, BufReader, ErrorKind, Write};
-    use std::os::fd::OwnedFd;
+    use std::os::fd::{AsFd, OwnedFd};
     use std::os::unix::process::CommandExt;
     use std::process::{Child, ChildStdin, Command};
     use std::sync::mpsc::RecvTimeoutError;
@@ -47,6 +47,13 @@ mod unix {
         let _ = kill_process_group(Pid::from_child(child), Signal::KILL);
     }
 
+    /// Waits until a pipe can be read (`IN`) or written (`OUT`), or is closed.
+    fn is_ready_within(pipe: &impl AsFd, direction: PollFlags, timeout: Duration) -> bool {
+        let ready_pipes =
+            poll(&mut [PollFd::new(pipe, direction)], timeout.try_into().ok().as_ref());
+        ready_pipes == Ok(1)
+    }
+
     pub(crate) struct Input(ChildStdin);
 
     impl Input {
@@ -56,13 +63,16 @@ mod unix {
         }
 
         /// Writes until the pipe stays full for this time. Returns how many bytes it has taken.
-        pub(crate) fn write_within(&mut self, bytes: &[u8], time: Duration) -> io::Result<usize> {
+        pub(crate) fn write_within(
+            &mut self,
+            bytes: &[u8],
+            timeout: Duration,
+        ) -> io::Result<usize> {
             let mut written = 0;
             while written < bytes.len() {
                 match self.0.write(&bytes[written..]) {
                     Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                        let pipe = &mut [PollFd::new(&self.0, PollFlags::OUT)];
-                        if poll(pipe, time.try_into().ok().as_ref()) != Ok(1) {
+                        if !is_ready_within(&self.0, PollFlags::OUT, timeout) {
                             break;
                         }
                     }
@@ -87,18 +97,20 @@ mod unix {
 
         /// The next line. After `Timeout`, the next call continues the same line. `Disconnected`
         /// means that the output has ended.
-        pub(crate) fn next_within(&mut self, mut time: Duration) -> Result<Line, RecvTimeoutError> {
+        pub(crate) fn next_within(
+            &mut self,
+            mut timeout: Duration,
+        ) -> Result<Line, RecvTimeoutError> {
             while !self.partial_line.ends_with(b"\n") && self.partial_line.len() < LONGEST_LINE {
-                let pipe = &mut [PollFd::new(self.output.get_ref(), PollFlags::IN)];
                 if self.output.buffer().is_empty()
-                    && poll(pipe, time.try_into().ok().as_ref()) != Ok(1)
+                    && !is_ready_within(self.output.get_ref(), PollFlags::IN, timeout)
                 {
                     return Err(RecvTimeoutError::Timeout);
                 }
 
                 // Only the first `poll` waits, so a line that comes byte by byte cannot extend the
                 // timeout.
-                time = Duration::ZERO;
+                timeout = Duration::ZERO;
 
                 let mut arrived = self.output.fill_buf().unwrap_or_default();
                 match arrived.read_until(b'\n', &mut self.partial_line) {
@@ -173,8 +185,8 @@ mod windows {
             Lines(lines)
         }
 
-        pub(crate) fn next_within(&mut self, time: Duration) -> Result<Line, RecvTimeoutError> {
-            self.0.recv_timeout(time)
+        pub(crate) fn next_within(&mut self, timeout: Duration) -> Result<Line, RecvTimeoutError> {
+            self.0.recv_timeout(timeout)
         }
     }
 }
