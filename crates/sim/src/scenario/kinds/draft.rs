@@ -92,13 +92,15 @@ pub(super) fn adapt<'a>(
         }
         has_new_topology || (has_old_detector_keys && path.starts_with("detector."))
     };
-    draft.drop_misfits(|path| path.starts_with("topology.") && may_drop(path));
-
-    // Only now that the topology is valid can it refuse the file's detector. Every built-in
-    // topology takes a plain timeout instead.
-    if has_new_topology && !requested.is_given(DETECTOR_KIND) && draft.refuses(DETECTOR_KIND) {
-        draft.choose(DETECTOR_KIND, "timeout");
-        draft.complete_detector(old);
+    let has_plain_timeout = draft.document.text_at(DETECTOR_KIND) == Some("timeout");
+    if has_new_topology && !has_plain_timeout && !requested.is_given(DETECTOR_KIND) {
+        // The new topology may refuse the file's detector, but only says so once it is valid
+        // itself. Every built-in topology takes a plain timeout instead.
+        draft.drop_misfits(|path| path.starts_with("topology.") && may_drop(path));
+        if draft.refuses(DETECTOR_KIND) {
+            draft.choose(DETECTOR_KIND, "timeout");
+            draft.complete_detector(old);
+        }
     }
     draft.drop_misfits(|path| path != DETECTOR_KIND && may_drop(path));
 
