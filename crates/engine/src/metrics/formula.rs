@@ -15,7 +15,8 @@ use self::MetricFormula::{
 use super::RunRecord;
 use crate::outcome::run_outcome::{CrashOutcome, CrashRecord};
 
-/// How a metric is computed.
+/// How a metric is computed. Each function reads one run. Where it returns two numbers, they are
+/// the events and their exposure, or the numerator and the denominator.
 #[derive(Clone, Copy)]
 pub enum MetricFormula {
     /// A sum of counts that the scenario or the protocol determines. It needs no interval.
@@ -66,13 +67,13 @@ impl MetricFormula {
 
     /// Whether it counts events, and several runs all have the same number of them, above zero.
     pub fn counts_the_same_in(self, runs: &[RunRecord]) -> bool {
-        let count = |run| match self {
+        let events_in = |run| match self {
             RareCount(count) => count(run),
             Rate(events) | Recurrence(events) => events(run).0,
             _ => 0,
         };
         let [first, _, ..] = runs else { return false };
-        count(first) > 0 && runs.iter().all(|run| count(run) == count(first))
+        events_in(first) > 0 && runs.iter().all(|run| events_in(run) == events_in(first))
     }
 
     /// The value over these runs; `None` if there is none. `detection_times` has the samples of
@@ -134,7 +135,7 @@ fn per_run<T>(runs: &[RunRecord], value: fn(&RunRecord) -> T) -> Vec<T> {
 /// A ratio of sums. It has no interval if only one run contributes.
 fn ratio(parts: &[(f64, f64)]) -> Option<Estimate> {
     let estimate = statistics::ratio(parts).map(not_negative)?;
-    let contributing = parts.iter().filter(|(_, count)| *count > 0.0).count();
+    let contributing = parts.iter().filter(|(_, denominator)| *denominator > 0.0).count();
     if contributing > 1 { Some(estimate) } else { without_interval(estimate.value) }
 }
 
@@ -207,14 +208,14 @@ impl DetectedBy {
 
     /// The detection times in seconds of each run, with infinity for undetected crashes.
     pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
-        let longest = self.slowest_detection(runs);
+        let slowest_detection = self.slowest_detection(runs);
         let mut samples = Vec::new();
         for run in runs {
             let mut seconds = Vec::new();
             for crash in run.crashes_to_detect() {
                 if let Some(duration) = self.time_to_detect(crash) {
                     seconds.push(duration.seconds());
-                } else if is_infinite(crash, run.outcome.end, longest) {
+                } else if has_infinite_detection_time(crash, run.outcome.end, slowest_detection) {
                     seconds.push(f64::INFINITY);
                 }
             }
@@ -225,12 +226,12 @@ impl DetectedBy {
 
     /// The crashes whose detection time is infinite: how each ended, and how long it lasted.
     pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
-        let longest = self.slowest_detection(runs);
+        let slowest_detection = self.slowest_detection(runs);
         let mut failures = Vec::new();
         for run in runs {
             for crash in run.crashes_to_detect() {
                 if self.time_to_detect(crash).is_none()
-                    && is_infinite(crash, run.outcome.end, longest)
+                    && has_infinite_detection_time(crash, run.outcome.end, slowest_detection)
                 {
                     failures.push((crash.outcome(), crash.length(run.outcome.end)));
                 }
@@ -254,15 +255,22 @@ impl DetectedBy {
 
 /// Whether a crash that was not detected has an infinite detection time, instead of being left out.
 ///
-/// Suppose that the `longest` detection of all runs took 5 s. Then an undetected crash a minute
+/// Suppose that the `slowest_detection` of all runs took 5 s. Then an undetected crash a minute
 /// before the `end` of its run is infinite. One 2 s before the end is left out, because its
 /// observers had too little time.
-fn is_infinite(crash: &CrashRecord, end: Time, longest: Option<Span>) -> bool {
+fn has_infinite_detection_time(
+    crash: &CrashRecord,
+    end: Time,
+    slowest_detection: Option<Span>,
+) -> bool {
     match crash.outcome() {
         // A node that was back before the cluster noticed is no failure of the detector.
         CrashOutcome::Unnoticed => false,
         // The crash has lacked a living observer, so more time would not have helped.
         CrashOutcome::Unobserved => true,
-        _ => crash.restarted.is_some() || longest.is_none_or(|longest| end > crash.at + longest),
+        _ => {
+            let had_enough_time = slowest_detection.is_none_or(|slowest| end > crash.at + slowest);
+            crash.restarted.is_some() || had_enough_time
+        }
     }
 }

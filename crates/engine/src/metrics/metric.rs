@@ -82,18 +82,18 @@ metrics! {
 
     // False positives of the cluster.
     FalsePositives "false_positives" =>
-        of_false_positives(RareCount(|run| run.outcome.false_positives))
+        counting_false_positives(RareCount(|run| run.outcome.false_positives))
             .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
-        of_false_positives(if_recurring(Rate(|run| {
+        counting_false_positives(if_recurring(Rate(|run| {
             (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
         })))
         .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesPerRun "false_positives_per_run" =>
-        of_false_positives(Rate(|run| (run.outcome.false_positives, 1.0)))
+        counting_false_positives(Rate(|run| (run.outcome.false_positives, 1.0)))
             .allowing_for(|bursts| bursts.false_positives),
     FalsePositivesAtStart "false_positives_at_start" =>
-        of_false_positives(RareCount(|run| run.outcome.false_positives_at_start)),
+        counting_false_positives(RareCount(|run| run.outcome.false_positives_at_start)),
     FalsePositivesRelay "false_positives_relay" =>
         false_positives::<{ Cause::ReportedByOther as usize }>(),
     FalsePositivesPartition "false_positives_partition" =>
@@ -394,7 +394,7 @@ impl From<MetricFormula> for Definition {
 }
 
 /// A count or a rate of false positives.
-fn of_false_positives(definition: impl Into<Definition>) -> Definition {
+fn counting_false_positives(definition: impl Into<Definition>) -> Definition {
     Definition { counts_false_positives: true, ..definition.into() }
 }
 
@@ -447,7 +447,8 @@ fn in_long_term(formula: MetricFormula) -> Definition {
 /// constant, because a formula is a function pointer, which cannot capture a variable.
 fn false_positives<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
-    let definition = of_false_positives(formula.only_if(|run| run.has_cause(Cause::ALL[CAUSE])));
+    let definition =
+        counting_false_positives(formula.only_if(|run| run.has_cause(Cause::ALL[CAUSE])));
     match Cause::ALL[CAUSE] {
         Cause::StartUp => definition,
         _ => definition.allowing_for(|bursts| bursts.false_positives),

@@ -77,7 +77,7 @@ pub struct PossibleBursts {
     pub false_downtime_s: Bursts,
 }
 
-/// Uses the details of each run, which are not kept in memory.
+/// Receives each run before [`RunRecord::drop_details`], for example to write it to a file.
 pub trait RunSink: Send {
     /// Adds a run. Runs arrive in order, while later ones are still being simulated.
     fn add(&mut self, record: &RunRecord) -> io::Result<()>;
@@ -110,12 +110,12 @@ impl RunRecord {
         self.outcome.crashes.iter().filter(|crash| !crash.already_declared)
     }
 
-    /// Crashes that were declared for the cluster.
+    /// Crashes after which the cluster marked the node down.
     pub fn detected(&self) -> u64 {
         self.count_crashes(CrashOutcome::Detected)
     }
 
-    /// Crashes that were not declared when the run ended.
+    /// Crashes that were still undetected when the run ended.
     pub fn pending(&self) -> u64 {
         self.count_crashes(CrashOutcome::Pending)
     }
