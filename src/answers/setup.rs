@@ -180,7 +180,7 @@ fn when_suspected(scenario: &Scenario) -> String {
         // If 2 of 3 channels are required, silence on 3 + 1 − 2 = 2 of them is enough.
         when += &format!(" on {} of {channels} channels", channels + 1 - network.required_channels);
     }
-    if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) =
+    if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Bucket(interval) =
         scenario.detector.check
     {
         when += &format!(" (checked every {})", format_duration(interval));

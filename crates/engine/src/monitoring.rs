@@ -198,7 +198,7 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         if before.is_none() {
-            self.observers.scorer.watched(ids.subject, now);
+            self.observers.scorer.watching_started(ids.subject, now);
         }
         self.reset_recovery(slot);
         self.schedule_check(pair, slot, now)
@@ -217,7 +217,7 @@ impl<D: Detector> FailureDetector<D> {
         self.observers.update_rate_limit(ids, before, None);
         self.observers.schedule_verdicts(pair.observer, now);
         if before.is_some() {
-            self.observers.scorer.unwatched(ids.subject, now);
+            self.observers.scorer.watching_ended(ids.subject, now);
         }
         self.subjects[slot] = WatchedSubject::unwatched(&self.observers.policy.detector);
     }
@@ -364,7 +364,7 @@ impl<D: Detector> FailureDetector<D> {
     /// The last moment at which the subject is still trusted if no further heartbeat arrives.
     #[inline(always)]
     fn deadline(&self, pair: IndexPair, slot: usize) -> Time {
-        if self.observers.clocks.are_plain() && self.channels.is_none() {
+        if self.observers.clocks.need_no_adjustment() && self.channels.is_none() {
             return self.observers.policy.detector.deadline(&self.subjects[slot].history);
         }
         self.deadline_with_clock_and_channels(pair.observer, slot)
@@ -431,8 +431,8 @@ impl<D: Detector> FailureDetector<D> {
     fn is_overdue(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
         let deadline = self.deadline(pair, slot);
         match self.observers.policy.check {
-            // On a grid, a deadline only counts as passed from the next grid point on.
-            CheckSchedule::Grid(_) => {
+            // A deadline only counts as passed from the end of its bucket on.
+            CheckSchedule::Bucket(_) => {
                 now >= self.observers.check_times.first_check_after(pair.observer, deadline)
             }
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
@@ -493,10 +493,10 @@ impl<D: Detector> FailureDetector<D> {
     pub(crate) fn declare_deaths(&mut self, observer: NodeIndex, now: Time) {
         let Some(limit) = self.observers.policy.verdict.limit else { return };
         let queue = &mut self.observers.verdict_queues[observer];
-        if queue.next_verdict > now {
+        if queue.must_wait(now) {
             return; // Replaced by another call.
         }
-        queue.next_verdict = Time::NEVER;
+        queue.clear_plan();
 
         let is_guarded = self.observers.pause_guards.active_until(observer, now).is_some();
         while !is_guarded
@@ -686,7 +686,7 @@ impl<D: Detector> FailureDetector<D> {
         for (slot, subject) in self.watched_pairs.slots_of(observer) {
             self.subjects[slot].cancel_check();
             if std::mem::take(&mut self.subjects[slot].is_watched) {
-                self.observers.scorer.unwatched(self.node_order.node_at(subject), now);
+                self.observers.scorer.watching_ended(self.node_order.node_at(subject), now);
             }
         }
 

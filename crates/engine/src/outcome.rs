@@ -36,6 +36,7 @@
 //!   those that the protocol casts itself.
 //! - A node that *hangs* is up, but does no work. It is *frozen* if its protocol stops, too.
 //! - A *failure* is a crash, a hang or a planned absence. It is *open* until its node works again.
+//! - An *action* is what the scenario does to a node that is marked down, such as a restart.
 //! - A detection is *final* once a late heartbeat can no longer withdraw it.
 //! - In gossip, heartbeats arrive in *tables*. A large cluster only *follows* a sample of its
 //!   members there. Each result for such a member is multiplied by its *weight*, the number of
@@ -108,7 +109,7 @@ const MAX_EXAMPLES_PER_FAULT: usize = 4;
 ///
 /// These rules hold between its fields:
 ///
-/// - A node that counts is in `open_failures` while it is down, hangs, is absent or starts.
+/// - A scored node is in `open_failures` while it is down, hangs, is absent or starts.
 /// - An opinion is only `WronglyDead` while its observer is up and its subject has not failed. It
 ///   is counted once, when it stops being wrong.
 /// - A subject is marked down while it has enough votes. So `update_verdict` must follow whenever
@@ -117,7 +118,7 @@ const MAX_EXAMPLES_PER_FAULT: usize = 4;
 pub struct Scorer {
     // The settings of the run.
     /// Only the crashes of nodes below this number count.
-    counted_nodes: u32,
+    scored_nodes: u32,
     monitors: Range<u32>,
     authority: Authority,
     /// The end of the warm-up. Results count from here on.
@@ -134,14 +135,14 @@ pub struct Scorer {
     // What observers believe.
     opinions: Opinions,
     votes: Votes,
-    /// All nodes that an observer has ever found silent, and all that are in tables.
-    subjects: NodeMap<Box<SubjectOpinions>>,
+    /// All nodes that an observer has ever found silent, and in gossip all followed members.
+    subjects: NodeMap<Box<SubjectState>>,
     /// All observers that have ever considered a node dead.
     declaring_observers: NodeMap<()>,
     /// Pairs of nodes that have marked each other down.
     split_brain: SplitBrain,
     /// When an observer last gave up on a subject of which it had not heard in the whole run.
-    first_timeout_expired: Option<Time>,
+    gave_up_on_unheard_at: Option<Time>,
 
     // What is true. The block about failures has a table of the changes.
     /// Which nodes are up, and which are watched.
@@ -159,8 +160,7 @@ pub struct Scorer {
     pub(crate) restarted: BTreeMap<NodeId, Time>,
     /// The nodes that actions restart.
     pub(crate) restarts: RestartLog,
-    /// Set where heartbeats arrive in tables. These faults then explain the false positives: see
-    /// `causes`.
+    /// Only gossip keeps these, to explain its false positives: see `causes`.
     pub(crate) recent_faults: Option<RecentFaults>,
 
     // The results.
@@ -168,13 +168,13 @@ pub struct Scorer {
     /// What has happened to each node, if the run keeps a history.
     pub(crate) history: Option<History>,
 
-    /// A list that `load_opinions` reuses, to save an allocation for each message.
+    /// A list that `prefetch_opinions` reuses, to save an allocation for each message.
     scratch: Vec<usize>,
 }
 
 /// What the observers together think of a subject that one of them has found silent.
 #[derive(Default)]
-struct SubjectOpinions {
+struct SubjectState {
     verdict: Verdict,
     /// How many false positives about it have been counted. Only a sample needs that.
     false_positives: u64,
@@ -192,7 +192,7 @@ struct SubjectOpinions {
 impl Scorer {
     /// Memory in bytes per node.
     pub const BYTES_PER_NODE: usize =
-        1 + size_of::<u32>() + 3 * size_of::<Option<Box<SubjectOpinions>>>();
+        1 + size_of::<u32>() + 3 * size_of::<Option<Box<SubjectState>>>();
     /// Memory in bytes per opinion that a node is dead, in maps that are half full.
     pub(crate) const BYTES_PER_OPINION: usize =
         (2 * size_of::<NodeId>() + size_of::<LastOpinion>()) * 2;
@@ -204,8 +204,8 @@ impl Scorer {
         followed: Rc<FollowedMembers>,
         count_from: Time,
     ) -> Scorer {
-        let counted_nodes = properties.subjects(cluster);
-        let has_tables = properties.has_tables();
+        let scored_nodes = properties.subjects(cluster);
+        let is_gossip = properties.has_tables();
         let outcome = Outcome {
             silent_regions: (cluster.globals > 0).then(Default::default),
             ..Outcome::default()
@@ -214,7 +214,7 @@ impl Scorer {
         let mut subjects = NodeMap::table();
         let mut votes = Votes::sparse();
         let mut row_of = RowOf::Subject;
-        if has_tables {
+        if is_gossip {
             row_of = RowOf::Observer(Rc::clone(&followed));
             votes = Votes::dense(Rc::clone(&followed), cluster.members);
             for entry in 0..followed.count(cluster.members) {
@@ -223,7 +223,7 @@ impl Scorer {
         }
 
         Scorer {
-            counted_nodes,
+            scored_nodes,
             monitors: cluster.range(NodeRole::Monitor),
             authority: properties.authority,
             count_from,
@@ -237,32 +237,32 @@ impl Scorer {
                 || properties.process.stall_limit.is_some(),
             restarted: BTreeMap::new(),
             split_brain: SplitBrain::new(cluster, count_from),
-            open_failures: if has_tables { NodeMap::table() } else { NodeMap::default() },
+            open_failures: if is_gossip { NodeMap::table() } else { NodeMap::default() },
             restarts: RestartLog::new(count_from),
             absent: BTreeSet::new(),
             starting: BTreeSet::new(),
             joining: BTreeMap::new(),
             time_to_spread: properties.time_to_spread(cluster),
-            recent_faults: has_tables.then(|| RecentFaults::new(cluster, properties)),
+            recent_faults: is_gossip.then(|| RecentFaults::new(cluster, properties)),
             lists_wrong_opinions: true,
             history: None,
             followed,
-            first_timeout_expired: None,
+            gave_up_on_unheard_at: None,
             scratch: Vec::new(),
             outcome,
         }
     }
 
-    /// Whether heartbeats arrive in tables, as in gossip.
+    /// Whether members pass on the heartbeats of others, in tables.
     #[inline]
-    fn has_tables(&self) -> bool {
+    fn is_gossip(&self) -> bool {
         self.recent_faults.is_some()
     }
 
-    /// Whether crashes of `node` count.
+    /// Whether the crashes of `node`, and the opinions about it, count in the results.
     #[inline]
-    fn counts(&self, node: NodeId) -> bool {
-        node.0 < self.counted_nodes
+    fn is_scored(&self, node: NodeId) -> bool {
+        node.0 < self.scored_nodes
     }
 
     /// Whether a node is down, hangs, leaves or starts. Then an observer that considers it dead is
@@ -274,17 +274,32 @@ impl Scorer {
 
     /// Notes in the history, if there is one, that a status of a node begins (`true`) or ends.
     pub(crate) fn record(&mut self, node: NodeId, status: Status, begins: bool, now: Time) {
-        match &mut self.history {
-            Some(history) if begins => history.begin(node, status, now),
-            Some(history) => history.end(node, status, now),
-            None => (),
+        if begins {
+            self.begin_status(node, status, now);
+        } else {
+            self.end_status(node, status, now);
+        }
+    }
+
+    #[inline]
+    fn begin_status(&mut self, node: NodeId, status: Status, now: Time) {
+        if let Some(history) = &mut self.history {
+            history.begin(node, status, now);
+        }
+    }
+
+    #[inline]
+    fn end_status(&mut self, node: NodeId, status: Status, now: Time) {
+        if let Some(history) = &mut self.history {
+            history.end(node, status, now);
         }
     }
 
     /// A fault of the scenario begins. It hits `node`, and the nodes that its effect names.
     pub(crate) fn fault_started(&mut self, effect: &FaultEffect, node: Option<NodeId>, now: Time) {
-        let is_partition = matches!(effect, FaultEffect::Partition(_));
-        self.outcome.partitions += u64::from(is_partition && now >= self.count_from);
+        if matches!(effect, FaultEffect::Partition(_)) && now >= self.count_from {
+            self.outcome.partitions += 1;
+        }
 
         let disturbed = &mut self.outcome.first_disturbed;
         if disturbed.len() >= MAX_EXAMPLES {
@@ -293,7 +308,7 @@ impl Scorer {
 
         // A member outside the sample is no example, because nobody has opinions about it.
         let can_be_example =
-            |node: &NodeId| node.0 >= self.counted_nodes || self.followed.entry_of(*node).is_some();
+            |node: &NodeId| node.0 >= self.scored_nodes || self.followed.entry_of(*node).is_some();
         let hit = node.into_iter().chain(effect.named_nodes());
         for node in hit.filter(can_be_example).take(MAX_EXAMPLES_PER_FAULT) {
             if !disturbed.contains(&node) {
@@ -336,8 +351,9 @@ impl Scorer {
         self.outcome.split_brain_nanos = self.split_brain.finish(end);
         if self.followed.is_sample() {
             self.outcome.sample = Some(sampling::sample_of_members(&self));
-            let entries = 0..self.followed.count(self.counted_nodes).min(MAX_EXAMPLES);
-            self.outcome.first_followed = entries.map(|one| self.followed.member_at(one)).collect();
+            let entries = 0..self.followed.count(self.scored_nodes).min(MAX_EXAMPLES);
+            self.outcome.first_followed =
+                entries.map(|entry| self.followed.member_at(entry)).collect();
         }
 
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
@@ -350,17 +366,17 @@ impl Scorer {
 /// Opinions: what a single observer believes, whether that is wrong, and why.
 ///
 /// Gossip with a short timeout has tens of millions of wrong opinions. So they are only counted,
-/// unless somebody has asked for a list. How causes are counted differs, too: see `causes`.
+/// unless somebody has asked for a record of each.
 impl Scorer {
-    /// Whether observers must collect evidence for their opinions. Those with tables need it only
-    /// for the list of wrong opinions.
+    /// Whether observers must collect evidence for their opinions. Gossip needs it only for the
+    /// records in [`Outcome::wrong_opinions`].
     #[inline]
     pub(crate) fn wants_evidence(&self) -> bool {
-        !self.has_tables() || self.has_room_in_list()
+        !self.is_gossip() || self.wants_more_records()
     }
 
     #[inline]
-    fn has_room_in_list(&self) -> bool {
+    fn wants_more_records(&self) -> bool {
         self.lists_wrong_opinions && self.outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
     }
 
@@ -368,12 +384,12 @@ impl Scorer {
     #[inline]
     pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
         self.assert_can_have_opinion(pair);
-        if !self.counts(pair.subject) || self.has_failed(pair.subject) {
+        if !self.is_scored(pair.subject) || self.has_failed(pair.subject) {
             return;
         }
 
         let weight = if now >= self.count_from { self.followed.weight_of(pair.subject) } else { 0 };
-        if self.has_tables() {
+        if self.is_gossip() {
             self.outcome.false_suspicions_without_cause += weight;
         } else {
             let cause = self.note_cause_of_silence(pair, evidence, now);
@@ -393,20 +409,13 @@ impl Scorer {
     /// unless the subject has failed. Keep `declare_all` in step with this.
     pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: &SilenceEvidence) {
         self.assert_can_have_opinion(pair);
-        if !self.counts(pair.subject) {
-            // The subject is itself an observer, and opinions about it are not judged. In a
-            // hierarchy, it is a coordinator, so its whole region has fallen silent.
-            if let Some(silences) = &mut self.outcome.silent_regions
-                && let Some(last_report) = evidence.last_heartbeat
-                && now >= self.count_from
-            {
-                silences.add(now - last_report);
-            }
+        if !self.is_scored(pair.subject) {
+            self.count_silent_region(evidence, now);
             return;
         }
 
         if evidence.is_since_start {
-            self.first_timeout_expired = Some(now);
+            self.gave_up_on_unheard_at = Some(now);
         }
 
         let is_wrong = !self.has_failed(pair.subject);
@@ -428,25 +437,41 @@ impl Scorer {
         }
 
         if is_wrong {
-            // `count_wrong_opinion` needs the cause when the opinion ends.
-            if *evidence != SilenceEvidence::reported_by_other() && self.wants_evidence() {
-                let cause = self.note_cause_of_silence(pair, evidence, now);
-                let details = Box::new(Details { cause, evidence: *evidence, late: None });
-                self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
-            }
-
-            // Opinions in tables get no cause, so only the evidence can point to the start.
-            let is_at_start = if self.has_tables() {
-                evidence.is_since_start
-            } else {
-                self.last_silence(pair.subject).is_at_start
-            };
-            if is_at_start && now >= self.count_from {
-                self.outcome.wrong_opinions_at_start += self.followed.weight_of(pair.subject);
-            }
+            self.begin_wrong_opinion(pair, evidence, now);
         }
         if self.authority.counts_opinions() {
             self.add_vote(pair, now);
+        }
+    }
+
+    /// An observer considers another observer dead. In a hierarchy, that is a coordinator, so its
+    /// whole region has fallen silent.
+    fn count_silent_region(&mut self, evidence: &SilenceEvidence, now: Time) {
+        if let Some(silences) = &mut self.outcome.silent_regions
+            && let Some(last_report) = evidence.last_heartbeat
+            && now >= self.count_from
+        {
+            silences.add(now - last_report);
+        }
+    }
+
+    #[inline(always)]
+    fn begin_wrong_opinion(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
+        // `count_wrong_opinion` needs the cause when the opinion ends.
+        if *evidence != SilenceEvidence::reported_by_other() && self.wants_evidence() {
+            let cause = self.note_cause_of_silence(pair, evidence, now);
+            let details = Box::new(Details { cause, evidence: *evidence, late: None });
+            self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
+        }
+
+        // Opinions in gossip get no cause, so only the evidence can point to the start.
+        let is_at_start = if self.is_gossip() {
+            evidence.is_since_start
+        } else {
+            self.last_silence(pair.subject).is_at_start
+        };
+        if is_at_start && now >= self.count_from {
+            self.outcome.wrong_opinions_at_start += self.followed.weight_of(pair.subject);
         }
     }
 
@@ -468,7 +493,7 @@ impl Scorer {
 
     #[inline]
     fn last_silence(&self, subject: NodeId) -> Reason {
-        self.subjects.get(subject).map(|opinions| opinions.last_silence).unwrap_or_default()
+        self.subjects.get(subject).map(|state| state.last_silence).unwrap_or_default()
     }
 
     /// News from this time on may not have reached most members yet.
@@ -514,8 +539,8 @@ impl Scorer {
         self.remove_vote(pair, now);
         self.opinions.remove(pair);
         if self.has_failed(pair.subject) {
-            let opinions = self.subjects.get_or_default(pair.subject);
-            opinions.watched_since.insert(pair.observer, now);
+            let state = self.subjects.get_or_default(pair.subject);
+            state.watched_since.insert(pair.observer, now);
         }
     }
 
@@ -553,10 +578,12 @@ impl Scorer {
     #[inline(always)]
     fn count_wrong_opinion(&mut self, pair: Pair, start: Time, end: Time, ending: WrongOpinionEnd) {
         let is_from_warm_up = start < self.count_from;
-        let subject = self.subjects.get_or_default(pair.subject);
-        subject.wrong_opinion_count += u64::from(!is_from_warm_up);
+        let state = self.subjects.get_or_default(pair.subject);
+        if !is_from_warm_up {
+            state.wrong_opinion_count += 1;
+        }
         let details =
-            if subject.details.is_empty() { None } else { subject.details.remove(pair.observer) };
+            if state.details.is_empty() { None } else { state.details.remove(pair.observer) };
         if is_from_warm_up && end <= self.count_from {
             return;
         }
@@ -566,12 +593,14 @@ impl Scorer {
             u128::from(weight) * u128::from(counted_span(self.count_from, start, end).nanos());
         if is_from_warm_up {
             self.outcome.wrong_opinion_nanos += nanos;
-            self.outcome.wrong_opinion_ends += weight * u64::from(ending.is_known());
+            if ending.is_known() {
+                self.outcome.wrong_opinion_ends += weight;
+            }
             return;
         }
         self.outcome.add_wrong_opinions(weight, nanos, ending);
 
-        if self.has_tables() {
+        if self.is_gossip() {
             self.outcome.wrong_opinions_without_cause += weight;
         }
         if !self.wants_evidence() {
@@ -582,13 +611,13 @@ impl Scorer {
         let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
         let record =
             WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late };
-        // With tables, causes are only known while there is room in the list. Results must be the
-        // same with and without the list, so such causes go into neither the counts nor the digest.
-        if !self.has_tables() {
+        // In gossip, causes are only known while records are wanted. Results must be the same with
+        // and without records, so such causes go into neither the counts nor the digest.
+        if !self.is_gossip() {
             self.outcome.wrong_opinions_by_cause[cause as usize] += weight;
             record.add_to(&mut self.outcome.digest);
         }
-        if self.has_room_in_list() {
+        if self.wants_more_records() {
             self.outcome.wrong_opinions.push(record);
         }
     }
@@ -612,8 +641,8 @@ impl Scorer {
 /// | another observer calls `declare_alive`  | stays   | ends          |          | ends     |
 /// | a node becomes the leader               | stays   | ends          |          | ends     |
 impl Scorer {
-    /// An observer declares a subject dead for the cluster. The subject is marked down until all
-    /// votes have been withdrawn, so a new leader continues the verdict of the previous one.
+    /// The protocol casts a vote itself, whereas `declare` takes an opinion. The subject is marked
+    /// down until all votes are withdrawn, so a new leader continues the verdict of the last one.
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer, ());
         self.subjects.get_or_default(pair.subject);
@@ -638,8 +667,8 @@ impl Scorer {
     /// Marks a subject down if it has enough votes now, or up if it no longer has.
     #[inline]
     fn update_verdict(&mut self, subject: NodeId, now: Time) {
-        let Some(opinions) = self.subjects.get(subject) else { return };
-        match (self.has_enough_votes(subject), opinions.verdict.marked_down_since()) {
+        let Some(state) = self.subjects.get(subject) else { return };
+        match (self.has_enough_votes(subject), state.verdict.marked_down_since()) {
             (true, None) => self.mark_down(subject, now),
             (false, Some(_)) => self.mark_up(subject, now),
             _ => (),
@@ -654,18 +683,19 @@ impl Scorer {
         }
 
         // Only the other members vote, and only while their protocol runs.
-        let is_down = self.uptime.is_down(subject);
-        let mut voters = self.uptime.subjects_up().saturating_sub(u32::from(!is_down));
+        let mut voters = self.uptime.subjects_up_besides(subject);
         for &observer in &self.frozen {
             if observer != subject {
                 voters -= 1;
-                votes -= u32::from(self.votes.contains(Pair { observer, subject }));
+                if self.votes.contains(Pair { observer, subject }) {
+                    votes -= 1;
+                }
             }
         }
 
         if voters == 0 {
             // Nobody is left who could change the verdict on a crashed node.
-            return is_down && self.is_marked_down(subject);
+            return self.uptime.is_down(subject) && self.is_marked_down(subject);
         }
         votes >= majority_of(voters)
     }
@@ -727,19 +757,21 @@ impl Scorer {
 
     /// A node changes its role. When a node becomes the leader, the votes of crashed nodes end.
     pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
-        if role == ElectionRole::Leader {
-            assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
-            for failed in self.open_failures() {
-                self.finalize_detection(failed, now);
-            }
-            for subject in self.subjects.nodes() {
-                self.drop_votes_of_crashed(subject);
-                self.update_verdict(subject, now);
-            }
-            // If it leads already, a further term begins, to which clients return.
-            self.record(node, Status::Leading, false, now);
+        if role != ElectionRole::Leader {
+            return self.end_status(node, Status::Leading, now);
         }
-        self.record(node, Status::Leading, role == ElectionRole::Leader, now);
+
+        assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
+        for failed in self.open_failures() {
+            self.finalize_detection(failed, now);
+        }
+        for subject in self.subjects.nodes() {
+            self.drop_votes_of_crashed(subject);
+            self.update_verdict(subject, now);
+        }
+        // If it leads already, a further term begins, to which clients return.
+        self.end_status(node, Status::Leading, now);
+        self.begin_status(node, Status::Leading, now);
     }
 
     fn drop_votes_of_crashed(&mut self, subject: NodeId) {
@@ -752,7 +784,7 @@ impl Scorer {
 
     /// The cluster marks a node down. If the node is up, this is a false positive.
     fn mark_down(&mut self, subject: NodeId, now: Time) {
-        self.record(subject, Status::MarkedDown, true, now);
+        self.begin_status(subject, Status::MarkedDown, now);
         self.request_restart(subject);
 
         let is_alive = !self.has_failed(subject);
@@ -770,36 +802,36 @@ impl Scorer {
             failure.marked_up.set_running(false, now);
         }
 
-        if is_alive && !is_flicker && self.counts(subject) && now >= self.count_from {
+        if is_alive && !is_flicker && self.is_scored(subject) && now >= self.count_from {
             self.count_false_positive(subject, now);
         }
     }
 
     /// Counts a false positive. Its duration stays open.
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
-        let opinions = self.subjects.get_or_default(subject);
-        opinions.false_positives += 1;
-        let start_and_node = (opinions.verdict.falsely_down_since().unwrap_or(now), subject);
+        let state = self.subjects.get_or_default(subject);
+        state.false_positives += 1;
+        let start_and_node = (state.verdict.falsely_down_since().unwrap_or(now), subject);
         let first = self.outcome.first_false_positive.get_or_insert(start_and_node);
         *first = start_and_node.min(*first);
 
         // A node that has stayed marked down after its restart has no reason yet.
-        let Reason { cause, is_at_start } = opinions
-            .verdict
-            .reason
-            .unwrap_or_else(|| causes::of_false_positive(self, subject, now));
+        let Reason { cause, is_at_start } =
+            state.verdict.reason.unwrap_or_else(|| causes::of_false_positive(self, subject, now));
 
         let weight = self.followed.weight_of(subject);
         self.outcome.false_positives += weight;
         self.outcome.false_positives_by_cause[cause as usize] += weight;
-        self.outcome.false_positives_at_start += weight * u64::from(is_at_start);
+        if is_at_start {
+            self.outcome.false_positives_at_start += weight;
+        }
         self.subjects.get_or_default(subject).verdict.open_false_positive = Some(cause);
     }
 
     /// Counts how long the open false positive of a subject has lasted, if there is one.
     fn count_duration_of_false_positive(&mut self, subject: NodeId) {
-        let Some(opinions) = self.subjects.get_mut(subject) else { return };
-        let Some(duration_and_cause) = opinions.verdict.take_false_positive() else { return };
+        let Some(state) = self.subjects.get_mut(subject) else { return };
+        let Some(duration_and_cause) = state.verdict.take_false_positive() else { return };
         let count = self.outcome.false_positives_by_duration.entry(duration_and_cause).or_default();
         *count += self.followed.weight_of(subject);
     }
@@ -815,11 +847,11 @@ impl Scorer {
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
         self.count_false_downtime(subject, now);
-        let opinions = self.subjects.get_or_default(subject);
-        opinions.verdict.mark_up(now);
-        opinions.last_silence = Reason::default();
+        let state = self.subjects.get_or_default(subject);
+        state.verdict.mark_up(now);
+        state.last_silence = Reason::default();
 
-        self.record(subject, Status::MarkedDown, false, now);
+        self.end_status(subject, Status::MarkedDown, now);
         if let Some(since) = self.joining.remove(&subject) {
             self.outcome.leaves_and_joins.get_or_insert_default().joins.add(now - since);
         }
@@ -828,9 +860,9 @@ impl Scorer {
         }
     }
 
-    /// Since when a node whose crashes count has been marked down although it is up.
+    /// Since when a scored node has been marked down although it is up.
     fn falsely_down_since(&self, subject: NodeId) -> Option<Time> {
-        if !self.counts(subject) {
+        if !self.is_scored(subject) {
             return None;
         }
         self.subjects.get(subject)?.verdict.falsely_down_since()
@@ -862,8 +894,8 @@ impl Scorer {
 
     /// Ends the false downtime of a subject, if there is any, and adds it to the results.
     fn count_false_downtime(&mut self, subject: NodeId, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(subject) else { return };
-        let Some(since) = opinions.verdict.take_false_downtime() else { return };
+        let Some(state) = self.subjects.get_mut(subject) else { return };
+        let Some(since) = state.verdict.take_false_downtime() else { return };
 
         let weight = u128::from(self.followed.weight_of(subject));
         self.outcome.false_downtime_nanos +=
@@ -890,8 +922,8 @@ impl Scorer {
 /// | `replace_open_failure` | not starting                       | closes, and another opens |
 /// | `mark_up`              | not joining                        |                           |
 impl Scorer {
-    /// A node crashes. Where news is passed on, `pairs` is the number of pairs that it forms with
-    /// nodes that are up. Elsewhere it is zero, and `uptime` counts who watches the node.
+    /// A node crashes. Where members relay news of each other, `pairs` is the number of pairs that
+    /// it forms with nodes that are up. Elsewhere it is zero, and `uptime` counts who watches it.
     pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.leave_split_brain(node, now);
         self.uptime.set_down(node, true, pairs, now);
@@ -917,11 +949,11 @@ impl Scorer {
             }
         }
 
-        if self.counts(node) {
+        if self.is_scored(node) {
             self.node_failed(node, now);
             self.recount_majorities(now);
         }
-        self.note_observers_after_change_of(node, now);
+        self.update_all_unobserved_times(node, now);
     }
 
     /// A node crashes or begins to hang. If it hangs already, that failure continues.
@@ -931,12 +963,12 @@ impl Scorer {
         } else {
             FailureKind::Crash
         };
-        self.open_failure(node, kind, now);
+        self.begin_failure(node, kind, now);
     }
 
     /// Begins the record of a failure. From now on, it is right to consider the node dead.
-    fn open_failure(&mut self, node: NodeId, kind: FailureKind, now: Time) {
-        if !self.counts(node) || self.open_failures.contains(node) {
+    fn begin_failure(&mut self, node: NodeId, kind: FailureKind, now: Time) {
+        if !self.is_scored(node) || self.open_failures.contains(node) {
             return;
         }
 
@@ -952,39 +984,36 @@ impl Scorer {
 
         let failure = OpenFailure::new(node, kind, already_declared, now);
         self.open_failures.insert(node, Box::new(failure));
-        self.note_observers_of(node, now);
+        self.update_unobserved_time(node, now);
     }
 
-    /// An observer starts to watch a subject.
-    pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
+    pub(crate) fn watching_started(&mut self, subject: NodeId, now: Time) {
         self.uptime.set_watching(subject, true, now);
-        self.note_observers_of(subject, now);
+        self.update_unobserved_time(subject, now);
     }
 
-    /// An observer stops watching a subject.
-    pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
+    pub(crate) fn watching_ended(&mut self, subject: NodeId, now: Time) {
         self.uptime.set_watching(subject, false, now);
-        self.note_observers_of(subject, now);
+        self.update_unobserved_time(subject, now);
     }
 
     /// If a node has failed, records whether it has a living observer from now on.
-    fn note_observers_of(&mut self, node: NodeId, now: Time) {
+    fn update_unobserved_time(&mut self, node: NodeId, now: Time) {
         if let Some(failure) = self.open_failures.get_mut(node) {
             // No observer could see a hang through which the heartbeats continue, dead or alive.
             let is_visible = self.hangs_are_visible || self.uptime.is_down(node);
-            failure
-                .unobserved
-                .set_running(is_visible && !self.uptime.has_living_observer(node), now);
+            let is_unobserved = is_visible && !self.uptime.has_living_observer(node);
+            failure.unobserved.set_running(is_unobserved, now);
         }
     }
 
     /// A node has crashed or restarted. That may also change whether other failed nodes have a
     /// living observer.
-    fn note_observers_after_change_of(&mut self, node: NodeId, now: Time) {
-        self.note_observers_of(node, now);
+    fn update_all_unobserved_times(&mut self, node: NodeId, now: Time) {
+        self.update_unobserved_time(node, now);
         if self.uptime.may_be_last_observer(node) {
             for failed in self.open_failures() {
-                self.note_observers_of(failed, now);
+                self.update_unobserved_time(failed, now);
             }
         }
     }
@@ -1007,11 +1036,11 @@ impl Scorer {
         self.restarted.insert(node, now);
         self.restarts.node_runs(node, now);
 
-        if self.counts(node) {
+        if self.is_scored(node) {
             self.close_failure(node, observers, now);
             self.recount_majorities(now);
         }
-        self.note_observers_after_change_of(node, now);
+        self.update_all_unobserved_times(node, now);
     }
 
     /// Ends the open failure of a node and counts it, unless the node is absent or starting.
@@ -1023,8 +1052,8 @@ impl Scorer {
         let Some(mut failure) = self.open_failures.remove(node) else { return };
         failure.record.restarted = Some(now);
         self.count_failure(&failure, observers, now);
-        if let Some(opinions) = self.subjects.get_mut(node) {
-            opinions.watched_since.clear();
+        if let Some(state) = self.subjects.get_mut(node) {
+            state.watched_since.clear();
         }
 
         // Observers that are down cannot withdraw their opinions, so these end here.
@@ -1037,8 +1066,8 @@ impl Scorer {
         }
 
         // If the node is still marked down, that is false downtime from now on.
-        if let Some(opinions) = self.subjects.get_mut(node) {
-            opinions.verdict.subject_works_again(now);
+        if let Some(state) = self.subjects.get_mut(node) {
+            state.verdict.subject_works_again(now);
         }
     }
 
@@ -1081,8 +1110,7 @@ impl Scorer {
 
     /// When an observer started, or started to watch a subject that is down.
     fn watched_since(&self, Pair { observer, subject }: Pair) -> Time {
-        let since =
-            self.subjects.get(subject).and_then(|opinions| opinions.watched_since.get(&observer));
+        let since = self.subjects.get(subject).and_then(|state| state.watched_since.get(&observer));
         since.copied().unwrap_or_else(|| self.last_started(observer))
     }
 
@@ -1118,7 +1146,7 @@ impl Scorer {
         self.joining.remove(&node);
         self.restarts.set_too_slow(node, false);
         let kind = if has_left { FailureKind::Leave } else { FailureKind::NotCounted };
-        self.open_failure(node, kind, now);
+        self.begin_failure(node, kind, now);
     }
 
     pub(crate) fn absence_ended(&mut self, node: NodeId, now: Time) {
@@ -1148,7 +1176,7 @@ impl Scorer {
 
     pub(crate) fn startup_ended(&mut self, node: NodeId, now: Time) {
         self.starting.remove(&node);
-        self.record(node, Status::Starting, false, now);
+        self.end_status(node, Status::Starting, now);
     }
 
     /// Whether a crash that begins now hits a node that is starting, and is neither planned nor an
@@ -1219,7 +1247,7 @@ impl Scorer {
         now: Time,
     ) {
         let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
-        let entries = self.load_opinions(observer, entries);
+        let entry_list = self.prefetch_opinions(observer, entries);
         let votes_needed = self.votes_needed_by_all();
         let mut wrong = 0;
         let mut flaps = 0;
@@ -1227,7 +1255,7 @@ impl Scorer {
         let mut follow_ups = Vec::new();
 
         let opinions = self.opinions.of_observer(observer);
-        for &entry in &entries {
+        for &entry in &entry_list {
             let subject = self.followed.member_at(entry);
             if votes_needed.is_none() || self.open_failures.contains(subject) {
                 follow_ups.push((subject, FollowUp::SlowPath));
@@ -1255,7 +1283,7 @@ impl Scorer {
 
         self.declaring_observers.get_or_default(observer);
         if is_since_start {
-            self.first_timeout_expired = Some(now);
+            self.gave_up_on_unheard_at = Some(now);
         }
         self.split_brain.set_pairs(split_pairs, now);
         if now >= self.count_from {
@@ -1273,13 +1301,13 @@ impl Scorer {
                 }
             }
         }
-        self.scratch = entries;
+        self.scratch = entry_list;
     }
 
     /// An observer trusts subjects again that it has considered dead. This may only be called if no
     /// evidence is wanted.
     pub(crate) fn trust_all(&mut self, observer: NodeId, entries: &EntrySet, now: Time) {
-        let entries = self.load_opinions(observer, entries);
+        let entry_list = self.prefetch_opinions(observer, entries);
         let votes_needed = self.votes_needed_by_all();
         let mut wrong = 0;
         let mut nanos = 0;
@@ -1287,7 +1315,7 @@ impl Scorer {
         let mut follow_ups = Vec::new();
 
         let opinions = self.opinions.of_observer(observer);
-        for &entry in &entries {
+        for &entry in &entry_list {
             let subject = self.followed.member_at(entry);
             let last = match opinions.get_mut(column_of(entry)) {
                 Some(last)
@@ -1329,7 +1357,7 @@ impl Scorer {
                 FollowUp::SlowPath => self.trust(Pair { observer, subject }, now),
             }
         }
-        self.scratch = entries;
+        self.scratch = entry_list;
     }
 
     /// How many votes it takes to mark down a subject that is up. `None` if that depends on the
@@ -1346,7 +1374,7 @@ impl Scorer {
     /// These entries as a list. Their opinions are all loaded into the processor's cache together,
     /// which is much faster than one after the other.
     #[inline(always)]
-    fn load_opinions(&mut self, observer: NodeId, entries: &EntrySet) -> Vec<usize> {
+    fn prefetch_opinions(&mut self, observer: NodeId, entries: &EntrySet) -> Vec<usize> {
         let mut list = std::mem::take(&mut self.scratch);
         list.clear();
         let opinions = self.opinions.of_observer(observer);

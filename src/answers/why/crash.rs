@@ -239,7 +239,7 @@ impl Detection<'_> {
 
         let advice = match scenario.detector.check {
             CheckSchedule::Timer => "Most of it passed before the next check.",
-            CheckSchedule::Scan { .. } | CheckSchedule::Grid(_) => {
+            CheckSchedule::Scan { .. } | CheckSchedule::Bucket(_) => {
                 "Most of it passed before the next periodic check. More frequent checks or check = \
                  \"timer\" would help."
             }

@@ -1,5 +1,7 @@
 //! One type for all detectors, so that the event loop is compiled only once for each topology.
 //!
+//! A *history* is what a detector remembers of the heartbeats of one node.
+//!
 //! Each [`Detector`] has its own type of history, so it cannot be a trait object. Instead, the
 //! history is boxed together with a reference to its detector, as a [`DynHistory`]. For example,
 //! the deadline of phi is a virtual call on such a box. [`Timeout`] and [`Misses`] are so common
@@ -37,13 +39,13 @@ pub enum AnyHistory<'a> {
 impl DetectorKind {
     /// The detector for the simulation.
     pub fn detector(&self) -> AnyDetector<'_> {
-        let mut any = self.implementation().as_any_detector();
-        match self {
-            DetectorKind::Timeout(detector) => any.variant = Variant::Timeout(detector),
-            DetectorKind::Misses(detector) => any.variant = Variant::Misses(detector),
-            _ => (),
-        }
-        any
+        let general = self.implementation().as_any_detector();
+        let variant = match self {
+            DetectorKind::Timeout(detector) => Variant::Timeout(detector),
+            DetectorKind::Misses(detector) => Variant::Misses(detector),
+            _ => general.variant,
+        };
+        AnyDetector { variant, ..general }
     }
 }
 
@@ -131,7 +133,7 @@ impl<'a> Detector for AnyDetector<'a> {
 
 /// A [`Detector`] as a trait object. Every detector implements it automatically.
 pub trait DynDetector: Sync {
-    /// This detector as an [`AnyDetector`].
+    /// This detector as an [`AnyDetector`] that boxes its histories.
     fn as_any_detector(&self) -> AnyDetector<'_>;
     /// Starts a history that holds a reference to this detector.
     fn start_boxed(&self, now: Time) -> Box<dyn DynHistory + '_>;

@@ -10,7 +10,7 @@
 
 use hbsim_base::units::{Span, Time};
 
-use super::window::{Window, value_of};
+use super::window::{Window, signed_nanos};
 use crate::protocol::HeartbeatArrival;
 
 /// What is remembered of the heartbeats of one node.
@@ -59,7 +59,7 @@ impl ArrivalEstimate {
         max_values: u32,
     ) -> Option<f64> {
         self.last_arrival = arrival.counts_from;
-        let sent = nanos_of(arrival.sent);
+        let sent = nanos_since_start(arrival.sent);
         if self.has_no_heartbeat() {
             self.first_arrival = arrival.counts_from;
             self.newest_send_due = sent;
@@ -73,13 +73,15 @@ impl ArrivalEstimate {
         let number = self.newest_number + steps;
         if steps >= 0 {
             self.newest_number = number;
-            self.newest_send_due += steps * value_of(interval);
-            self.newest_send_due += (sent - self.newest_send_due) / SCHEDULE_SMOOTHING;
+            self.newest_send_due += steps * signed_nanos(interval);
+            let off_schedule = sent - self.newest_send_due;
+            self.newest_send_due += off_schedule / SCHEDULE_SMOOTHING;
         }
 
         // These two times count from the first arrival.
-        let due = number.saturating_mul(value_of(interval));
-        let arrived = nanos_of(arrival.counts_from) - nanos_of(self.first_arrival);
+        let due = number.saturating_mul(signed_nanos(interval));
+        let arrived =
+            nanos_since_start(arrival.counts_from) - nanos_since_start(self.first_arrival);
         let lateness = arrived.saturating_sub(due);
         let later_than_expected = lateness as f64 - self.lateness.mean();
         self.lateness.push(lateness, max_values);
@@ -93,7 +95,7 @@ impl ArrivalEstimate {
         if self.has_no_heartbeat() {
             return self.last_arrival.saturating_add(interval);
         }
-        let due = (self.newest_number + 1).saturating_mul(value_of(interval));
+        let due = (self.newest_number + 1).saturating_mul(signed_nanos(interval));
         let mean_lateness = libm::round(self.lateness.mean()) as i64;
         offset_time(self.first_arrival, due.saturating_add(mean_lateness))
     }
@@ -105,9 +107,8 @@ fn intervals_in(distance: i64, interval: Span) -> i64 {
     i64::try_from(steps).unwrap_or(i64::MAX) * distance.signum()
 }
 
-/// Nanoseconds since the start of the run.
-pub(super) fn nanos_of(time: Time) -> i64 {
-    value_of(time.since_start())
+pub(super) fn nanos_since_start(time: Time) -> i64 {
+    signed_nanos(time.since_start())
 }
 
 /// `time` plus `nanos`, which may be negative; never before the start of the run.

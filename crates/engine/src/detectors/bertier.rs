@@ -66,13 +66,13 @@ impl Detector for Bertier {
     }
 
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
-        let Some(late) = history.estimate.heartbeat_received(arrival, self.interval, self.window)
+        let Some(error) = history.estimate.heartbeat_received(arrival, self.interval, self.window)
         else {
-            return;
+            return; // Nothing was expected of the first heartbeat.
         };
-        let error = late - history.mean_error;
-        history.mean_error += GAMMA * error;
-        history.error_deviation += GAMMA * (error.abs() - history.error_deviation);
+        let difference = error - history.mean_error;
+        history.mean_error += GAMMA * difference;
+        history.error_deviation += GAMMA * (difference.abs() - history.error_deviation);
     }
 
     fn resets_after_restart(&self) -> bool {
@@ -86,7 +86,7 @@ impl Detector for Bertier {
     fn deadline(&self, history: &History) -> Time {
         let expected = history.estimate.next_arrival(self.interval);
         if history.estimate.has_no_heartbeat() {
-            // The margin is not known yet.
+            // No margin has been learned yet, so one interval stands in for it.
             return expected.saturating_add(self.interval);
         }
         offset_time(expected, libm::round(self.margin(history)) as i64)
@@ -100,7 +100,7 @@ impl DetectorFacts for Bertier {
 
     /// With a constant latency the margin is zero. Otherwise it depends on the heartbeats received.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        (steady.latency_deviation == 0.0).then_some(SilenceBeforeSuspicion::of(self.interval))
+        (steady.latency_deviation == 0.0).then_some(SilenceBeforeSuspicion::fixed(self.interval))
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {

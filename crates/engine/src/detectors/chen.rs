@@ -63,7 +63,7 @@ impl DetectorFacts for Chen {
     /// One interval plus the margin, because on average a heartbeat is as late as those before it.
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let silence_timeout = self.interval + self.margin;
-        Some(SilenceBeforeSuspicion::of(silence_timeout))
+        Some(SilenceBeforeSuspicion::fixed(silence_timeout))
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {

@@ -1,4 +1,8 @@
 //! What predictions and reports need to know about a detector, and which of its settings to change.
+//!
+//! A fixed timeout only needs to name its value, its key and its time to a suspicion. Most other
+//! methods are for detectors that *learn* their timeout, such as phi, or that count unanswered
+//! probes. A *history* is what a detector remembers of the heartbeats of one node.
 
 use hbsim_base::units::{Span, exact_seconds};
 
@@ -14,7 +18,8 @@ pub trait DetectorFacts: DynDetector {
         None
     }
 
-    /// The key that a search varies as the timeout.
+    /// The key that a search for the best timeout varies. A detector without such a key can still
+    /// be made to wait longer, by confirming its suspicions later.
     fn timeout_key(&self) -> TimeoutKey {
         TimeoutKey::Duration("verdict.confirm_after")
     }
@@ -42,8 +47,8 @@ pub trait DetectorFacts: DynDetector {
         0.0
     }
 
-    /// Whether a history still allocates [`Self::history_bytes`] if `limit_heartbeats` has told it
-    /// that at most this many heartbeats will arrive.
+    /// Whether a history needs [`Self::history_bytes`] in a run with at most this many heartbeats.
+    /// For example, phi only keeps sums if it knows that its window will never be full.
     fn needs_history_bytes_for(&self, _heartbeats: f64) -> bool {
         true
     }
@@ -103,8 +108,8 @@ pub enum TimeoutKey {
 
 /// Rounds up to whole milliseconds, or to whole microseconds below 100 ms.
 pub fn rounded_up(span: Span) -> Span {
-    let unit = if span >= Span::from_millis(100) { 1_000_000 } else { 1_000 };
-    Span::from_nanos(span.nanos().div_ceil(unit) * unit)
+    let unit_nanos = if span >= Span::from_millis(100) { 1_000_000 } else { 1_000 };
+    Span::from_nanos(span.nanos().div_ceil(unit_nanos) * unit_nanos)
 }
 
 /// Formats a duration as one number of seconds, so that it needs no quotes in a shell.

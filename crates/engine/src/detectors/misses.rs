@@ -105,9 +105,9 @@ pub struct History {
     start_or_timeout: Span,
     /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the
     /// limit.
-    last: Time,
+    silent_since: Time,
     /// Unanswered probes that still count, at most [`Misses::misses`].
-    count: u32,
+    failed_probes: u32,
 }
 
 impl Misses {
@@ -175,18 +175,20 @@ impl Detector for Misses {
     type History = History;
 
     fn start(&self, now: Time) -> History {
-        let mut history = History { start_or_timeout: now.since_start(), last: now, count: 0 };
-        // Until a heartbeat announces a period, the interval applies.
-        self.next_heartbeat_announced(&mut history, self.interval);
-        history
+        let start_or_timeout = match self.mode() {
+            // Until a heartbeat announces a period, the interval applies.
+            Mode::Announced(_) => self.timeout_for(self.interval),
+            _ => now.since_start(),
+        };
+        History { start_or_timeout, silent_since: now, failed_probes: 0 }
     }
 
     #[inline]
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
-        history.last = arrival.counts_from;
-        history.count = match self.on_success {
+        history.silent_since = arrival.counts_from;
+        history.failed_probes = match self.on_success {
             None | Some(OnSuccess::Reset) => 0,
-            Some(OnSuccess::Decrement) => history.count.saturating_sub(1),
+            Some(OnSuccess::Decrement) => history.failed_probes.saturating_sub(1),
         };
     }
 
@@ -199,16 +201,16 @@ impl Detector for Misses {
 
     #[inline]
     fn reply_missed(&self, history: &mut History, missed: MissedReply) {
-        if history.count < self.misses {
-            history.count += 1;
-            if history.count == self.misses {
-                history.last = missed.since;
+        if history.failed_probes < self.misses {
+            history.failed_probes += 1;
+            if history.failed_probes == self.misses {
+                history.silent_since = missed.since;
             }
         }
     }
 
     fn trusted_again(&self, history: &mut History) {
-        history.count = 0;
+        history.failed_probes = 0;
     }
 
     fn has_fixed_timeout(&self) -> bool {
@@ -222,22 +224,22 @@ impl Detector for Misses {
     }
 
     fn silent_since(&self, history: &History) -> Time {
-        history.last
+        history.silent_since
     }
 
     #[inline]
     fn deadline(&self, history: &History) -> Time {
         match self.mode() {
-            Mode::Elapsed => history.last + self.timeout_for(self.interval),
-            Mode::Announced(_) => history.last + history.start_or_timeout,
+            Mode::Elapsed => history.silent_since + self.timeout_for(self.interval),
+            Mode::Announced(_) => history.silent_since + history.start_or_timeout,
             Mode::Ticks => {
                 let first_tick = history.start_or_timeout + self.phase.unwrap_or(Span::ZERO);
-                let tick = grid_at_or_after(first_tick, self.interval, history.last);
+                let tick = grid_at_or_after(first_tick, self.interval, history.silent_since);
                 tick + self.timeout_for(self.interval)
             }
             // Only failed probes lead to a suspicion, and silence does not.
-            Mode::Probes { .. } if history.count < self.misses => Time::NEVER,
-            Mode::Probes { .. } => history.last + self.margin,
+            Mode::Probes { .. } if history.failed_probes < self.misses => Time::NEVER,
+            Mode::Probes { .. } => history.silent_since + self.margin,
         }
     }
 }
@@ -252,7 +254,7 @@ impl DetectorFacts for Misses {
     }
 
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        let mut silence = SilenceBeforeSuspicion::of(self.timeout_for(self.interval));
+        let mut silence = SilenceBeforeSuspicion::fixed(self.timeout_for(self.interval));
         match self.mode() {
             Mode::Elapsed => {}
             Mode::Announced(periods) => {

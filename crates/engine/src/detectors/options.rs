@@ -1,7 +1,12 @@
 //! The `[detector]` table of a scenario, with the keys that all detectors share.
 //!
 //! The second half of this file reads and writes the key `check`, which has three forms:
-//! `"timer"`, `{ every = "5s", phase = "random" }` and `{ bucket = "2s" }`.
+//!
+//! | `check =`                            | [`CheckSchedule`] |
+//! |--------------------------------------|-------------------|
+//! | `"timer"`                            | `Timer`           |
+//! | `{ every = "5s", phase = "random" }` | `Scan`            |
+//! | `{ bucket = "2s" }`                  | `Bucket`          |
 
 use hbsim_base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
@@ -9,7 +14,7 @@ use hbsim_base::config::{
 use hbsim_base::units::Span;
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::{DetectorKind, HeartbeatTiming, Timeout};
+use super::{DetectorFacts, DetectorKind, HeartbeatTiming, Timeout};
 use crate::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp};
 use crate::protocol::Detector;
 
@@ -38,7 +43,7 @@ impl Keyword for AtDeadline {}
 impl Keyword for HeartbeatTimestamp {}
 
 impl DetectorConfig {
-    /// For protocols that detect failures themselves.
+    /// For protocols that detect failures themselves: a timeout that never expires.
     pub fn disabled() -> DetectorConfig {
         let kind = DetectorKind::Timeout(Timeout { timeout: Span::LONGEST });
         DetectorConfig {
@@ -64,13 +69,13 @@ impl DetectorConfig {
     /// Reports keys that do not fit together. `table!` calls it because of its `check` line.
     fn validate(&mut self, table: &TableReader<'_>, _: &HeartbeatTiming) {
         let scans = matches!(self.check, CheckSchedule::Scan { .. });
-        // A scenario writes `NextScan` as "noticed".
-        if self.timestamp == HeartbeatTimestamp::NextScan && !scans {
+        if self.timestamp == HeartbeatTimestamp::Noticed && !scans {
             let help = "write check = { every = \"5s\" } too, or leave timestamp out";
             table.report("timestamp", "timestamp = \"noticed\" needs periodic checks", help);
         }
 
-        if !self.kind.implementation().counts_probes() {
+        let facts: &dyn DetectorFacts = self.kind.implementation();
+        if !facts.counts_probes() {
             return;
         }
         if self.timestamp != HeartbeatTimestamp::Arrival {
@@ -133,8 +138,9 @@ impl<C> FromValue<C> for ScanPhase {
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ScanPhase> {
+        let begins_number = |c: char| c.is_ascii_digit() || c == '.';
         match &value.kind {
-            ValueKind::Text(text) if text.starts_with(|c: char| c.is_ascii_digit() || c == '.') => {
+            ValueKind::Text(text) if text.starts_with(begins_number) => {
                 position.read(value, context).map(ScanPhase::At)
             }
             _ => position.read(value, context).map(ScanPhase::Keyword),
@@ -166,18 +172,18 @@ impl<C> FromValue<C> for CheckSchedule {
         match &value.kind {
             ValueKind::Table(_) => {
                 let PeriodicCheck { every, phase, bucket } = position.read(value, context)?;
-                let phase = match phase {
+                let fixed_phase = match phase {
                     ScanPhase::Keyword(PhaseWord::Random) => None,
                     ScanPhase::Keyword(PhaseWord::Aligned) => Some(Span::ZERO),
                     ScanPhase::At(phase) => Some(phase),
                 };
                 match every {
-                    Some(interval) => Some(CheckSchedule::Scan { interval, phase }),
-                    None => bucket.map(CheckSchedule::Grid),
+                    Some(interval) => Some(CheckSchedule::Scan { interval, phase: fixed_phase }),
+                    None => bucket.map(CheckSchedule::Bucket),
                 }
             }
-            // Such text is probably a misspelled "timer", and gets the error for keywords. A bare
-            // duration such as "5s" goes to the last arm, whose help shows the tables for it.
+            // A word is "timer", or gets the error for a misspelled keyword. A bare duration such
+            // as "5s" goes to the last arm, whose help shows how to write it.
             ValueKind::Text(text) if text.parse::<Span>().is_err() => {
                 position.read(value, context).map(|CheckWord::Timer| CheckSchedule::Timer)
             }
@@ -207,7 +213,7 @@ impl Serialize for CheckSchedule {
                 let phase = phase.map_or(ScanPhase::Keyword(PhaseWord::Random), ScanPhase::At);
                 Written::Every { every, phase }
             }
-            CheckSchedule::Grid(bucket) => Written::Bucket { bucket },
+            CheckSchedule::Bucket(bucket) => Written::Bucket { bucket },
         };
         value.serialize(serializer)
     }

@@ -57,15 +57,14 @@ hbsim_base::table! {
 /// What is remembered of a node.
 #[derive(Clone, Debug)]
 pub struct History {
-    /// The last heartbeat.
-    last: Time,
+    last_heartbeat: Time,
     /// The current timeout.
     timeout: Span,
     /// The last change of the timeout, the start of monitoring, or the end of a silence that
     /// emptied the window.
-    last_change: Time,
+    hold_started: Time,
     /// When the window will be empty, unless a further heartbeat arrives.
-    empty_at: Time,
+    window_empty_at: Time,
     latencies: LatencyWindow,
 }
 
@@ -114,35 +113,36 @@ impl Detector for Percentile {
 
     fn start(&self, now: Time) -> History {
         History {
-            last: now,
+            last_heartbeat: now,
             timeout: self.timeout,
-            last_change: now,
-            empty_at: Time::NEVER,
+            hold_started: now,
+            window_empty_at: Time::NEVER,
             latencies: LatencyWindow::default(),
         }
     }
 
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
-        history.last = arrival.counts_from;
+        history.last_heartbeat = arrival.counts_from;
         if self.has_fixed_timeout() {
             return;
         }
 
         // After a silence that has emptied the window, the hold starts again.
         let now = arrival.arrived;
-        if history.empty_at <= now {
-            history.last_change = now;
+        if history.window_empty_at <= now {
+            history.hold_started = now;
         }
-        history.empty_at = now.saturating_add(self.window);
+        history.window_empty_at = now.saturating_add(self.window);
 
         // A latency that leaves the window before the hold ends can never affect the timeout, so it
         // is not stored.
-        let end_of_hold = history.last_change.saturating_add(self.hold);
-        if history.empty_at <= end_of_hold {
+        let end_of_hold = history.hold_started.saturating_add(self.hold);
+        if history.window_empty_at <= end_of_hold {
             history.latencies = LatencyWindow::default();
             return;
         }
 
+        // For the reply to a probe, this is the round trip.
         let latency = now.max(arrival.exchange_started) - arrival.exchange_started;
         history.latencies.remove_expired(now, self.window);
         history.latencies.push(now, latency.nanos());
@@ -155,7 +155,7 @@ impl Detector for Percentile {
         let timeout = self.adapted(history.timeout, percentile, median);
         if timeout != history.timeout {
             history.timeout = timeout;
-            history.last_change = now;
+            history.hold_started = now;
         }
     }
 
@@ -164,11 +164,11 @@ impl Detector for Percentile {
     }
 
     fn silent_since(&self, history: &History) -> Time {
-        history.last
+        history.last_heartbeat
     }
 
     fn deadline(&self, history: &History) -> Time {
-        history.last.saturating_add(history.timeout)
+        history.last_heartbeat.saturating_add(history.timeout)
     }
 }
 
@@ -197,7 +197,7 @@ impl DetectorFacts for Percentile {
 
     /// Known in advance only if the timeout cannot change.
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        let fixed = SilenceBeforeSuspicion::of(self.timeout);
+        let fixed = SilenceBeforeSuspicion::fixed(self.timeout);
         self.has_fixed_timeout().then_some(fixed)
     }
 
@@ -211,7 +211,7 @@ impl DetectorFacts for Percentile {
     }
 
     fn shortest_time_to_suspicion(&self, _: Span) -> Option<SilenceBeforeSuspicion> {
-        Some(SilenceBeforeSuspicion::of(self.min))
+        Some(SilenceBeforeSuspicion::fixed(self.min))
     }
 }
 

@@ -25,9 +25,9 @@ use hbsim_base::config::{Keyword, TableReader, default, optional};
 use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::arrival_estimate::nanos_of;
+use super::arrival_estimate::nanos_since_start;
 use super::facts::HEARTBEATS_TO_LEARN;
-use super::window::{Window, value_of};
+use super::window::{Window, signed_nanos};
 use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::protocol::{Detector, HeartbeatArrival};
 pub(crate) use model::Model;
@@ -81,8 +81,15 @@ impl Keyword for Outages {}
 pub struct IntervalHistory {
     /// The last heartbeat, or the start of monitoring.
     last: Time,
-    /// Intervals in nanoseconds. Empty until the first heartbeat.
-    window: Window,
+    /// In nanoseconds. Empty until the first heartbeat.
+    intervals: Window,
+}
+
+impl IntervalHistory {
+    #[inline]
+    fn has_no_heartbeat(&self) -> bool {
+        self.intervals.len() == 0
+    }
 }
 
 impl Phi {
@@ -139,7 +146,10 @@ impl Phi {
     fn initial_intervals(&self) -> [i64; 2] {
         let mean = self.first_estimate;
         let offset = if self.distribution.has_deviation() { mean.nanos() / 4 } else { 0 };
-        [value_of(mean - Span::from_nanos(offset)), value_of(mean + Span::from_nanos(offset))]
+        [
+            signed_nanos(mean - Span::from_nanos(offset)),
+            signed_nanos(mean + Span::from_nanos(offset)),
+        ]
     }
 
     /// Whether to learn the interval that ends with this arrival.
@@ -150,7 +160,7 @@ impl Phi {
         interval: i64,
         arrival: &HeartbeatArrival,
     ) -> bool {
-        if self.max_interval.is_some_and(|max| interval > value_of(max)) {
+        if self.max_interval.is_some_and(|max| interval > signed_nanos(max)) {
             return false;
         }
         self.outages == Outages::Learn || arrival.arrived <= self.deadline(history)
@@ -166,29 +176,29 @@ impl Detector for Phi {
     }
 
     fn start(&self, now: Time) -> IntervalHistory {
-        IntervalHistory { last: now, window: Window::default() }
+        IntervalHistory { last: now, intervals: Window::default() }
     }
 
     fn limit_heartbeats(&self, history: &mut IntervalHistory, count: u64) {
         // The first heartbeat can add two intervals, so `count` heartbeats add up to `count + 1`.
-        if history.window.len() == 0 && count < self.window.into() {
-            history.window = Window::that_never_fills();
+        if history.has_no_heartbeat() && count < self.window.into() {
+            history.intervals = Window::that_never_fills();
         }
     }
 
     fn heartbeat_received(&self, history: &mut IntervalHistory, arrival: HeartbeatArrival) {
-        if history.window.len() == 0 {
+        if history.has_no_heartbeat() {
             let [shorter, longer] = self.initial_intervals();
-            history.window.push(shorter, self.window);
+            history.intervals.push(shorter, self.window);
             if self.distribution.has_deviation() {
-                history.window.push(longer, self.window);
+                history.intervals.push(longer, self.window);
             }
         } else {
             // Negative if a heartbeat counts from its timestamp and was overtaken. Then the
             // interval before was too long by the same amount.
-            let interval = nanos_of(arrival.counts_from) - nanos_of(history.last);
+            let interval = nanos_since_start(arrival.counts_from) - nanos_since_start(history.last);
             if self.is_learned(history, interval, &arrival) {
-                history.window.push(interval, self.window);
+                history.intervals.push(interval, self.window);
             }
         }
         history.last = arrival.counts_from;
@@ -203,13 +213,13 @@ impl Detector for Phi {
     }
 
     fn deadline(&self, history: &IntervalHistory) -> Time {
-        let (mean, deviation) = if history.window.len() == 0 {
+        let (mean, deviation) = if history.has_no_heartbeat() {
             let [shorter, longer] = self.initial_intervals();
             (self.first_estimate.nanos() as f64, (longer - shorter) as f64 / 2.0)
         } else if self.distribution.has_deviation() {
-            (history.window.mean(), history.window.variance().sqrt())
+            (history.intervals.mean(), history.intervals.variance().sqrt())
         } else {
-            (history.window.mean(), 0.0)
+            (history.intervals.mean(), 0.0)
         };
         history.last.saturating_add(self.timeout_after_nanos(mean, deviation))
     }
@@ -225,10 +235,10 @@ impl DetectorFacts for Phi {
         /// The usual window. A larger one would take too long to simulate.
         const MAX_HEARTBEATS: u64 = 1000;
         let [shorter, longer] = self.initial_intervals();
-        let is_far_off =
-            self.distribution.has_deviation() && !(shorter..=longer).contains(&value_of(interval));
-        let to_forget = if is_far_off { self.window.into() } else { 0 };
-        interval.times(to_forget.clamp(HEARTBEATS_TO_LEARN, MAX_HEARTBEATS))
+        let is_far_off = self.distribution.has_deviation()
+            && !(shorter..=longer).contains(&signed_nanos(interval));
+        let heartbeats_to_forget = if is_far_off { self.window.into() } else { 0 };
+        interval.times(heartbeats_to_forget.clamp(HEARTBEATS_TO_LEARN, MAX_HEARTBEATS))
     }
 
     fn starts_with_other_interval(&self, interval: Span) -> bool {
@@ -247,18 +257,18 @@ impl DetectorFacts for Phi {
         let interval = steady.interval.seconds();
         let delivered_share = 1.0 - steady.loss;
         // The difference of two independent latencies has twice the variance of one.
-        let latency_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
+        let jitter_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
         // The number of heartbeats until one arrives has a geometric distribution.
         let mean = interval / delivered_share;
         let loss_deviation = interval * steady.loss.sqrt() / delivered_share;
         if !mean.is_finite()
             || !steady.mean_latency.is_finite()
-            || MIN_DEVIATIONS_PER_INTERVAL * latency_deviation > interval
+            || MIN_DEVIATIONS_PER_INTERVAL * jitter_deviation > interval
         {
             return None;
         }
         let deviation =
-            (loss_deviation * loss_deviation + latency_deviation * latency_deviation).sqrt();
+            (loss_deviation * loss_deviation + jitter_deviation * jitter_deviation).sqrt();
         let silence_timeout = self.timeout_after(mean, deviation);
 
         // This only holds if all intervals are learned, so none may be ignored as too long.
@@ -267,7 +277,7 @@ impl DetectorFacts for Phi {
         };
         let learns_all = self.max_interval.is_none_or(is_never_reached)
             && (self.outages == Outages::Learn || is_never_reached(silence_timeout));
-        learns_all.then_some(SilenceBeforeSuspicion::of(silence_timeout))
+        learns_all.then_some(SilenceBeforeSuspicion::fixed(silence_timeout))
     }
 
     fn needs_history_bytes_for(&self, heartbeats: f64) -> bool {

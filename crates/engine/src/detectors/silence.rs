@@ -28,7 +28,7 @@ pub struct SilenceBeforeSuspicion {
 
 impl SilenceBeforeSuspicion {
     /// A fixed timeout after the last heartbeat.
-    pub(crate) fn of(timeout: Span) -> SilenceBeforeSuspicion {
+    pub(crate) fn fixed(timeout: Span) -> SilenceBeforeSuspicion {
         SilenceBeforeSuspicion { since: SilenceStart::LastHeartbeat, min: timeout, max: timeout }
     }
 }

@@ -46,7 +46,7 @@ impl Detector for Timeout {
 
 impl DetectorFacts for Timeout {
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        Some(SilenceBeforeSuspicion::of(self.timeout))
+        Some(SilenceBeforeSuspicion::fixed(self.timeout))
     }
 
     fn timeout(&self) -> Option<Span> {

@@ -3,6 +3,9 @@
 //!
 //! Any reply ends the wait, even one after the `probe_timeout` of the topology. So that key only
 //! says when the detector hears of a missing reply.
+//!
+//! For example, with a timeout of 20 s, the probe of 10 s is answered and that of 15 s is not. The
+//! node is suspected at 35 s, however many probes follow.
 
 use hbsim_base::config::{TableReader, required};
 use hbsim_base::units::{Span, Time};
@@ -76,6 +79,7 @@ impl Detector for Unanswered {
         true
     }
 
+    /// After a reply, the deadline is always `NEVER`, so earlier replies do not matter.
     fn has_fixed_timeout(&self) -> bool {
         true
     }
@@ -99,6 +103,7 @@ impl DetectorFacts for Unanswered {
     }
 
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
+        // The first unanswered probe is sent one interval after the last answered one.
         let silence = self.interval + self.timeout;
         Some(SilenceBeforeSuspicion {
             since: SilenceStart::LastAnsweredRequest,

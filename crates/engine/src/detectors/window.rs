@@ -8,7 +8,7 @@
 
 use hbsim_base::units::Span;
 
-/// The last durations, in nanoseconds. Values beyond ±[`Window::MAX_VALUE`] are clamped.
+/// The last durations, in nanoseconds. Values beyond ±[`Window::LONGEST_NANOS`] are clamped.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Window {
     /// A ring buffer. It stays empty if `never_fills`, because then no value is ever removed.
@@ -25,7 +25,7 @@ impl Window {
     /// The largest window.
     pub(super) const MAX_VALUES: u32 = 1 << 20;
     /// About 52 days. The sum of squares of a full window still fits into 125 bits.
-    const MAX_VALUE: i64 = 1 << 52;
+    const LONGEST_NANOS: i64 = 1 << 52;
     const BYTES_PER_VALUE: f64 = size_of::<i64>() as f64;
 
     /// An empty window for a caller that promises to push at most `max_values` values. None is ever
@@ -37,14 +37,14 @@ impl Window {
     /// Adds a value, and removes the oldest if there are `max_values` already.
     #[inline]
     pub(super) fn push(&mut self, value: i64, max_values: u32) {
-        let value = value.clamp(-Self::MAX_VALUE, Self::MAX_VALUE);
+        let value = value.clamp(-Self::LONGEST_NANOS, Self::LONGEST_NANOS);
         self.sum += i128::from(value);
         self.squares += product(value.into(), value.into());
 
-        if self.len() < max_values {
+        if self.count < max_values {
             self.count += 1;
             if !self.never_fills {
-                self.grow(max_values);
+                self.reserve_if_full(max_values);
                 self.values.push(value);
             }
             return;
@@ -58,13 +58,12 @@ impl Window {
 
     /// Doubles the capacity, up to `max_values`. Pairs that never send a heartbeat need no memory.
     #[inline]
-    fn grow(&mut self, max_values: u32) {
+    fn reserve_if_full(&mut self, max_values: u32) {
         const MIN_CAPACITY: usize = 8;
         let length = self.values.len();
         let capacity = self.values.capacity();
         if length == capacity {
-            self.values
-                .reserve_exact((capacity.max(MIN_CAPACITY)).min(max_values as usize - length));
+            self.values.reserve_exact(capacity.max(MIN_CAPACITY).min(max_values as usize - length));
         }
     }
 
@@ -76,7 +75,7 @@ impl Window {
     /// The mean; 0 without values.
     #[inline]
     pub(super) fn mean(&self) -> f64 {
-        if self.count == 0 { 0.0 } else { to_f64(self.sum) / f64::from(self.len()) }
+        if self.count == 0 { 0.0 } else { to_f64(self.sum) / f64::from(self.count) }
     }
 
     /// The population variance; 0 without values.
@@ -91,14 +90,14 @@ impl Window {
         //
         // Σ(x − c)² = Σx² − 2c Σx + n c²
         // variance = (Σ(x − c)² − (Σx − n c)² / n) / n
-        let count = i128::from(self.len());
         let centre = i128::from(self.mean() as i64);
-        let count_times_centre = product(count, centre);
+        let count_times_centre = product(self.count.into(), centre);
         let squares_about_centre =
             self.squares - product(2 * centre, self.sum) + product(count_times_centre, centre);
-        let offset = to_f64(self.sum - count_times_centre);
-        let count = f64::from(self.len());
-        ((to_f64(squares_about_centre) - offset * offset / count) / count).max(0.0)
+        let sum_about_centre = to_f64(self.sum - count_times_centre);
+        let count = f64::from(self.count);
+        ((to_f64(squares_about_centre) - sum_about_centre * sum_about_centre / count) / count)
+            .max(0.0)
     }
 
     /// Heap memory of a window of `max_values` after `pushed` values.
@@ -111,6 +110,7 @@ impl Window {
 /// The same as `value as f64`, but faster if the value fits into 64 bits.
 #[inline]
 fn to_f64(value: i128) -> f64 {
+    // Out of line, so that the compiler does not run the slow conversion for all values.
     #[inline(never)]
     fn large(value: i128) -> f64 {
         value as f64
@@ -118,8 +118,8 @@ fn to_f64(value: i128) -> f64 {
     i64::try_from(value).map_or_else(|_| large(value), |small| small as f64)
 }
 
-/// Cannot overflow: see [`Window::MAX_VALUE`]. An overflow check would cost more than the rest of
-/// `push`.
+/// Cannot overflow: see [`Window::LONGEST_NANOS`]. An overflow check would cost more than the rest
+/// of `push`.
 #[inline]
 fn product(a: i128, b: i128) -> i128 {
     a.wrapping_mul(b)
@@ -127,7 +127,7 @@ fn product(a: i128, b: i128) -> i128 {
 
 /// A duration in nanoseconds, as a value for a [`Window`].
 #[inline]
-pub(super) fn value_of(span: Span) -> i64 {
+pub(super) fn signed_nanos(span: Span) -> i64 {
     i64::try_from(span.nanos()).unwrap_or(i64::MAX)
 }
 
@@ -185,11 +185,11 @@ mod tests {
         for _ in 0..2 * Window::MAX_VALUES {
             window.push(i64::MAX, Window::MAX_VALUES);
         }
-        assert_eq!((window.mean(), window.variance()), (Window::MAX_VALUE as f64, 0.0));
+        assert_eq!((window.mean(), window.variance()), (Window::LONGEST_NANOS as f64, 0.0));
         for _ in 0..Window::MAX_VALUES / 2 {
             window.push(i64::MIN, Window::MAX_VALUES);
         }
-        assert_eq!((window.mean(), window.variance().sqrt()), (0.0, Window::MAX_VALUE as f64));
+        assert_eq!((window.mean(), window.variance().sqrt()), (0.0, Window::LONGEST_NANOS as f64));
     }
 
     #[test]

@@ -14,15 +14,15 @@ use crate::protocol::{Detector, HeartbeatArrival};
 
 /// The history of each channel of each pair.
 pub(super) struct Channels<H> {
-    count: usize,
+    channel_count: usize,
     /// How many channels must be trusted for the subject to be trusted.
     required: usize,
-    /// `count` histories for each slot.
-    histories: Vec<ChannelHistory<H>>,
+    /// All channels of slot 0, then all of slot 1, and so on.
+    states: Vec<ChannelState<H>>,
 }
 
 /// The heartbeats received on one channel.
-struct ChannelHistory<H> {
+struct ChannelState<H> {
     history: H,
     /// When watching began.
     started: Time,
@@ -30,9 +30,9 @@ struct ChannelHistory<H> {
     newest_sent: Option<Time>,
 }
 
-impl<H> ChannelHistory<H> {
+impl<H> ChannelState<H> {
     fn new(detector: &impl Detector<History = H>, now: Time) -> Self {
-        ChannelHistory { history: detector.start(now), started: now, newest_sent: None }
+        ChannelState { history: detector.start(now), started: now, newest_sent: None }
     }
 }
 
@@ -44,19 +44,20 @@ impl<H> Channels<H> {
         required: u32,
         pair_count: usize,
     ) -> Option<Channels<H>> {
-        let count = usize::from(count);
-        if count <= 1 {
+        let channel_count = usize::from(count);
+        if channel_count <= 1 {
             return None;
         }
-        let histories =
-            (0..pair_count * count).map(|_| ChannelHistory::new(detector, Time::ZERO)).collect();
-        Some(Channels { count, required: required as usize, histories })
+        let states = (0..pair_count * channel_count)
+            .map(|_| ChannelState::new(detector, Time::ZERO))
+            .collect();
+        Some(Channels { channel_count, required: required as usize, states })
     }
 
     /// An observer starts to watch the subject in this slot.
     pub(super) fn start(&mut self, detector: &impl Detector<History = H>, slot: usize, now: Time) {
-        for channel in &mut self.histories[slot * self.count..][..self.count] {
-            *channel = ChannelHistory::new(detector, now);
+        for channel in &mut self.states[slot * self.channel_count..][..self.channel_count] {
+            *channel = ChannelState::new(detector, now);
         }
     }
 
@@ -66,19 +67,19 @@ impl<H> Channels<H> {
         &mut self,
         detector: &D,
         slot: usize,
-        channel: u8,
-        last_started: Time,
+        channel_number: u8,
+        subject_started: Time,
         arrival: HeartbeatArrival,
     ) -> bool {
-        let channel = &mut self.histories[slot * self.count + usize::from(channel)];
+        let channel = &mut self.states[slot * self.channel_count + usize::from(channel_number)];
         if let Some(newest) = channel.newest_sent {
             if arrival.sent <= newest {
                 // A newer heartbeat has overtaken this one.
                 return false;
             }
             if detector.resets_after_restart()
-                && newest < last_started
-                && arrival.sent >= last_started
+                && newest < subject_started
+                && arrival.sent >= subject_started
             {
                 // The first heartbeat after a restart. The downtime must not count as an interval.
                 channel.history = detector.start(arrival.counts_from);
@@ -104,14 +105,14 @@ impl<H> Channels<H> {
 
     /// The latest time that the required number of channels reach. For example, if two channels are
     /// required, this is the second latest of their times.
-    fn deciding_time(&self, slot: usize, time_of: impl Fn(&ChannelHistory<H>) -> Time) -> Time {
+    fn deciding_time(&self, slot: usize, time_of: impl Fn(&ChannelState<H>) -> Time) -> Time {
         let mut times = [Time::ZERO; Network::MAX_CHANNELS];
-        let times = &mut times[..self.count];
-        for (time, channel) in times.iter_mut().zip(&self.histories[slot * self.count..]) {
+        let times = &mut times[..self.channel_count];
+        for (time, channel) in times.iter_mut().zip(&self.states[slot * self.channel_count..]) {
             *time = time_of(channel);
         }
         times.sort_unstable();
-        times[self.count - self.required]
+        times[self.channel_count - self.required]
     }
 }
 

@@ -5,8 +5,8 @@
 //! - `Timer`: just after 10 s.
 //! - `Scan`: with the observer's next scan. Each observer can have its own *phase*: one that scans
 //!   every 4 s from 1 s on notices it at 13 s.
-//! - `Grid` (`bucket` in a scenario): at the next multiple of a width, which is the same moment for
-//!   all observers. With a width of 3 s, that is 12 s.
+//! - `Bucket`: at the next multiple of a width, which is the same moment for all observers. With a
+//!   width of 3 s, that is 12 s.
 
 use hbsim_base::units::{Span, Time};
 
@@ -55,7 +55,7 @@ impl CheckTimes {
         match self.schedule {
             CheckSchedule::Timer => deadline.just_after(),
             CheckSchedule::Scan { .. } => self.scan_at_or_after(observer, deadline.just_after()),
-            CheckSchedule::Grid(width) => {
+            CheckSchedule::Bucket(width) => {
                 grid_at_or_after(Span::ZERO, width, deadline.just_after())
             }
         }

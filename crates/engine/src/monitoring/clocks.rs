@@ -4,6 +4,8 @@
 //! Detectors calculate in true time, and their deadlines are adjusted afterwards. The alternative
 //! is a local time for each node. Then every detector would have to convert times, although few
 //! scenarios have a drifting clock.
+//!
+//! For example, a clock with the rate 1.25 takes only 8 s to measure a timeout of 10 s.
 
 use hbsim_base::units::Time;
 
@@ -18,8 +20,8 @@ pub(super) struct Clocks {
     rates: Vec<f64>,
     /// How many of the rates are not 1.
     drifting: u32,
-    /// Whether no deadline needs an adjustment. It is stored, because each heartbeat needs it.
-    are_plain: bool,
+    /// This follows from the other fields. It is stored, because each heartbeat needs it.
+    need_no_adjustment: bool,
 }
 
 impl Clocks {
@@ -28,14 +30,14 @@ impl Clocks {
             at_deadline,
             rates: Vec::new(),
             drifting: 0,
-            are_plain: at_deadline == AtDeadline::InTime,
+            need_no_adjustment: at_deadline == AtDeadline::InTime,
         }
     }
 
     /// Whether all clocks are exact, and a heartbeat at the deadline is in time.
     #[inline]
-    pub(super) fn are_plain(&self) -> bool {
-        self.are_plain
+    pub(super) fn need_no_adjustment(&self) -> bool {
+        self.need_no_adjustment
     }
 
     /// The deadline that a detector sets for this history, by the clock of this observer.
@@ -47,7 +49,7 @@ impl Clocks {
         history: &D::History,
     ) -> Time {
         let mut deadline = detector.deadline(history);
-        if self.are_plain || deadline >= Time::AFTER_ANY_RUN {
+        if self.need_no_adjustment || deadline >= Time::AFTER_ANY_RUN {
             return deadline;
         }
 
@@ -68,8 +70,12 @@ impl Clocks {
             self.rates.resize(nodes as usize, 1.0);
         }
         let previous_rate = std::mem::replace(&mut self.rates[node], rate);
-        self.drifting += u32::from(rate != 1.0);
-        self.drifting -= u32::from(previous_rate != 1.0);
-        self.are_plain = self.at_deadline == AtDeadline::InTime && self.drifting == 0;
+        if rate != 1.0 {
+            self.drifting += 1;
+        }
+        if previous_rate != 1.0 {
+            self.drifting -= 1;
+        }
+        self.need_no_adjustment = self.at_deadline == AtDeadline::InTime && self.drifting == 0;
     }
 }

@@ -19,11 +19,10 @@ impl ClosedConnections {
         self.0.insert(pair, crashed);
     }
 
-    /// Whether no newer heartbeat has arrived since the connection was closed. `newest` is the
-    /// pair's `newest_sent`, which `connection_closed` sets to the time of the crash. So the two
-    /// times are equal until a new process sends a heartbeat.
+    /// Whether the close is the last that the observer has heard of the subject. A close counts as
+    /// a message sent at the crash, so `newest_sent` is that time until a new process is heard.
     #[inline]
-    pub(super) fn is_closed(&self, pair: IndexPair, newest: Time) -> bool {
-        !self.0.is_empty() && self.0.get(&pair) == Some(&newest)
+    pub(super) fn is_closed(&self, pair: IndexPair, newest_sent: Time) -> bool {
+        !self.0.is_empty() && self.0.get(&pair) == Some(&newest_sent)
     }
 }

@@ -1,5 +1,11 @@
 //! Collects the evidence from which the scorer derives the cause of a wrong opinion: the last
 //! heartbeat, and the messages that have gone missing since. Evidence changes no opinion.
+//!
+//! Evidence goes to two places. `missing_messages` has single messages, and explains the opinion of
+//! one observer. Only gossip also has `recent_faults`, which explains its false positives.
+//!
+//! An *action* is something that a node does on a timer, such as sending a heartbeat. A *slot* is
+//! the index of a pair of an observer and a subject.
 
 use hbsim_base::units::Time;
 
@@ -20,11 +26,11 @@ pub(crate) fn message_missing(
     sent: Time,
 ) {
     if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
-        let [from, to] = [from, to].map(|node| detector.node_order.node_at(node));
+        let [sender, receiver] = [from, to].map(|node| detector.node_order.node_at(node));
         match reason {
-            MissingReason::Lost => recent_faults.message_lost([from, to], sent),
-            MissingReason::Queued => recent_faults.message_queued(to, sent),
-            // Pauses and partitions are known as such.
+            MissingReason::Lost => recent_faults.message_lost([sender, receiver], sent),
+            MissingReason::Queued => recent_faults.message_queued(receiver, sent),
+            // Pauses and partitions are recorded when they begin, and not for each message.
             MissingReason::ReceiverPaused | MissingReason::Blocked => (),
         }
     }
@@ -34,7 +40,7 @@ pub(crate) fn message_missing(
 
     let message = MissingMessage { sent, from, to };
     let log = &mut detector.observers.missing_messages;
-    if log.are_relayed {
+    if log.heartbeats_are_relayed {
         return log.record_for_nodes(message, reason);
     }
 
@@ -63,7 +69,7 @@ pub(crate) fn action_delayed(
     }
 }
 
-/// A node is busy with requests, and could not send at `due`.
+/// A node is busy with the requests of clients, and could not send at `due`.
 pub(crate) fn action_queued(
     FailureDetector { observers, node_order, .. }: &mut FailureDetector<impl Detector>,
     node: NodeIndex,
@@ -91,6 +97,5 @@ fn silent_from(detector: &FailureDetector<impl Detector>, slot: usize) -> Time {
     if let Some(channels) = &detector.channels {
         return channels.silent_from(slot);
     }
-    let subject = &detector.subjects[slot];
-    subject.last_heard().map_or(subject.newest_sent, Time::just_after)
+    detector.subjects[slot].silent_from()
 }

@@ -1,7 +1,11 @@
 //! What observers do when a subject leaves as planned, or starts again.
 //!
-//! A subject that has left counts as dead, and `rejoins` remembers that it is awaited. Both
-//! functions serve single pairs and tables alike.
+//! A subject that has left counts as dead, and `rejoins` remembers that it is awaited. For example,
+//! take an `initial_delay` of 10 s and a timeout of 3 s. If the new process starts at 60 s, its
+//! heartbeats are ignored until 70 s. `restart_timeouts` then gives it until 73 s to be heard.
+//!
+//! What an observer knows of a subject is in one of two places: usually in the *slot* of the pair,
+//! and in gossip in an *entry* of the observer's table.
 
 use std::collections::BTreeSet;
 
@@ -12,13 +16,13 @@ use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{Detector, Opinion};
 
 /// An observer learns of a planned leave, and declares the subject dead. That needs no
-/// confirmation, and no limit delays it.
+/// confirmation, and no rate limit delays it.
 pub(crate) fn subject_left(
     detector: &mut FailureDetector<impl Detector>,
     pair: IndexPair,
     now: Time,
 ) {
-    let before = opinion(detector, pair);
+    let before = opinion_if_watched(detector, pair);
     if let None | Some(Opinion::Dead) = before {
         return;
     }
@@ -35,7 +39,7 @@ pub(crate) fn subject_left(
 }
 
 /// The `initial_delay` after the start of a subject is over. Observers that consider it dead give
-/// it one timeout to answer. Returns their checks.
+/// it one timeout to answer. Returns the checks that the event loop must schedule.
 pub(crate) fn restart_timeouts(
     detector: &mut FailureDetector<impl Detector>,
     subject: NodeIndex,
@@ -49,7 +53,7 @@ pub(crate) fn restart_timeouts(
     let mut checks = Vec::new();
     for observer in (0..detector.observers.cluster.nodes()).map(NodeIndex) {
         let pair = IndexPair { observer, subject };
-        if opinion(detector, pair) != Some(Opinion::Dead)
+        if opinion_if_watched(detector, pair) != Some(Opinion::Dead)
             || detector.observers.scorer.uptime.is_down(detector.node_order.node_at(observer))
         {
             continue;
@@ -78,8 +82,10 @@ pub(crate) fn restart_timeouts(
     checks
 }
 
-/// What an observer thinks of a subject, if it watches it.
-fn opinion(detector: &FailureDetector<impl Detector>, pair: IndexPair) -> Option<Opinion> {
+fn opinion_if_watched(
+    detector: &FailureDetector<impl Detector>,
+    pair: IndexPair,
+) -> Option<Opinion> {
     if let Some(slot) = detector.slot(pair) {
         return detector.subjects[slot].opinion_if_watched();
     }

@@ -27,7 +27,7 @@ const MAX_REMEMBERED: usize = 32;
 #[derive(Default)]
 pub(super) struct MissingMessageLog {
     /// Whether other nodes relay heartbeats.
-    pub are_relayed: bool,
+    pub heartbeats_are_relayed: bool,
     /// Whether heartbeats are replies to the requests of observers.
     pub polls_subjects: bool,
     /// For each [`MissingReason`], a log for each node or for the slot of each pair. Empty until a
@@ -37,7 +37,7 @@ pub(super) struct MissingMessageLog {
     nodes: usize,
     /// For each node, when it should have acted while it was paused. Empty until a node is paused.
     delayed_actions: Vec<Vec<Time>>,
-    /// For each node, when requests last kept it from sending. Empty until that happens.
+    /// For each node, when client requests last kept it from sending. Empty until that happens.
     last_queued_actions: Vec<Option<Time>>,
 }
 
@@ -58,7 +58,7 @@ pub(super) struct MissingMessage {
 impl MissingMessageLog {
     pub(super) fn new(heartbeats: &Heartbeats, nodes: usize, pairs: usize) -> MissingMessageLog {
         MissingMessageLog {
-            are_relayed: heartbeats.are_relayed,
+            heartbeats_are_relayed: heartbeats.are_relayed,
             polls_subjects: heartbeats.are_replies,
             logs_per_reason: if heartbeats.are_relayed { nodes } else { pairs },
             nodes,
@@ -86,7 +86,8 @@ impl MissingMessageLog {
         push_limited(&mut log.messages, message, |old| old.sent >= relevant_from);
     }
 
-    /// Adds a message to the logs of both of its ends, where heartbeats are relayed.
+    /// Adds a message to the logs of both of its ends, where heartbeats are relayed. The log of a
+    /// node serves many pairs, so none of its messages is too old to be relevant.
     pub(super) fn record_for_nodes(&mut self, message: MissingMessage, reason: MissingReason) {
         for node in [message.to, message.from] {
             self.record(message, reason, node.as_usize(), Time::ZERO);
@@ -101,7 +102,7 @@ impl MissingMessageLog {
         push_limited(&mut self.delayed_actions[node], due, |_| true);
     }
 
-    /// A node is busy with requests, and could not send at `due`.
+    /// A node is busy with the requests of clients, and could not send at `due`.
     pub(super) fn action_queued(&mut self, node: NodeIndex, due: Time) {
         self.last_queued_actions.resize(self.nodes, None);
         self.last_queued_actions[node] = Some(due);
@@ -110,8 +111,8 @@ impl MissingMessageLog {
     /// Counts the missing messages that could have ended the silence, sent at `start` or later.
     /// `slot` is only needed if logs are kept by pair.
     pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> MissingCounts {
-        let count = |reason| self.count(reason, pair, slot, start, |_| true);
-        let waiting_for = |node| {
+        let count = |reason| self.count(reason, pair, slot, start, any_message);
+        let unread_by = |node| {
             self.count(MissingReason::ReceiverPaused, pair, slot, start, |message| {
                 message.to == node
             })
@@ -120,8 +121,8 @@ impl MissingMessageLog {
         // A paused subject neither sends its heartbeats nor answers requests.
         let delayed =
             self.delayed_actions_of(pair.subject).filter(|due| *due >= start).count() as u32;
-        let unanswered = if self.polls_subjects { waiting_for(pair.subject) } else { 0 };
-        let receiver_paused = waiting_for(pair.observer);
+        let unanswered = if self.polls_subjects { unread_by(pair.subject) } else { 0 };
+        let receiver_paused = unread_by(pair.observer);
 
         // Only the node that sends first has an action that can wait behind the requests of
         // clients. If the other node is busy, the message to it is in the log as `Queued`.
@@ -152,7 +153,7 @@ impl MissingMessageLog {
         }
 
         let none_later =
-            |reason| self.count(reason, pair, slot, last_due.just_after(), |_| true) == 0;
+            |reason| self.count(reason, pair, slot, last_due.just_after(), any_message) == 0;
         [MissingReason::Lost, MissingReason::Queued, MissingReason::Blocked]
             .into_iter()
             .all(none_later)
@@ -173,7 +174,7 @@ impl MissingMessageLog {
         includes: impl Fn(&MissingMessage) -> bool,
     ) -> u32 {
         let logs = &self.logs[reason as usize];
-        if !self.are_relayed {
+        if !self.heartbeats_are_relayed {
             let Some(slot) = slot else { return 0 };
             return count_in(logs.get(slot), start, includes);
         }
@@ -185,6 +186,10 @@ impl MissingMessageLog {
         });
         of_observer + of_subject
     }
+}
+
+fn any_message(_: &MissingMessage) -> bool {
+    true
 }
 
 /// Counts the messages in a log that were sent at `start` or later, and match `includes`.

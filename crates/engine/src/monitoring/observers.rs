@@ -1,4 +1,7 @@
-//! The part of a failure detector that single pairs and gossip tables share.
+//! What all observers have in common, however they store their opinions.
+//!
+//! Usually, each pair of an observer and a subject has its own state, at an index called its
+//! *slot*. In gossip, each observer has one *table* of all its subjects instead.
 //!
 //! Both decide by themselves when an opinion changes, and then report that here. For example, when
 //! an observer declares a subject dead, `report_death` tells the scorer, the event log, and the
@@ -103,7 +106,7 @@ impl<D: Detector> Observers<D> {
         match self.policy.timestamp {
             HeartbeatTimestamp::Arrival => now,
             HeartbeatTimestamp::Sent => sent,
-            HeartbeatTimestamp::NextScan => self.check_times.scan_at_or_after(observer, now),
+            HeartbeatTimestamp::Noticed => self.check_times.scan_at_or_after(observer, now),
         }
     }
 
@@ -123,7 +126,8 @@ impl<D: Detector> Observers<D> {
         // The jitter depends only on the pair and the time, and not on the order of events.
         let observer = self.cluster.random_stream_id(pair.observer);
         let subject = self.cluster.random_stream_id(pair.subject);
-        let mut random = self.confirmation_jitter.at(observer << 32 | subject, now.nanos());
+        let stream_of_pair = observer << 32 | subject;
+        let mut random = self.confirmation_jitter.at(stream_of_pair, now.nanos());
         Some(now + verdict.confirm_after + verdict.confirm_jitter.fraction(random.fraction()))
     }
 
@@ -248,7 +252,7 @@ impl<D: Detector> Observers<D> {
 
         // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
         // from anybody. They only count if a partition has separated this pair.
-        if self.missing_messages.are_relayed
+        if self.missing_messages.heartbeats_are_relayed
             && !self.facts.partitions.borrow().blocked_since(observer, subject, silent_from)
         {
             missing.blocked = 0;
@@ -320,7 +324,7 @@ impl<D: Detector> Observers<D> {
         self.verdict_queues[observer].push(pair.subject, now);
         self.schedule_verdicts(observer, now);
 
-        if self.verdict_queues[observer].next_verdict > now {
+        if self.verdict_queues[observer].must_wait(now) {
             self.facts.log(now, Event::VerdictDelayed(pair));
         }
     }

@@ -20,7 +20,7 @@ pub enum CheckSchedule {
         phase: Option<Span>,
     },
     /// At multiples of this interval, counted from the start of the run.
-    Grid(Span),
+    Bucket(Span),
 }
 
 impl CheckSchedule {
@@ -28,7 +28,7 @@ impl CheckSchedule {
     pub fn period(self) -> Span {
         match self {
             CheckSchedule::Timer => Span::ZERO,
-            CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) => interval,
+            CheckSchedule::Scan { interval, .. } | CheckSchedule::Bucket(interval) => interval,
         }
     }
 }
@@ -72,8 +72,7 @@ pub enum HeartbeatTimestamp {
     /// When the last heartbeat was sent.
     Sent,
     /// The first scan after the last heartbeat arrived.
-    #[serde(rename = "noticed")]
-    NextScan,
+    Noticed,
 }
 
 /// All rules by which observers suspect and declare nodes dead.
@@ -100,13 +99,14 @@ impl<D: Detector> MonitoringPolicy<D> {
     }
 }
 
-/// The first time `phase + k × width` that is not before `time`.
+/// The first time `phase + k × width` that is not before `time`. For example, a phase of 1 s and a
+/// width of 4 s give the grid 1, 5, 9, 13 s, so 10 s becomes 13 s.
 #[inline]
 pub(crate) fn grid_at_or_after(phase: Span, width: Span, time: Time) -> Time {
-    let phase = Time::ZERO + phase;
-    if time <= phase || time >= Time::AFTER_ANY_RUN {
-        return time.max(phase);
+    let first = Time::ZERO + phase;
+    if time <= first || time >= Time::AFTER_ANY_RUN {
+        return time.max(first);
     }
-    let steps = (time - phase).nanos().div_ceil(width.nanos());
-    phase.saturating_add(Span::from_nanos(steps.saturating_mul(width.nanos())))
+    let steps = (time - first).nanos().div_ceil(width.nanos());
+    first.saturating_add(Span::from_nanos(steps.saturating_mul(width.nanos())))
 }

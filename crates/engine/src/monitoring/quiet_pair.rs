@@ -1,6 +1,9 @@
 //! Lets the fast path report heartbeats before they are due, as long as they cannot change an
 //! opinion.
 //!
+//! For example, the next 50 heartbeats of a trusted subject will all be in time. Instead of 50
+//! events, the fast path calls `count_heartbeat` right away, and then `check_after_counting`.
+//!
 //! This is a shortcut for [`FailureDetector::heartbeat_received`], without its rules for channels,
 //! restarts and closed connections. The fast path never runs with channels, and [`QuietPair::of`]
 //! refuses a trusted subject that has restarted since its last heartbeat, or whose connection is
@@ -12,12 +15,12 @@ use super::FailureDetector;
 use crate::node_order::IndexPair;
 use crate::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
-/// A pair whose opinion is settled, so that the fast path may count its heartbeats in advance. The
-/// slot is the same for all detectors.
+/// A pair whose opinion is settled, so that the fast path may count its heartbeats in advance.
 #[derive(Clone, Copy)]
 pub(crate) struct QuietPair {
     /// The observer and the subject.
     pub pair: IndexPair,
+    /// Where the state of the pair is stored. That is the same for all detectors of a run.
     slot: usize,
 }
 
@@ -28,7 +31,7 @@ impl QuietPair {
     pub(crate) fn of(
         detector: &FailureDetector<impl Detector>,
         pair: IndexPair,
-        is_up: bool,
+        is_subject_up: bool,
         now: Time,
     ) -> Option<QuietPair> {
         let FailureDetector { observers, node_order, .. } = detector;
@@ -37,12 +40,12 @@ impl QuietPair {
         let last_started = observers.scorer.last_started(node_order.node_at(pair.subject));
 
         let is_settled = match subject.opinion_if_watched() {
-            None | Some(Opinion::Dead) => !is_up,
+            None | Some(Opinion::Dead) => !is_subject_up,
             Some(Opinion::Suspected) => false,
             Some(Opinion::Trusted) => {
                 let was_heard_since_start =
                     subject.last_heard().is_some_and(|sent| (last_started..now).contains(&sent));
-                is_up
+                is_subject_up
                     && was_heard_since_start
                     && !detector.has_closed_connection(pair, slot)
                     && observers.pause_guards.active_until(pair.observer, now).is_none()
@@ -68,15 +71,17 @@ impl QuietPair {
         announced: Option<Span>,
     ) {
         let counts_from = observers.counts_from(self.pair.observer, arrival.sent, arrival.arrived);
-        let detector = &observers.policy.detector;
+        let algorithm = &observers.policy.detector;
         let subject = &mut subjects[self.slot];
         subject.hear(arrival.sent);
-        detector
+        algorithm
             .heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
+
+        // An announcement only counts if the detector has not ignored its heartbeat.
         if let Some(period) = announced
-            && detector.silent_since(&subject.history) == counts_from
+            && algorithm.silent_since(&subject.history) == counts_from
         {
-            detector.next_heartbeat_announced(&mut subject.history, period);
+            algorithm.next_heartbeat_announced(&mut subject.history, period);
         }
     }
 

@@ -28,7 +28,7 @@ pub(super) struct VerdictQueue {
     bucket_full_at: Time,
     last_declared: Option<Time>,
     /// The next scheduled call of `FailureDetector::declare_deaths`, or [`Time::NEVER`].
-    pub next_verdict: Time,
+    next_verdict: Time,
     /// Ordered by the time of queueing, then by id.
     waiting: BTreeSet<(Time, NodeId)>,
     /// The same entries by node.
@@ -37,7 +37,7 @@ pub(super) struct VerdictQueue {
 
 /// Bytes for each observer.
 pub const BYTES_PER_VERDICT_QUEUE: usize = size_of::<VerdictQueue>();
-/// Bytes for each queued death, in trees that are two thirds full.
+/// Bytes for each queued death, in two trees that are two thirds full.
 pub const BYTES_PER_QUEUED_VERDICT: usize = 2 * size_of::<(Time, NodeId)>() * 3 / 2;
 
 impl VerdictQueue {
@@ -62,8 +62,12 @@ impl VerdictQueue {
         before: Option<Opinion>,
         after: Option<Opinion>,
     ) {
-        self.watched += u32::from(after.is_some());
-        self.watched -= u32::from(before.is_some());
+        if after.is_some() {
+            self.watched += 1;
+        }
+        if before.is_some() {
+            self.watched -= 1;
+        }
 
         if let Some(Opinion::Suspected | Opinion::Dead) = before {
             self.untrusted -= 1;
@@ -98,7 +102,18 @@ impl VerdictQueue {
         Some(time)
     }
 
-    /// When the limit permits the next death.
+    /// Whether no verdict is planned for now.
+    pub(super) fn must_wait(&self, now: Time) -> bool {
+        self.next_verdict > now
+    }
+
+    /// The time of the planned verdict has come, so that a later one can be planned.
+    pub(super) fn clear_plan(&mut self) {
+        self.next_verdict = Time::NEVER;
+    }
+
+    /// When the limit permits the next death: [`Time::ZERO`] if nothing holds it back, and
+    /// [`Time::NEVER`] during an alarm with a rate of zero.
     fn permitted_from(&self, limit: &VerdictLimit) -> Time {
         if let Some(alarm) = &limit.alarm
             && alarm.is_raised(self.untrusted, self.watched)

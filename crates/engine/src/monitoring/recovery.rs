@@ -7,6 +7,7 @@ use super::verdict_policy::VerdictPolicy;
 /// The heartbeats received from a dead subject so far.
 #[derive(Clone, Copy)]
 pub(super) struct Recovery {
+    /// When the first of them arrived, or [`Time::NEVER`].
     since: Time,
     pub successes: u32,
 }

@@ -83,7 +83,8 @@ impl Rejoins {
         subject: NodeIndex,
         observers: BTreeSet<NodeIndex>,
     ) {
-        let rejoin = self.by_subject.entry(subject).or_insert(Rejoin::new(Time::ZERO));
+        let nothing_ignored = Rejoin::new(Time::ZERO);
+        let rejoin = self.by_subject.entry(subject).or_insert(nothing_ignored);
         rejoin.waiting_observers = observers;
     }
 

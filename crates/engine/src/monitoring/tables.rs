@@ -92,10 +92,10 @@ enum Overdue {
 }
 
 impl<D: Detector> Tables<D> {
-    pub(super) fn new(policy: &MonitoringPolicy<D>, observers: usize) -> Tables<D> {
+    pub(super) fn new(policy: &MonitoringPolicy<D>, observer_count: usize) -> Tables<D> {
         Tables {
-            by_observer: (0..observers).map(|_| Table::empty()).collect(),
-            deadlines: Deadlines::new(policy, observers),
+            by_observer: (0..observer_count).map(|_| Table::empty()).collect(),
+            deadlines: Deadlines::new(policy, observer_count),
             max_heartbeats: None,
         }
     }
@@ -108,8 +108,9 @@ impl<D: Detector> Tables<D> {
         now: Time,
     ) -> Option<Time> {
         let entries = observers.entries_per_table();
-        let me = observers.facts.followed.entry_of(observers.facts.node_order.node_at(observer));
-        let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
+        let own_entry =
+            observers.facts.followed.entry_of(observers.facts.node_order.node_at(observer));
+        let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != own_entry));
 
         let table = self.by_observer.get_mut(observer.as_usize())?;
         let earliest = self.deadlines.start(observers, observer, &others, self.max_heartbeats, now);
@@ -159,19 +160,19 @@ impl<D: Detector> Tables<D> {
         earliest: Time,
     ) -> Time {
         let table = &mut self.by_observer[observer];
-        let mut returning = subjects.without(&table.trusted);
+        let mut trusted_again = subjects.without(&table.trusted);
 
         // If none of the new deadlines has passed already, all subjects can be trusted at once.
         if observers.can_report_in_bulk() && earliest >= now {
             let observer = observers.facts.node_order.node_at(observer);
-            observers.scorer.trust_all(observer, &returning, now);
+            observers.scorer.trust_all(observer, &trusted_again, now);
         } else {
-            for entry in Vec::from_iter(returning.iter()) {
+            for entry in Vec::from_iter(trusted_again.iter()) {
                 let pair = pair_at(observers, observer, entry);
                 let opinion = table.opinion(entry);
                 let deadline = self.deadlines.of_subject(observer, entry).unwrap_or(earliest);
                 if !observers.accept_heartbeat(pair, opinion, sent, deadline, now) {
-                    returning.remove(entry);
+                    trusted_again.remove(entry);
                     continue;
                 }
 
@@ -183,7 +184,7 @@ impl<D: Detector> Tables<D> {
                 {
                     recovery.count_heartbeat(now);
                     if !recovery.is_complete(&observers.policy.verdict, now) {
-                        returning.remove(entry);
+                        trusted_again.remove(entry);
                         continue;
                     }
                 }
@@ -193,8 +194,8 @@ impl<D: Detector> Tables<D> {
             }
         }
 
-        table.trusted.insert_all(&returning);
-        earliest.min(self.deadlines.trusted_again(observers, observer, &returning))
+        table.trusted.insert_all(&trusted_again);
+        earliest.min(self.deadlines.trusted_again(observers, observer, &trusted_again))
     }
 
     /// Runs a check of a table that was scheduled for now. Returns the time of the next one, which
@@ -535,9 +536,9 @@ impl<D: Detector> Tables<D> {
     /// observer starts. From then on, each message must reach the detectors in this order, because
     /// only the first of a group stores it.
     pub(crate) fn share_messages(detectors: &mut [FailureDetector<D>]) {
-        let can_share = |one: &&mut FailureDetector<D>| {
-            matches!(one.tables.deadlines, Deadlines::ByMessage(_))
-                && one.observers.policy.max_latency == Span::LONGEST
+        let can_share = |detector: &&mut FailureDetector<D>| {
+            matches!(detector.tables.deadlines, Deadlines::ByMessage(_))
+                && detector.observers.policy.max_latency == Span::LONGEST
         };
         let mut sharing = Vec::from_iter(detectors.iter_mut().filter(can_share));
         for group in sharing.chunks_mut(LastMessages::MAX_DETECTORS) {

@@ -376,8 +376,8 @@ fn each_check_schedule_has_its_own_check_times() {
         (CheckSchedule::Timer, at(10).just_after()),
         (CheckSchedule::Scan { interval: s(4), phase: Some(s(1)) }, at(13)),
         (CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) }, at(15)), // Not at 10 s.
-        (CheckSchedule::Grid(s(10)), at(20)),
-        (CheckSchedule::Grid(s(3)), at(12)),
+        (CheckSchedule::Bucket(s(10)), at(20)),
+        (CheckSchedule::Bucket(s(3)), at(12)),
     ] {
         let policy = MonitoringPolicy { check, ..policy() };
         let outcome = DetectorTest::new(&policy).finish(40);
@@ -402,11 +402,11 @@ fn an_exclusive_deadline_is_one_nanosecond_earlier() {
         ),
         (
             CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) },
-            HeartbeatTimestamp::NextScan,
+            HeartbeatTimestamp::Noticed,
             at(10),
         ),
-        (CheckSchedule::Grid(s(10)), HeartbeatTimestamp::Arrival, at(10)),
-        (CheckSchedule::Grid(s(3)), HeartbeatTimestamp::Arrival, at(12)),
+        (CheckSchedule::Bucket(s(10)), HeartbeatTimestamp::Arrival, at(10)),
+        (CheckSchedule::Bucket(s(3)), HeartbeatTimestamp::Arrival, at(12)),
     ] {
         let policy =
             MonitoringPolicy { check, timestamp, at_deadline: AtDeadline::Late, ..policy() };
@@ -490,7 +490,7 @@ fn the_pause_guard_delays_suspicion_after_a_long_pause() {
 #[test]
 fn a_heartbeat_can_count_from_the_next_scan() {
     let check = CheckSchedule::Scan { interval: s(4), phase: Some(s(1)) };
-    let policy = MonitoringPolicy { check, timestamp: HeartbeatTimestamp::NextScan, ..policy() };
+    let policy = MonitoringPolicy { check, timestamp: HeartbeatTimestamp::Noticed, ..policy() };
     let test = DetectorTest::new(&policy);
     for (arrival, noticed) in [(0, 1), (1, 1), (2, 5), (5, 5), (6, 9)] {
         assert_eq!(

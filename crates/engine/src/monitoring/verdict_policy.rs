@@ -1,4 +1,10 @@
 //! The rules after a suspicion: confirmation, recovery, the pause guard and the rate limit.
+//!
+//! These are the keys of `[verdict]` in a scenario. The second half of this file reads the two that
+//! have several forms:
+//!
+//! - `local_pause_guard` is `"off"`, `{ over = "2s", hold = "30s" }`, or one duration for both.
+//! - `limit` is one flat table (`LimitKeys`), which is split into a steady rate and an alarm.
 
 use hbsim_base::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
@@ -109,7 +115,8 @@ pub(crate) struct MassFailureAlarm {
 
 impl VerdictLimit {
     /// How many deaths can be declared without delay after a quiet time, by an observer with at
-    /// least `watched` subjects.
+    /// least `watched` subjects. For example, a burst of 10 shrinks to 5 if the sixth suspicion
+    /// raises the alarm.
     pub fn max_burst(&self, watched: u32) -> u32 {
         let burst = self.steady_rate.map_or(u32::MAX, |steady| steady.burst);
         let Some(alarm) = self.alarm else { return burst };
@@ -194,7 +201,7 @@ impl LimitKeys {
                 let reason = "with a rate of zero, no node would ever be declared dead";
                 table.report("rate", reason, "write a rate above zero, such as \"6/m\"");
             }
-            (Some(steady), Some(alarmed)) if alarmed < steady => {
+            (Some(steady_interval), Some(alarm_interval)) if alarm_interval < steady_interval => {
                 let help = "write a lower alarm_rate, or leave it out: then no node is declared \
                     dead during an alarm";
                 table.report("alarm_rate", "alarm_rate must not exceed rate", help);

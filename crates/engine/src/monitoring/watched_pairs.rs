@@ -4,6 +4,9 @@
 //! adjacent slots. For example, if four members each watch two neighbours, the first member has
 //! slots 0 and 1, and the last has 6 and 7. If two monitors watch four members instead, the
 //! monitors have slots 0 to 3 and 4 to 7.
+//!
+//! A node has two numbers: the [`NodeId`] that topologies use, and the [`NodeIndex`] of its place
+//! in memory. [`NodeOrder`] converts between them.
 
 use std::ops::Range;
 
@@ -15,9 +18,9 @@ pub(super) struct WatchedPairs {
     node_order: NodeOrder,
     members: u32,
     /// The blocks of all members are alike, and follow this one.
-    first_member: Block,
+    first_member_block: Block,
     /// The blocks of the remaining nodes, such as monitors, which are numbered after the members.
-    non_members: Vec<Block>,
+    non_member_blocks: Vec<Block>,
     /// The subject in each slot, for [`Subjects::Chosen`].
     chosen_subjects: Vec<NodeId>,
     /// The number of slots.
@@ -45,7 +48,7 @@ enum Subjects {
 }
 
 /// Marks a slot for which no subject has been chosen yet.
-const FREE: NodeId = NodeId(u32::MAX);
+const NOT_CHOSEN: NodeId = NodeId(u32::MAX);
 
 impl Block {
     #[inline(always)]
@@ -60,42 +63,54 @@ impl WatchedPairs {
         let members = cluster.members;
 
         let mut chosen_subjects = Vec::new();
-        let first_member = if let Watches::Some(max) = *watches {
-            chosen_subjects = vec![FREE; members as usize * max as usize];
-            Block { first_slot: 0, len: max, subjects: Subjects::Chosen }
+        let first_member_block = if let Watches::Some(max_subjects) = *watches {
+            chosen_subjects = vec![NOT_CHOSEN; members as usize * max_subjects as usize];
+            Block { first_slot: 0, len: max_subjects, subjects: Subjects::Chosen }
         } else {
             // This is empty if members watch nobody, or keep their subjects in gossip tables.
             let ids = watches.subjects_in_group(NodeId(0));
             Block { first_slot: 0, len: ids.len() as u32, subjects: Subjects::From(ids.start) }
         };
 
-        let mut pair_count = members as usize * first_member.len as usize;
-        let mut non_members = Vec::new();
+        let mut pair_count = members as usize * first_member_block.len as usize;
+        let mut non_member_blocks = Vec::new();
         for observer in members..cluster.nodes() {
             let ids = watches.subjects_in_group(NodeId(observer));
             let subjects =
                 if ids == (0..members) { Subjects::AllMembers } else { Subjects::From(ids.start) };
-            non_members.push(Block { first_slot: pair_count, len: ids.len() as u32, subjects });
+            non_member_blocks.push(Block {
+                first_slot: pair_count,
+                len: ids.len() as u32,
+                subjects,
+            });
             pair_count += ids.len();
         }
 
-        WatchedPairs { node_order, members, first_member, non_members, chosen_subjects, pair_count }
+        WatchedPairs {
+            node_order,
+            members,
+            first_member_block,
+            non_member_blocks,
+            chosen_subjects,
+            pair_count,
+        }
     }
 
     /// All nodes that may have slots.
     pub(super) fn observers(&self) -> impl Iterator<Item = NodeIndex> {
-        let first = if self.first_member.len == 0 { self.members } else { 0 };
+        let members_have_slots = self.first_member_block.len > 0;
+        let first = if members_have_slots { 0 } else { self.members };
         (first..self.node_order.cluster().nodes()).map(NodeIndex)
     }
 
     #[inline(always)]
     fn block_of(&self, observer: NodeIndex) -> Block {
         if observer.0 >= self.members {
-            return self.non_members[(observer.0 - self.members) as usize];
+            return self.non_member_blocks[(observer.0 - self.members) as usize];
         }
         Block {
-            first_slot: observer.as_usize() * self.first_member.len as usize,
-            ..self.first_member
+            first_slot: observer.as_usize() * self.first_member_block.len as usize,
+            ..self.first_member_block
         }
     }
 
@@ -129,7 +144,7 @@ impl WatchedPairs {
             return existing;
         }
 
-        let unused = block.slots().find(|slot| self.chosen_subjects[*slot] == FREE);
+        let unused = block.slots().find(|slot| self.chosen_subjects[*slot] == NOT_CHOSEN);
         let slot = unused.or_else(|| block.slots().find(|slot| !is_watched(*slot)))?;
         self.chosen_subjects[slot] = self.node_order.node_at(pair.subject);
         Some(slot)
@@ -143,7 +158,7 @@ impl WatchedPairs {
             let subject = match block.subjects {
                 Subjects::AllMembers => NodeIndex(position),
                 Subjects::From(first) => self.node_order.index_of(NodeId(first + position)),
-                Subjects::Chosen if self.chosen_subjects[slot] == FREE => return None,
+                Subjects::Chosen if self.chosen_subjects[slot] == NOT_CHOSEN => return None,
                 Subjects::Chosen => self.node_order.index_of(self.chosen_subjects[slot]),
             };
             Some((slot, subject))

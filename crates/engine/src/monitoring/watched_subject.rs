@@ -17,7 +17,7 @@ pub(super) struct WatchedSubject<H> {
     pub next_check: Time,
     pub opinion: Opinion,
     was_heard: bool,
-    /// A slot also exists while its observer does not watch the subject.
+    /// This struct exists for each pair that can be watched, even while it is not.
     pub is_watched: bool,
 }
 
@@ -56,13 +56,20 @@ impl<H> WatchedSubject<H> {
         self.was_heard.then_some(self.newest_sent)
     }
 
+    /// Messages sent from this time on could have ended the silence.
+    #[inline]
+    pub(super) fn silent_from(&self) -> Time {
+        if self.was_heard { self.newest_sent.just_after() } else { self.newest_sent }
+    }
+
     /// Whether a heartbeat that was sent at this time is no newer than what the observer has heard.
     #[inline(always)]
     pub(super) fn is_overtaken(&self, sent: Time) -> bool {
         self.was_heard && sent <= self.newest_sent
     }
 
-    /// Replaces the pending check. Returns the request for the event loop.
+    /// Replaces the pending check. Always returns `Some(time)`, which is how the callers ask the
+    /// event loop for a check.
     #[inline(always)]
     #[must_use = "the check only runs if the event loop learns of it"]
     pub(super) fn plan_check(&mut self, time: Time) -> Option<Time> {

@@ -1,4 +1,8 @@
 //! Which observers count for the detection times of a failure, and when each has detected it.
+//!
+//! Suppose that a node with the observers A, B and C crashes. A detects that and then crashes
+//! itself, B crashes before it notices anything, and C is up but still trusts the node. Then A
+//! counts with its time, B does not count, and C counts as an observer that has yet to detect it.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +18,11 @@ pub(super) fn dissemination(
     observers: &[NodeId],
 ) -> Dissemination {
     let mut times = ObserverTimes::default();
-    for (observer, detection) in detections(scorer, failure, observers) {
+    for (observer, detection) in detections_by_observer(scorer, failure, observers) {
         times.started.push(detection.watched_since);
         let Some(detected) = detection.at else { continue };
 
+        // An observer that considered the node dead even before has a detection time of zero.
         let detected = detected.max(failure.record.at);
         times.detected.push(detected);
         if let Some(own_crash) = scorer.open_failures.get(observer)
@@ -30,8 +35,8 @@ pub(super) fn dissemination(
 }
 
 /// The observers that count for a failure: those that have detected it, even if they have crashed
-/// since, and those of `observers` that are up.
-fn detections(
+/// since, and those of `observers` that are neither down nor frozen by a hang.
+fn detections_by_observer(
     scorer: &Scorer,
     failure: &OpenFailure,
     observers: &[NodeId],
@@ -58,8 +63,8 @@ fn detections(
         }
     }
 
-    // `forgotten` has the final detections of observers that have trusted the node since. If
-    // such an observer has detected the crash again, the earlier detection replaces the later.
+    // An observer may have detected the failure and forgotten it, for example in a restart. That
+    // first detection replaces a later one.
     let mut by_observer = BTreeMap::from_iter(detections);
     by_observer.extend(&failure.forgotten);
     by_observer

@@ -37,7 +37,7 @@ impl Digest {
         digest
     }
 
-    /// Adds a number.
+    /// Adds a number. The second half also takes in the first, so the two do not hash alike.
     pub(crate) fn add(&mut self, word: u64) {
         self.lanes = [
             mix(self.lanes[0] ^ word),

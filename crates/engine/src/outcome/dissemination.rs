@@ -36,12 +36,13 @@ impl Dissemination {
         detected.sort_unstable();
         crashed.sort_unstable();
 
-        // `enough` gets the number of living observers that know, and of all living observers.
-        let first_time = |enough: fn(usize, usize) -> bool| {
-            for (time, count) in detected.iter().zip(1..) {
-                let gone = crashed.partition_point(|crash| crash < time);
-                let observers = started.partition_point(|start| start <= time);
-                if enough(count - gone, observers.saturating_sub(gone)) {
+        let first_time = |are_enough: fn(informed: usize, alive: usize) -> bool| {
+            for (time, detected_so_far) in detected.iter().zip(1..) {
+                let crashed_so_far = crashed.partition_point(|crash| crash < time);
+                let started_so_far = started.partition_point(|start| start <= time);
+                let informed = detected_so_far - crashed_so_far;
+                let alive = started_so_far.saturating_sub(crashed_so_far);
+                if are_enough(informed, alive) {
                     return Some(*time);
                 }
             }
@@ -49,8 +50,8 @@ impl Dissemination {
         };
         Dissemination {
             first: detected.first().copied(),
-            majority: first_time(|count, alive| 2 * count > alive),
-            all: first_time(|count, alive| count == alive),
+            majority: first_time(|informed, alive| 2 * informed > alive),
+            all: first_time(|informed, alive| informed == alive),
         }
     }
 }

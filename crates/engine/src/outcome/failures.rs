@@ -27,7 +27,7 @@ use crate::protocol::NodeId;
 
 /// The failure of a node that does not work again yet.
 pub(super) struct OpenFailure {
-    /// `declared` is set as soon as it is final.
+    /// What is known so far. Its time of the verdict, `declared`, is only set once that is final.
     pub record: CrashRecord,
     pub kind: FailureKind,
     /// Detections up to this time are final.
@@ -66,7 +66,8 @@ impl OpenFailure {
         failure
     }
 
-    /// Makes all detections so far final, and also the first verdict that stands at such a moment.
+    /// Makes all detections so far final. If the node is marked down, that verdict becomes final,
+    /// too, unless an earlier one is.
     pub(super) fn finalize_detections(&mut self, marked_down_since: Option<Time>, now: Time) {
         self.final_until = Some(now);
         self.record.declared = self.record.declared.or(marked_down_since);
@@ -95,7 +96,7 @@ impl OpenFailure {
             // A node that was marked down before its crash needed no detection. But if a late
             // heartbeat has withdrawn that verdict, the crash had to be detected after all.
             already_declared: self.record.already_declared && declared == Some(failed_at),
-            // It had no living observer for more than half of its time.
+            // The node had no living observer for more than half of the failure.
             was_unobserved: self.unobserved.total(now).times(2) > now - failed_at,
             ..self.record
         }
@@ -123,9 +124,11 @@ impl Stopwatch {
 /// How the results count a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum FailureKind {
+    /// A crash or a hang.
     Crash,
+    /// A planned absence.
     Leave,
-    /// An action has killed a node that had not failed, or the node has not joined yet.
+    /// A restart or fencing has killed a node that had not failed, or the node has not joined yet.
     NotCounted,
 }
 

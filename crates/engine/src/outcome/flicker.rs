@@ -27,8 +27,8 @@ use crate::protocol::{Authority, NodeId, Pair};
 /// A subject is about to be marked down. Returns whether that continues its last episode.
 #[inline]
 pub(super) fn is_flicker(scorer: &Scorer, subject: NodeId, now: Time) -> bool {
-    let Some(opinions) = scorer.subjects.get(subject) else { return false };
-    let Some(episode) = opinions.verdict.past_episode() else { return false };
+    let Some(state) = scorer.subjects.get(subject) else { return false };
+    let Some(episode) = state.verdict.past_episode() else { return false };
     if scorer.authority != Authority::Majority || episode.end < scorer.spreading_since(now) {
         return false;
     }

@@ -1,5 +1,5 @@
-//! What happened to each node in a run, as periods of time. It has no messages, so it works with
-//! the fast path.
+//! What happened to each node in a run, as periods of time. Timelines are drawn from this, and
+//! the results of clients are computed from it.
 //!
 //! For example, a node that is paused from 10 s to 20 s may have the periods `Paused` for 10..20
 //! and `MarkedDown` for 15..21. The same facts are also kept as four changes, at 10, 15, 20 and
@@ -46,9 +46,9 @@ pub enum Status {
 /// Why a process does not run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StopReason {
-    /// It has crashed, or an action has ended it because it had failed.
+    /// It has crashed, or a restart or fencing has ended it because it had failed.
     Failure,
-    /// An action has ended it because of a false positive.
+    /// A restart or fencing has ended it because of a false positive.
     FalsePositive,
     /// The node has left as planned.
     Left,
@@ -60,7 +60,8 @@ pub enum StopReason {
 #[derive(Clone, Debug, Default)]
 pub struct History {
     nodes: BTreeMap<NodeId, NodeHistory>,
-    /// All changes of status in the order of time. The backlogs follow them during the run.
+    /// All changes of status in the order of time. The requests that wait at each node are
+    /// computed from them during the run.
     changes: Vec<StatusChange>,
     /// All partitions, also those that only break some links.
     partitions: BTreeMap<FaultId, PastPartition>,
@@ -68,13 +69,15 @@ pub struct History {
     pub(crate) degradations: BTreeMap<FaultId, PastDegradation>,
     /// By subject: when each monitor has voted to mark it down.
     pub(crate) votes_of_monitors: BTreeMap<NodeId, Vec<(Time, NodeId)>>,
-    /// The factors of the surges that have not ended.
+    /// The surges of requests that have not ended, each as a multiple of the usual rate.
     surges: BTreeMap<FaultId, f64>,
     /// From each of these times on, clients send this multiple of their usual rate.
     pub load_factors: Vec<(Time, f64)>,
-    /// When a node was marked down again by a majority that had only flickered.
+    /// When a node was marked down again, because the votes against it lost and regained their
+    /// majority during one silence. That is no new false positive.
     pub flickers: BTreeSet<(NodeId, Time)>,
-    /// Only these members can be marked down.
+    /// The members whose heartbeats are simulated, and that can therefore be marked down. A large
+    /// gossip cluster only follows a sample.
     pub followed: FollowedMembers,
 }
 
@@ -154,37 +157,39 @@ impl History {
         self.partitions.values()
     }
 
-    /// A partition begins, or ends if it has begun before.
-    pub(crate) fn note_partition(
+    pub(crate) fn begin_partition(
         &mut self,
         id: FaultId,
         partition: &Arc<NetworkPartition>,
         node: Option<NodeId>,
         now: Time,
     ) {
-        if let Some(past) = self.partitions.get_mut(&id) {
-            past.period.end = now;
-            return;
-        }
         let period = now..Time::AFTER_ANY_RUN;
         self.partitions.insert(id, PastPartition { period, partition: partition.clone(), node });
     }
 
-    /// A degradation begins, or ends if it has begun before.
-    pub(crate) fn note_degradation(
+    pub(crate) fn end_partition(&mut self, id: FaultId, now: Time) {
+        if let Some(past) = self.partitions.get_mut(&id) {
+            past.period.end = now;
+        }
+    }
+
+    pub(crate) fn begin_degradation(
         &mut self,
         id: FaultId,
         degradation: &Arc<Degradation>,
         node: Option<NodeId>,
         now: Time,
     ) {
-        if let Some(past) = self.degradations.get_mut(&id) {
-            past.period.end = now;
-            return;
-        }
         let period = now..Time::AFTER_ANY_RUN;
         self.degradations
             .insert(id, PastDegradation { period, degradation: degradation.clone(), node });
+    }
+
+    pub(crate) fn end_degradation(&mut self, id: FaultId, now: Time) {
+        if let Some(past) = self.degradations.get_mut(&id) {
+            past.period.end = now;
+        }
     }
 
     /// A monitor votes to mark a subject down.
@@ -193,11 +198,17 @@ impl History {
         self.votes_of_monitors.entry(pair.subject).or_default().push((now, pair.observer));
     }
 
-    /// A surge begins, or ends if it has begun before.
-    pub(crate) fn note_surge(&mut self, id: FaultId, factor: f64, now: Time) {
-        if self.surges.remove(&id).is_none() {
-            self.surges.insert(id, factor);
-        }
+    pub(crate) fn begin_surge(&mut self, id: FaultId, factor: f64, now: Time) {
+        self.surges.insert(id, factor);
+        self.push_load_factor(now);
+    }
+
+    pub(crate) fn end_surge(&mut self, id: FaultId, now: Time) {
+        self.surges.remove(&id);
+        self.push_load_factor(now);
+    }
+
+    fn push_load_factor(&mut self, now: Time) {
         // Surges add up: the factors 2 and 3 together give 1 + 1 + 2 = 4 times the usual rate.
         let extra: f64 = self.surges.values().map(|factor| factor - 1.0).sum();
         self.load_factors.push((now, 1.0 + extra));
@@ -207,33 +218,37 @@ impl History {
     /// process.
     pub(crate) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
         let history = self.nodes.entry(node).or_default();
-        history.isolating_partitions += u32::from(status == Status::CutOff);
+        if status == Status::CutOff {
+            history.isolating_partitions += 1;
+        }
         if let Status::Crashed { .. } = status {
             let ends_with_process =
                 |other| !matches!(other, Status::CutOff | Status::Degraded(_) | Status::MarkedDown);
-            history.end(ends_with_process, now);
+            history.end_periods(ends_with_process, now);
         }
 
         if !history.open_statuses().any(|open| open == status) {
             history.open.push(history.periods.len());
             history.periods.push((status, now..Time::AFTER_ANY_RUN));
         }
-        self.changes.push(history.change(node, now));
+        self.changes.push(history.snapshot(node, now));
     }
 
     /// A status ends, unless another partition still cuts the node off.
     pub(crate) fn end(&mut self, node: NodeId, status: Status, now: Time) {
         let Some(history) = self.nodes.get_mut(&node) else { return };
-        history.isolating_partitions -= u32::from(status == Status::CutOff);
+        if status == Status::CutOff {
+            history.isolating_partitions -= 1;
+        }
         match status {
             Status::CutOff if history.isolating_partitions > 0 => (),
             // Crashes can overlap, so the one that ends may have other fields than the open period.
             Status::Crashed { .. } => {
-                history.end(|other| matches!(other, Status::Crashed { .. }), now)
+                history.end_periods(|other| matches!(other, Status::Crashed { .. }), now)
             }
-            _ => history.end(|other| other == status, now),
+            _ => history.end_periods(|other| other == status, now),
         }
-        self.changes.push(history.change(node, now));
+        self.changes.push(history.snapshot(node, now));
     }
 }
 
@@ -242,12 +257,12 @@ impl NodeHistory {
         self.open.iter().map(|position| self.periods[*position].0)
     }
 
-    fn change(&self, node: NodeId, time: Time) -> StatusChange {
+    fn snapshot(&self, node: NodeId, time: Time) -> StatusChange {
         StatusChange { time, node, statuses: self.open_statuses().collect() }
     }
 
     /// Ends the open periods for whose status `ends` is true.
-    fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
+    fn end_periods(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
         self.open.retain(|position| {
             let (status, period) = &mut self.periods[*position];
             let is_over = ends(*status);

@@ -1,4 +1,7 @@
 //! Which nodes lead, and for how long the cluster has none or several.
+//!
+//! For example, n0 leads and crashes at 10 s, and n1 is elected at 13 s: 3 s without a leader. If
+//! n0 is only cut off instead, and steps down at 20 s, there are two leaders for 7 s.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +13,7 @@ use crate::protocol::{ElectionRole, NodeId};
 /// The nodes that consider themselves the leader.
 #[derive(Default)]
 pub(crate) struct Leaders {
+    /// The end of the warm-up.
     count_from: Time,
     /// These nodes, and since when they lead.
     leaders: BTreeMap<NodeId, Time>,
@@ -36,7 +40,9 @@ impl Leaders {
     pub(crate) fn set_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Candidate && now >= self.count_from {
             self.outcome.elections += 1;
-            self.outcome.unnecessary_elections += u64::from(!self.leaders.is_empty());
+            if !self.leaders.is_empty() {
+                self.outcome.unnecessary_elections += 1;
+            }
         }
 
         let was_leader = self.leaders.contains_key(&node);
@@ -50,12 +56,12 @@ impl Leaders {
             self.leaders.insert(node, now);
             self.last_leader_added = now;
         } else if was_leader && !is_leader {
-            // A leader that steps down is removed just like one that crashes.
-            self.node_crashed(node, now);
+            self.stop_leading(node, now);
         }
     }
 
-    pub(crate) fn node_crashed(&mut self, node: NodeId, now: Time) {
+    /// A node steps down or crashes.
+    pub(crate) fn stop_leading(&mut self, node: NodeId, now: Time) {
         self.count_time(now);
         self.leaders.remove(&node);
         self.frozen.remove(&node);
@@ -96,10 +102,10 @@ impl Leaders {
         }
 
         if self.leaders.len() > 1 && self.outcome.first_two_leaders.is_none() {
-            let mut leaders = Vec::from_iter(self.leaders.keys().copied());
-            leaders.sort_by_key(|node| self.leaders[node]);
+            let mut oldest_first = Vec::from_iter(self.leaders.keys().copied());
+            oldest_first.sort_by_key(|node| self.leaders[node]);
             self.outcome.first_two_leaders =
-                Some((self.last_leader_added, [leaders[0], leaders[1]]));
+                Some((self.last_leader_added, [oldest_first[0], oldest_first[1]]));
         }
     }
 }
@@ -126,7 +132,7 @@ mod tests {
             leaders.set_role(NodeId(node), role, at(time));
         }
         assert_eq!(leaders.leader(), Some(NodeId(1)));
-        leaders.node_crashed(NodeId(1), at(20));
+        leaders.stop_leading(NodeId(1), at(20));
         leaders.set_role(NodeId(2), ElectionRole::Candidate, at(23));
         leaders.set_role(NodeId(2), ElectionRole::Leader, at(24));
         let expected = Leadership {

@@ -1,4 +1,7 @@
 //! Counts messages.
+//!
+//! Each protocol names its *kinds* of messages, and the lists here have one count for each. With
+//! the kinds `["ping", "ack"]`, `lost[1]` is the number of lost acks.
 
 use hbsim_base::units::Time;
 

@@ -22,7 +22,8 @@ pub(super) struct LastOpinion {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Belief {
     Trusted,
-    /// The observer considers the subject dead, and that does not count as wrong, or no longer.
+    /// The observer considers the subject dead, which does not count as wrong: the subject had
+    /// failed, the observer has crashed since, or the run is over.
     Dead,
     /// The observer considers the subject dead, although it works.
     WronglyDead,
@@ -90,7 +91,7 @@ impl Opinions {
         self.rows.get_mut(row)?.get_mut(column)
     }
 
-    /// The opinions of one observer, by [`column_of`] their entry. They must be stored in its row.
+    /// The opinions of one observer, by [`column_of`] their entry. Only for gossip.
     #[inline]
     pub(super) fn of_observer(&mut self, observer: NodeId) -> &mut NodeMap<LastOpinion> {
         assert!(matches!(self.row_of, RowOf::Observer(_)));
@@ -104,8 +105,8 @@ impl Opinions {
 
     pub(super) fn remove(&mut self, pair: Pair) {
         let Some((row, column)) = self.place_of(pair) else { return };
-        if let Some(row) = self.rows.get_mut(row) {
-            row.remove(column);
+        if let Some(opinions) = self.rows.get_mut(row) {
+            opinions.remove(column);
         }
     }
 

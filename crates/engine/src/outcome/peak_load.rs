@@ -1,6 +1,9 @@
 //! Finds the busiest second of any monitor or coordinator. In a cluster without them, all nodes
 //! count.
 //!
+//! The fast path counts messages before they are due, so one counter for the present second is not
+//! enough. Each node has a ring of counters for the coming seconds.
+//!
 //! For example, with a ring of 4 counters, seconds 1, 5 and 9 share counter 1. The counter
 //! remembers which second it counts, so the first message of second 5 replaces the count of second
 //! 1, and nothing ever needs to be cleared.
@@ -11,14 +14,11 @@ use crate::node_order::NodeIndex;
 use crate::protocol::Cluster;
 
 /// Counts the messages of each node in each second.
-///
-/// The fast path counts messages before they are due. So each node has a ring of counters for the
-/// coming seconds.
 pub(crate) struct PeakLoad {
     /// Nodes with a lower index are not counted.
     first_node: u32,
     /// The length of each ring, a power of two.
-    seconds: usize,
+    ring_length: usize,
     /// The rings of all nodes, one after the other. Each counter has its second in the upper 32
     /// bits, and the number of messages in the lower 32 bits.
     counters: Vec<u64>,
@@ -28,7 +28,8 @@ pub(crate) struct PeakLoad {
 
 /// Limits the memory for all rings to 16 MB, unless there are more nodes than this.
 const MAX_COUNTERS: usize = 1 << 21;
-const MAX_SECONDS: usize = 1 << 13;
+/// A little over two hours.
+const MAX_RING_LENGTH: usize = 1 << 13;
 
 impl PeakLoad {
     /// Allows counting up to `seconds_ahead` in advance, as far as the memory limit permits.
@@ -36,27 +37,28 @@ impl PeakLoad {
         // Monitors and coordinators are numbered after the members.
         let first_node = if cluster.nodes() > cluster.members { cluster.members } else { 0 };
         let nodes = (cluster.nodes() - first_node) as usize;
-        let longest = (MAX_COUNTERS / nodes.next_power_of_two()).clamp(1, MAX_SECONDS);
-        let seconds = (seconds_ahead as usize + 1).next_power_of_two().min(longest);
-        PeakLoad { first_node, seconds, counters: vec![0; nodes * seconds], peak: 0 }
+        let longest_ring = (MAX_COUNTERS / nodes.next_power_of_two()).clamp(1, MAX_RING_LENGTH);
+        let ring_length = (seconds_ahead as usize + 1).next_power_of_two().min(longest_ring);
+        PeakLoad { first_node, ring_length, counters: vec![0; nodes * ring_length], peak: 0 }
     }
 
     /// Only messages before this time can be counted `now`.
     pub(crate) fn horizon(&self, now: Time) -> Time {
-        Time::from_nanos((now.second() + self.seconds as u64) * Span::SECOND.nanos())
+        Time::from_nanos((now.second() + self.ring_length as u64) * Span::SECOND.nanos())
     }
 
     /// A node sends or receives this many messages at each of these times.
     #[inline(always)]
     pub(crate) fn count(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
-        let Some(number) = node.0.checked_sub(self.first_node) else { return };
+        let Some(ring) = node.0.checked_sub(self.first_node) else { return };
 
         // The indices cannot overflow, and checking that would be a large part of the work.
-        let ring_start = (number as usize).wrapping_mul(self.seconds);
-        let mask = self.seconds.wrapping_sub(1);
+        let ring_start = (ring as usize).wrapping_mul(self.ring_length);
+        let mask = self.ring_length.wrapping_sub(1);
 
         let mut peak = self.peak;
         for time in times {
+            // The index is `ring_start + second % ring_length`, without a division.
             let counter = &mut self.counters[ring_start | (time.second() as usize & mask)];
             // A counter of an earlier second is smaller, and starts again at zero.
             let empty_counter = time.second() << u32::BITS;

@@ -1,4 +1,4 @@
-//! Why the heartbeats of a member have not spread, where members pass them on in tables.
+//! Why the heartbeats of a member have not spread, where members pass them on by gossip.
 //!
 //! Elsewhere, the cause of a silence follows from the messages that went missing between two nodes.
 //! In gossip, a heartbeat takes many paths, and some message is always missing on one of them. So
@@ -20,14 +20,14 @@ use crate::protocol::{Cluster, NodeId, Pair, Properties};
 
 /// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
 /// heartbeat less than the choice of partners does.
-const SHORTEST_PAUSE: f64 = 0.5;
+const SHORTEST_PAUSE_IN_INTERVALS: f64 = 0.5;
 
 /// What has happened to each member lately.
 pub(crate) struct RecentFaults {
     /// Shared with the event loop.
     pub partitions: Rc<RefCell<Partitions>>,
     members: Vec<FaultsOfMember>,
-    /// The losses of each member. They are stored apart, because large tables are lost very often.
+    /// The losses of each member. Large messages are lost very often, so this list is kept compact.
     losses: Vec<LossyRounds>,
     interval: Span,
     rounds_to_spread: u32,
@@ -40,7 +40,7 @@ struct FaultsOfMember {
     paused_since: Option<Time>,
     /// The end of the last pause that counts.
     resumed: Option<Time>,
-    /// When a message was sent that had to wait in its receive queue or its backlog.
+    /// When the last message was sent that had to wait there, behind messages or client requests.
     last_queued: Option<Time>,
 }
 
@@ -88,10 +88,10 @@ impl RecentFaults {
 
     /// The last pause of a member ends, or it crashes.
     pub(super) fn end_all_pauses(&mut self, node: NodeId, now: Time) {
-        let shortest = self.interval.fraction(SHORTEST_PAUSE);
+        let shortest_pause = self.interval.fraction(SHORTEST_PAUSE_IN_INTERVALS);
         let member = &mut self.members[node.index()];
         member.open_pauses = 0;
-        if member.paused_since.take().is_some_and(|since| now - since >= shortest) {
+        if member.paused_since.take().is_some_and(|since| now - since >= shortest_pause) {
             member.resumed = Some(now);
         }
     }
@@ -130,10 +130,10 @@ impl RecentFaults {
     pub(super) fn cause(&self, pair: Pair, from: Time, now: Time) -> Option<Cause> {
         let observer = &self.members[pair.observer.index()];
         let subject = &self.members[pair.subject.index()];
-        let shortest = self.interval.fraction(SHORTEST_PAUSE);
+        let shortest_pause = self.interval.fraction(SHORTEST_PAUSE_IN_INTERVALS);
         let was_paused = |member: &FaultsOfMember| {
             member.resumed.is_some_and(|resumed| resumed >= from)
-                || member.paused_since.is_some_and(|since| now - since >= shortest)
+                || member.paused_since.is_some_and(|since| now - since >= shortest_pause)
         };
         let was_overloaded =
             |member: &FaultsOfMember| member.last_queued.is_some_and(|sent| sent >= from);

@@ -19,6 +19,7 @@ use crate::protocol::NodeId;
 pub(crate) struct RestartLog {
     /// `None` if no action restarts nodes.
     counts: Option<Restarts>,
+    /// The end of the warm-up.
     count_from: Time,
     /// The nodes that have been marked down and wait for their restart to be scheduled.
     new_verdicts: Vec<NodeId>,
@@ -45,7 +46,7 @@ impl RestartLog {
         }
     }
 
-    /// From now on, new verdicts are kept until they are taken.
+    /// The scenario has an action that restarts nodes. Without this call, verdicts are ignored.
     pub(crate) fn enable(&mut self) {
         self.counts = Some(Restarts::default());
     }
@@ -87,14 +88,16 @@ impl RestartLog {
     }
 
     /// An action is about to kill a node. That is no crash which observers have to detect.
+    /// `follows_restart` says that the node has not returned from its previous restart.
     pub(super) fn node_killed(
         &mut self,
         node: NodeId,
-        is_repeated: bool,
+        follows_restart: bool,
         has_failed: bool,
         now: Time,
     ) {
-        let is_repeated = self.too_slow.remove(&node) || is_repeated;
+        let started_too_slowly = self.too_slow.remove(&node);
+        let is_repeated = follows_restart || started_too_slowly;
         // A repeated restart keeps the reason of the restart that began its loop.
         if !is_repeated {
             if has_failed {
@@ -111,8 +114,11 @@ impl RestartLog {
             && now >= self.count_from
         {
             restarts.count += 1;
-            restarts.unnecessary += u64::from(!is_repeated && !has_failed);
-            restarts.repeated += u64::from(is_repeated);
+            if is_repeated {
+                restarts.repeated += 1;
+            } else if !has_failed {
+                restarts.unnecessary += 1;
+            }
         }
     }
 

@@ -18,7 +18,8 @@ pub(super) struct SplitBrain {
 
 impl SplitBrain {
     pub(super) fn new(cluster: Cluster, count_from: Time) -> SplitBrain {
-        let nanos = (cluster.members == cluster.nodes()).then_some(0);
+        let has_only_members = cluster.members == cluster.nodes();
+        let nanos = has_only_members.then_some(0);
         SplitBrain { pairs: 0, since: Time::ZERO, count_from, nanos }
     }
 

@@ -32,7 +32,7 @@ fn scorer_with_authority(authority: Authority, count_from: u64) -> Scorer {
         Properties { authority, watches: Watches::group(2..5, 0..2), ..Properties::default() };
     let mut scorer = Scorer::new(CLUSTER, &properties, Default::default(), at(count_from));
     for member in CLUSTER.all_members() {
-        let watch = |_observer| scorer.watched(member, Time::ZERO);
+        let watch = |_observer| scorer.watching_started(member, Time::ZERO);
         CLUSTER.all_monitors().for_each(watch);
     }
     scorer
@@ -46,7 +46,7 @@ fn evidence(second: Option<u64>) -> SilenceEvidence {
 /// A monitor crashes and stops watching all members.
 fn crash_of_monitor(scorer: &mut Scorer, monitor: u32, now: u64) {
     scorer.node_crashed(CLUSTER.monitor(monitor), 0, at(now));
-    CLUSTER.all_members().for_each(|member| scorer.unwatched(member, at(now)));
+    CLUSTER.all_members().for_each(|member| scorer.watching_ended(member, at(now)));
 }
 
 fn finish(scorer: Scorer, end: u64) -> Outcome {
@@ -226,7 +226,7 @@ fn a_member_is_unmonitored_while_no_observer_that_is_up_watches_it() {
     for (monitor, second) in [(0, 10), (1, 12), (2, 15)] {
         crash_of_monitor(&mut scorer, monitor, second);
     }
-    scorer.watched(NodeId(0), at(19));
+    scorer.watching_started(NodeId(0), at(19));
     assert_eq!(finish(scorer, 30).unmonitored_nanos, Some(nanos(4 + 15)));
 }
 

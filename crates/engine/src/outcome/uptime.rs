@@ -36,10 +36,10 @@ pub(crate) struct Uptime {
 impl Uptime {
     pub(super) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Uptime {
         let subjects = properties.subjects(cluster);
-        let pairs = properties.counted_pairs(cluster);
+        let given_pairs = properties.counted_pairs(cluster);
         // Only observers with a detector for individual nodes say whom they watch. Where they do,
         // all subjects begin without an observer. Elsewhere, observers are not counted.
-        let unwatched = match properties.watches {
+        let tracked_subjects = match properties.watches {
             Watches::Groups(_) | Watches::Some(_) => subjects,
             Watches::Nobody | Watches::AllMembers => 0,
         };
@@ -47,14 +47,18 @@ impl Uptime {
             cluster,
             subjects,
             elects_leader: properties.elects_leader,
-            pairs_are_watched: pairs.is_none(),
+            pairs_are_watched: given_pairs.is_none(),
             down: vec![false; cluster.nodes() as usize],
-            observer_counts: vec![0; unwatched as usize],
+            observer_counts: vec![0; tracked_subjects as usize],
             subjects_up: Gauge::new(subjects.into(), count_from),
-            pairs_up: Gauge::new(pairs.unwrap_or(0), count_from),
-            unwatched: Gauge::new(unwatched.into(), count_from),
-            unwatched_up: Gauge::new(unwatched.into(), count_from),
+            pairs_up: Gauge::new(given_pairs.unwrap_or(0), count_from),
+            unwatched: Gauge::new(tracked_subjects.into(), count_from),
+            unwatched_up: Gauge::new(tracked_subjects.into(), count_from),
         }
+    }
+
+    fn counts_observers(&self) -> bool {
+        !self.observer_counts.is_empty()
     }
 
     /// Whether the process of a node is gone.
@@ -68,8 +72,17 @@ impl Uptime {
         self.subjects_up.value() as u32
     }
 
-    /// A node crashes or restarts. `pairs` pairs go down or up with it, in addition to those in
-    /// which an observer watches the node.
+    #[inline]
+    pub(super) fn subjects_up_besides(&self, subject: NodeId) -> u32 {
+        if self.is_down(subject) {
+            self.subjects_up()
+        } else {
+            self.subjects_up().saturating_sub(1)
+        }
+    }
+
+    /// A node crashes or restarts. The pairs in which an observer watches it go down or up with it.
+    /// Where the topology gives the number of pairs instead, the caller passes those of the node.
     pub(super) fn set_down(&mut self, node: NodeId, is_down: bool, mut pairs: u64, now: Time) {
         self.down[node.index()] = is_down;
 
@@ -91,15 +104,20 @@ impl Uptime {
     /// One observer starts or stops watching a subject.
     pub(super) fn set_watching(&mut self, subject: NodeId, is_watching: bool, now: Time) {
         let Some(observers) = self.observer_counts.get_mut(subject.index()) else { return };
-        let other_observers = if is_watching { *observers } else { *observers - 1 };
-        *observers = other_observers + u32::from(is_watching);
+        let was_unwatched = *observers == 0;
+        if is_watching {
+            *observers += 1;
+        } else {
+            *observers -= 1;
+        }
+        let is_unwatched = *observers == 0;
 
         let change = if is_watching { 1 } else { -1 };
         let is_up = !self.is_down(subject);
         if is_up && self.pairs_are_watched {
             self.pairs_up.add(change, now);
         }
-        if other_observers == 0 {
+        if is_unwatched != was_unwatched {
             self.unwatched.add(-change, now);
             if is_up {
                 self.unwatched_up.add(-change, now);
@@ -115,7 +133,7 @@ impl Uptime {
         if !self.elects_leader {
             outcome.unwatched_node_nanos = self.unwatched_up.nanos_until(end);
         }
-        if !self.observer_counts.is_empty() {
+        if self.counts_observers() {
             outcome.unmonitored_nanos = Some(self.unwatched.nanos_until(end));
         }
     }
@@ -144,9 +162,8 @@ impl Uptime {
         }
 
         // Followers watch their leader without a detector, and some protocols need none at all.
-        if self.elects_leader || self.observer_counts.is_empty() {
-            // Any subject that is up will do, except for the node itself.
-            return self.subjects_up() > u32::from(!self.is_down(node));
+        if self.elects_leader || !self.counts_observers() {
+            return self.subjects_up_besides(node) > 0;
         }
         !self.is_unwatched(node)
     }

@@ -9,10 +9,12 @@
 //!
 //! The time in `FalselyDown` is false downtime.
 //!
-//! An *episode* lasts from a verdict until the subject is marked up. If a majority only flickers,
-//! the next verdict continues the same episode. An episode that begins while the subject works is
-//! one false positive. That is counted at once, but its duration stays *open* until no flicker can
-//! prolong it: until the next episode begins, the subject fails, or the run ends.
+//! An *episode* lasts from a verdict until the subject is marked up. But a majority can *flicker*:
+//! it is lost and regained during one silence. Then the next verdict continues the same episode.
+//!
+//! An episode that begins while the subject works is one false positive. That is counted at once,
+//! but its duration stays *open* until no flicker can prolong it: until the next episode begins,
+//! the subject fails, or the run ends.
 
 use std::ops::Range;
 

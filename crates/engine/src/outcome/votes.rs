@@ -16,7 +16,7 @@ use crate::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
 pub(super) enum Votes {
     /// The voters against each subject that has had any.
     Sparse(NodeMap<Box<NodeMap<()>>>),
-    /// Where tables cause millions of votes, these must fit into the processor's cache.
+    /// Gossip can have millions of votes, which must fit into the processor's cache.
     Dense(VoteMatrix),
 }
 
@@ -45,8 +45,8 @@ impl Votes {
     #[inline(always)]
     pub(super) fn contains(&self, pair: Pair) -> bool {
         match self {
-            Votes::Sparse(voters) => {
-                voters.get(pair.subject).is_some_and(|voters| voters.contains(pair.observer))
+            Votes::Sparse(by_subject) => {
+                by_subject.get(pair.subject).is_some_and(|voters| voters.contains(pair.observer))
             }
             Votes::Dense(matrix) => {
                 matrix.place_of(pair).is_some_and(|(_, word, bit)| matrix.words[word] & bit != 0)
@@ -58,8 +58,8 @@ impl Votes {
     #[inline(always)]
     pub(super) fn insert(&mut self, pair: Pair) -> bool {
         match self {
-            Votes::Sparse(voters) => {
-                voters.get_or_default(pair.subject).insert(pair.observer, ()).is_none()
+            Votes::Sparse(by_subject) => {
+                by_subject.get_or_default(pair.subject).insert(pair.observer, ()).is_none()
             }
             Votes::Dense(matrix) => {
                 let Some((row, word, bit)) = matrix.place_of(pair) else { return false };
@@ -75,7 +75,7 @@ impl Votes {
     #[inline(always)]
     pub(super) fn remove(&mut self, pair: Pair) -> bool {
         match self {
-            Votes::Sparse(voters) => voters
+            Votes::Sparse(by_subject) => by_subject
                 .get_mut(pair.subject)
                 .is_some_and(|voters| voters.remove(pair.observer).is_some()),
             Votes::Dense(matrix) => {
@@ -92,7 +92,9 @@ impl Votes {
     #[inline(always)]
     pub(super) fn count(&self, subject: NodeId) -> u32 {
         match self {
-            Votes::Sparse(voters) => voters.get(subject).map_or(0, |voters| voters.len() as u32),
+            Votes::Sparse(by_subject) => {
+                by_subject.get(subject).map_or(0, |voters| voters.len() as u32)
+            }
             Votes::Dense(matrix) => {
                 matrix.followed.entry_of(subject).map_or(0, |row| matrix.counts[row])
             }
@@ -102,7 +104,9 @@ impl Votes {
     /// The observers that vote against a subject, in the order of their numbers.
     pub(super) fn voters(&self, subject: NodeId) -> Vec<NodeId> {
         match self {
-            Votes::Sparse(voters) => voters.get(subject).map_or(Vec::new(), |all| all.nodes()),
+            Votes::Sparse(by_subject) => {
+                by_subject.get(subject).map_or(Vec::new(), |voters| voters.nodes())
+            }
             Votes::Dense(matrix) => voters_in(matrix.row_of(subject)).collect(),
         }
     }
@@ -110,6 +114,7 @@ impl Votes {
     /// The same as [`Self::voters`], but a row of the matrix is only read as far as needed.
     #[inline]
     pub(super) fn iter_voters(&self, subject: NodeId) -> impl Iterator<Item = NodeId> {
+        // Both variants must return the same type of iterator: a chain with one empty part.
         let (listed, row) = match self {
             Votes::Sparse(_) => (self.voters(subject), &[][..]),
             Votes::Dense(matrix) => (Vec::new(), matrix.row_of(subject)),

@@ -86,13 +86,21 @@ fn add_to_history(
             }
             (&FaultEffect::Surge { factor }, _) => {
                 let Some(history) = &mut scorer.history else { continue };
-                history.note_surge(id, factor, state.now);
+                if begins {
+                    history.begin_surge(id, factor, state.now);
+                } else {
+                    history.end_surge(id, state.now);
+                }
             }
             // Clients do not use the channels of the heartbeats.
             _ if effect.channel().is_some() => (),
             (FaultEffect::Partition(partition), _) => {
                 let Some(history) = &mut scorer.history else { continue };
-                history.note_partition(id, partition, node, state.now);
+                if begins {
+                    history.begin_partition(id, partition, node, state.now);
+                } else {
+                    history.end_partition(id, state.now);
+                }
                 // Clients are with the nodes that reach all others, if there are any.
                 if !partition.is_partial(state.setup.cluster.nodes()) {
                     for node in partition.cut_off(node) {
@@ -102,7 +110,11 @@ fn add_to_history(
             }
             (FaultEffect::Degradation(degradation), _) => {
                 let Some(history) = &mut scorer.history else { continue };
-                history.note_degradation(id, degradation, node, state.now);
+                if begins {
+                    history.begin_degradation(id, degradation, node, state.now);
+                } else {
+                    history.end_degradation(id, state.now);
+                }
                 for node in degradation.nodes(node) {
                     scorer.record(node, Status::Degraded(id), begins, state.now);
                 }

@@ -129,7 +129,7 @@ fn start_crash(
     record_start(state, fault);
 
     if let Some(leaders) = &mut state.leaders {
-        leaders.node_crashed(node, state.now);
+        leaders.stop_leading(node, state.now);
     }
     let pairs = state.counted_pairs_of(node);
     for number in 0..state.detectors.len() {

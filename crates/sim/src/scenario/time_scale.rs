@@ -108,8 +108,7 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
 
     let check_period = scenario.detector.check.period().seconds();
     // A heartbeat that only counts from the next check waits for one, too.
-    let checks =
-        if scenario.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
+    let checks = if scenario.detector.timestamp == HeartbeatTimestamp::Noticed { 2.0 } else { 1.0 };
     let jitter = policy.confirm_jitter.seconds();
     let longest_timeout = timeout + (max - min) + jitter + checks * check_period;
 

@@ -217,7 +217,7 @@ impl Observer<'_> {
             CheckSchedule::Scan { interval, phase: Some(phase) } => {
                 (interval.nanos(), phase.nanos())
             }
-            CheckSchedule::Grid(width) => (width.nanos(), 0),
+            CheckSchedule::Bucket(width) => (width.nanos(), 0),
             // Scans in a random phase have no fixed times, and a timer causes no wait.
             CheckSchedule::Scan { phase: None, .. } | CheckSchedule::Timer => return None,
         };
@@ -264,7 +264,7 @@ impl Observer<'_> {
         let arrivals_vary = self.loss > 0.0 || self.latency.varies();
         let observed_gaps_vary = arrivals_vary
             || !self.gap.equals_interval
-            || scenario.detector.timestamp == HeartbeatTimestamp::NextScan;
+            || scenario.detector.timestamp == HeartbeatTimestamp::Noticed;
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
         // A handshake adds a round trip to that of the probe.
         let latencies_per_probe = if scenario.has_handshakes() { 4.0 } else { 2.0 };

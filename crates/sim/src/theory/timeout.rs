@@ -66,7 +66,7 @@ impl TimeoutModel {
             (HeartbeatTimestamp::Arrival, _) => Ok(configured(TimeoutStart::HeartbeatArrived)),
             // The observer only looks at heartbeats in periodic scans, so the timeout lasts from
             // one scan to the first after the deadline: 40 s with a scan every 5 s become 45 s.
-            (HeartbeatTimestamp::NextScan, CheckSchedule::Scan { interval, .. })
+            (HeartbeatTimestamp::Noticed, CheckSchedule::Scan { interval, .. })
                 if silence.min == silence.max =>
             {
                 let scans = silence.min.nanos() / interval.nanos() + 1;

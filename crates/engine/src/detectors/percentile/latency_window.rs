@@ -21,7 +21,7 @@ pub(super) struct LatencyWindow {
 }
 
 /// A chunk that grows beyond this length is split in half.
-const MAX_CHUNK: usize = 512;
+const MAX_CHUNK_LEN: usize = 512;
 
 impl LatencyWindow {
     /// The largest number of values. When it is exceeded, the oldest value is removed early.
@@ -51,12 +51,12 @@ impl LatencyWindow {
             self.chunks.push(Vec::new());
         }
         // A latency above all others goes into the last chunk.
-        let position = self.chunk_of(latency).min(self.chunks.len() - 1);
-        let chunk = &mut self.chunks[position];
+        let chunk_index = self.chunk_of(latency).min(self.chunks.len() - 1);
+        let chunk = &mut self.chunks[chunk_index];
         chunk.insert(chunk.partition_point(|other| *other < latency), latency);
-        if chunk.len() > MAX_CHUNK {
-            let upper_half = chunk.split_off(MAX_CHUNK / 2);
-            self.chunks.insert(position + 1, upper_half);
+        if chunk.len() > MAX_CHUNK_LEN {
+            let upper_half = chunk.split_off(MAX_CHUNK_LEN / 2);
+            self.chunks.insert(chunk_index + 1, upper_half);
         }
     }
 
@@ -85,13 +85,13 @@ impl LatencyWindow {
 
     fn remove_oldest(&mut self) {
         let Some((_, latency)) = self.arrivals.pop_front() else { return };
-        let position = self.chunk_of(latency);
-        let Some(chunk) = self.chunks.get_mut(position) else { return };
+        let chunk_index = self.chunk_of(latency);
+        let Some(chunk) = self.chunks.get_mut(chunk_index) else { return };
         if let Ok(found) = chunk.binary_search(&latency) {
             chunk.remove(found);
         }
         if chunk.is_empty() && self.chunks.len() > 1 {
-            self.chunks.remove(position);
+            self.chunks.remove(chunk_index);
         }
     }
 
@@ -141,7 +141,7 @@ mod tests {
                 }
                 let expected = reference(&all, now, window);
                 assert_eq!(latencies.len(), expected.len());
-                assert!(latencies.chunks.iter().all(|chunk| chunk.len() <= MAX_CHUNK));
+                assert!(latencies.chunks.iter().all(|chunk| chunk.len() <= MAX_CHUNK_LEN));
                 for level in [0.01, 0.5, 0.9, 0.95, 0.99, 1.0] {
                     let rank = ((level * expected.len() as f64 - 1e-9).ceil() as usize).max(1);
                     assert_eq!(

@@ -45,7 +45,7 @@ fn timeouts(detector: &Percentile, minutes: &[u64]) -> Vec<f64> {
                 heartbeat(minute as f64 * 60.0 + 2.0 * heartbeat_number as f64, millis),
             );
         }
-        found.push(detector.deadline(&history).seconds() - history.last.seconds());
+        found.push(detector.deadline(&history).seconds() - history.last_heartbeat.seconds());
     }
     found
 }
@@ -114,7 +114,7 @@ fn only_latencies_within_the_window_count() {
         }
         detector.heartbeat_received(&mut history, heartbeat(40.0 + silence, 100));
         assert_eq!(history.timeout.seconds(), known, "{what}");
-        assert_eq!(detector.deadline(&history), history.last + history.timeout);
+        assert_eq!(detector.deadline(&history), history.last_heartbeat + history.timeout);
     }
 }
 

@@ -50,14 +50,17 @@ impl Model {
         /// The cube of the result must fit into a double.
         const MAX_DEPTH: f64 = 1e300;
 
-        // φ is −log₁₀ of a probability. The depth is −ln of the same probability.
         let depth = (threshold * LN_10).min(MAX_DEPTH);
         match self {
             Model::Normal => normal_quantile_of_depth(depth),
             // The exponent must be ln(exp(depth) − 1). The first form is precise for a small depth,
             // and the second cannot overflow for a large one.
-            Model::Logistic if depth < 1.0 => logistic_root(libm::log(libm::expm1(depth))),
-            Model::Logistic => logistic_root(depth + libm::log1p(-libm::exp(-depth))),
+            Model::Logistic if depth < 1.0 => {
+                inverse_of_logistic_exponent(libm::log(libm::expm1(depth)))
+            }
+            Model::Logistic => {
+                inverse_of_logistic_exponent(depth + libm::log1p(-libm::exp(-depth)))
+            }
             Model::Exponential => depth,
         }
     }
@@ -74,7 +77,7 @@ fn logistic_exponent(y: f64) -> (f64, f64) {
 
 /// The inverse of [`logistic_exponent`], by Newton's method. The curve is odd and gets steeper away
 /// from zero, so the steps approach the root from one side.
-fn logistic_root(exponent: f64) -> f64 {
+fn inverse_of_logistic_exponent(exponent: f64) -> f64 {
     /// A safe limit; a few steps are enough.
     const MAX_STEPS: u32 = 100;
     let target = exponent.abs();

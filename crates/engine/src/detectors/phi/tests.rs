@@ -171,7 +171,7 @@ fn akka_ignores_outages_and_the_others_learn_them() {
             heartbeats
                 .iter()
                 .for_each(|millis| phi.heartbeat_received(&mut history, heartbeat(at(*millis))));
-            assert_eq!(history.window.mean() < 1.1e9, skips, "{model} {setting}");
+            assert_eq!(history.intervals.mean() < 1.1e9, skips, "{model} {setting}");
         }
     }
 }
@@ -288,6 +288,6 @@ fn the_timeout_without_faults_is_known_in_advance() {
     ] {
         let found = phi(keys).time_to_suspicion(&steady(deviation, loss));
         let known = known.map(Span::from_seconds);
-        assert_eq!(found, known.map(SilenceBeforeSuspicion::of), "{keys}");
+        assert_eq!(found, known.map(SilenceBeforeSuspicion::fixed), "{keys}");
     }
 }

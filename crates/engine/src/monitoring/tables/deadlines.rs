@@ -32,12 +32,13 @@ pub(super) struct Row<D: Detector> {
 }
 
 impl<D: Detector> Deadlines<D> {
-    pub(super) fn new(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
+    pub(super) fn new(policy: &MonitoringPolicy<D>, observer_count: usize) -> Self {
         if policy.has_fixed_timeout_from_arrival() {
-            return Deadlines::ByMessage(LastMessages::shared_by(1, observers).remove(0));
+            let unshared = LastMessages::shared_by(1, observer_count).remove(0);
+            return Deadlines::ByMessage(unshared);
         }
         let empty_row = |_| Row { histories: Vec::new(), deadlines: Vec::new() };
-        Deadlines::BySubject((0..observers).map(empty_row).collect())
+        Deadlines::BySubject((0..observer_count).map(empty_row).collect())
     }
 
     /// An observer starts to watch these subjects, none of which will have more than
@@ -154,7 +155,7 @@ impl<D: Detector> Deadlines<D> {
     }
 
     /// An observer trusts these subjects again, for which a detector may shorten their deadlines.
-    /// Returns the earliest deadline that may have changed.
+    /// Returns the earliest deadline that may have changed, or [`Time::NEVER`] if none has.
     #[inline]
     pub(super) fn trusted_again(
         &mut self,

@@ -80,9 +80,9 @@ impl LastMessages {
 
     /// The views of this many detectors. The first is the writer, so its detector must learn of
     /// each message before the others.
-    pub(super) fn shared_by(detectors: usize, observers: usize) -> Vec<LastMessages> {
-        let by_observer = Rc::new(RefCell::new(vec![Messages::default(); observers]));
-        let bits = (0..detectors).map(|number| WRITER << number);
+    pub(super) fn shared_by(detector_count: usize, observer_count: usize) -> Vec<LastMessages> {
+        let by_observer = Rc::new(RefCell::new(vec![Messages::default(); observer_count]));
+        let bits = (0..detector_count).map(|number| WRITER << number);
         let all_bits = bits.clone().sum();
         bits.map(|own_bit| LastMessages { by_observer: Rc::clone(&by_observer), own_bit, all_bits })
             .collect()

@@ -1,7 +1,7 @@
 //! The subjects that have missed a deadline without any heartbeat since the run began.
 //!
-//! This changes no opinion. The scorer counts wrong opinions about such subjects as effects of the
-//! start.
+//! This changes no opinion. But if the first heartbeats need 5 s to spread and the timeout is 3 s,
+//! the wrong opinions at 3 s are effects of the start, and the scorer keeps them out of its rates.
 
 use hbsim_base::units::Time;
 
@@ -24,7 +24,8 @@ impl NeverHeard {
     /// These subjects have missed a deadline. `words` are the bits of their [`EntrySet`].
     #[inline(always)]
     pub(super) fn note_silence(&mut self, words: &[u64], silence: Silence) {
-        // A silence that began with the run means that no heartbeat has come yet.
+        // A silence that began with the run means that no heartbeat has come yet. Any later
+        // silence began with a heartbeat.
         if silence.since == Time::ZERO {
             self.insert(words);
         } else if self.0.is_some() {
@@ -50,8 +51,8 @@ impl NeverHeard {
     }
 
     #[inline(always)]
-    pub(super) fn contains(&self, number: usize) -> bool {
-        self.0.as_ref().is_some_and(|set| set.contains(number))
+    pub(super) fn contains(&self, entry: usize) -> bool {
+        self.0.as_ref().is_some_and(|set| set.contains(entry))
     }
 
     #[inline(always)]

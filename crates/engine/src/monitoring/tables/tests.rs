@@ -204,7 +204,7 @@ fn a_table_finds_the_same_as_watching_each_pair() {
         MonitoringPolicy { at_deadline: AtDeadline::Late, ..fixed() },
         MonitoringPolicy { check: scan, at_deadline: AtDeadline::Late, ..variable() },
         MonitoringPolicy { check: scan, ..fixed() },
-        MonitoringPolicy { check: CheckSchedule::Grid(s(3)), ..variable() },
+        MonitoringPolicy { check: CheckSchedule::Bucket(s(3)), ..variable() },
         MonitoringPolicy { verdict: confirm(2), ..variable() },
         MonitoringPolicy { verdict: VerdictPolicy { successes: 2, ..verdict }, ..fixed() },
         MonitoringPolicy { verdict: VerdictPolicy { probation: s(12), ..verdict }, ..fixed() },
