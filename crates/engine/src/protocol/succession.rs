@@ -34,27 +34,37 @@ pub(crate) struct Succession {
     contacts: BTreeSet<NodeId>,
     /// A former leader that never stepped down, and reaches the side of its successor again. It is
     /// about to call `take_over`.
-    pub(crate) returning: Option<NodeId>,
-    /// The former leaders that are dead for the cluster.
-    pub(crate) dead: BTreeSet<NodeId>,
+    returning: Option<NodeId>,
+    dead: BTreeSet<NodeId>,
 }
 
 impl Succession {
+    /// The former leaders that are dead for the cluster.
+    pub(crate) fn dead_leaders(&self) -> &BTreeSet<NodeId> {
+        &self.dead
+    }
+
+    /// Whether this former leader is back, and must call `take_over`.
+    #[inline]
+    pub(crate) fn is_returning(&self, node: NodeId) -> bool {
+        self.returning == Some(node)
+    }
+
     /// A node takes over. Returns its predecessor, if that is declared dead now.
-    pub(crate) fn take_over(&mut self, leader: NodeId) -> Option<NodeId> {
-        let has_made_way = self.resigned_at.is_some() && self.returning == Some(leader);
-        let is_known_alive = self.heard_after_resignation.contains(&leader);
-        let is_reelected = self.leader == Some(leader);
-        let declared_dead =
-            if has_made_way || is_known_alive || is_reelected { None } else { self.leader };
+    pub(crate) fn take_over(&mut self, successor: NodeId) -> Option<NodeId> {
+        let predecessor = self.leader;
+        let is_handover = self.heard_after_resignation.contains(&successor)
+            || (self.resigned_at.is_some() && self.is_returning(successor));
+        let is_reelected = predecessor == Some(successor);
+        let declared_dead = if is_handover || is_reelected { None } else { predecessor };
 
         // Only the verdicts are kept. All other fields describe the previous leadership.
         let mut dead = std::mem::take(&mut self.dead);
-        dead.remove(&leader);
+        dead.remove(&successor);
         if let Some(predecessor) = declared_dead {
             dead.insert(predecessor);
         }
-        *self = Succession { leader: Some(leader), dead, ..Succession::default() };
+        *self = Succession { leader: Some(successor), dead, ..Succession::default() };
         declared_dead
     }
 
@@ -63,7 +73,7 @@ impl Succession {
         if self.leader == Some(node) {
             self.resigned_at.get_or_insert(now);
         }
-        if self.returning == Some(node) {
+        if self.is_returning(node) {
             self.returning = None;
         }
     }
@@ -92,7 +102,7 @@ impl Succession {
         let reaches_cluster = self.leader == Some(to) || self.contacts.contains(&to);
         let is_from_former_leader = acting == Some(from) && self.leader != Some(from);
         if is_from_former_leader && reaches_cluster {
-            self.returning = acting;
+            self.returning = Some(from);
         }
         if let Some(partner) = self.partner_of_leader(from, to) {
             self.contacts.insert(partner);

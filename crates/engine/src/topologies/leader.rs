@@ -62,7 +62,7 @@ use crate::protocol::{
     Authority, Cluster, ConnectionEvent, Context, ElectionRole, MissedTimers, NodeId, NodeRole,
     Opinion, PayloadId, Properties, RandomPurpose, ResumeOrder, Topology, Traffic, Watches,
 };
-use state::MemberState;
+use state::{ALWAYS_RECENT, MemberState};
 
 /// The number of an election, and of the leadership that follows it.
 type Term = u32;
@@ -544,10 +544,7 @@ impl Leader {
         context.set_election_role(ElectionRole::Leader);
 
         if self.check_quorum {
-            state.last_replies.clear();
-            state.last_replies.resize(context.cluster().members as usize, context.now());
-            // The leader always counts towards its own majority.
-            state.last_replies[me.index()] = Time::NEVER;
+            state.reset_replies(me, context.cluster().members, context.now());
             self.schedule_quorum_check(state, context, context.now());
         }
 
@@ -670,7 +667,7 @@ impl Leader {
         }
 
         let replied_at = state.majority_replied_since(majority(context.cluster()));
-        if replied_at == Time::NEVER {
+        if replied_at == ALWAYS_RECENT {
             return; // The leader is the only member.
         }
         if context.now() > replied_at + self.quorum_period() {
@@ -811,12 +808,12 @@ impl Leader {
                 "an election timeout of {min} is not longer than the interval of {interval}: \
                  followers would start an election between two heartbeats"
             );
-            let min = interval.times(3);
-            let max = interval.times(6);
+            let usual_min = interval.times(3);
+            let usual_max = interval.times(6);
             table.report(
                 "election_timeout",
                 reason,
-                format!("write election_timeout = [\"{min}\", \"{max}\"]"),
+                format!("write election_timeout = [\"{usual_min}\", \"{usual_max}\"]"),
             );
         }
 
@@ -905,7 +902,9 @@ impl Predictable for Leader {
             messages: 2.0 * heartbeats,
             timers: 2.0,
             watches: follower_share,
+            // Every member can become the leader, and then watches the others.
             reserved_watches: members - follower_share,
+            // These two sizes are rough guesses.
             bytes: 64.0,
             payload_bytes: (2 * size_of::<NodeId>()) as f64,
             ..Cost::default()

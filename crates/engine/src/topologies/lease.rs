@@ -116,6 +116,18 @@ enum Role {
     Demoting,
 }
 
+impl Role {
+    /// Only a record that was written after an `Acquire` or a `Renew` can be the reply to it.
+    #[inline]
+    fn is_answered_by(self, record: Record) -> bool {
+        match self {
+            Role::Candidate { asked_at: Some(since) }
+            | Role::Leader { unconfirmed_since: Some(since) } => since <= record.written,
+            _ => false,
+        }
+    }
+}
+
 impl Default for Role {
     fn default() -> Role {
         Role::Candidate { asked_at: None }
@@ -291,8 +303,8 @@ impl Lease {
     /// A candidate asks for the lease. If an earlier request is pending, `asked_at` keeps its time,
     /// so that the reply to it still counts.
     fn acquire(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
-        let asked_at = self.pending_since(member, context).or(Some(context.now()));
-        member.role = Role::Candidate { asked_at };
+        let asked_at = self.pending_since(member, context).unwrap_or(context.now());
+        member.role = Role::Candidate { asked_at: Some(asked_at) };
         send_to_store(context, Message::Acquire(record));
     }
 
@@ -311,16 +323,11 @@ impl Lease {
         }
 
         let is_mine = record.holder == Some(context.me());
-        let is_waiting = self.pending_since(member, context).is_some();
-        // Only a record that was written after a request can be the reply to it.
-        let is_granted = match member.role {
-            Role::Candidate { asked_at: Some(since) }
-            | Role::Leader { unconfirmed_since: Some(since) } => is_mine && since <= record.written,
-            _ => false,
-        };
+        let has_pending_request = self.pending_since(member, context).is_some();
+        let is_granted = is_mine && member.role.is_answered_by(record);
 
         match &mut member.role {
-            Role::Candidate { .. } if is_granted && is_waiting => {
+            Role::Candidate { .. } if is_granted && has_pending_request => {
                 member.role = Role::Leader { unconfirmed_since: None };
                 // A candidacy is what counts as an election in the results.
                 context.set_election_role(ElectionRole::Candidate);
@@ -353,7 +360,7 @@ impl Lease {
 
         // A candidate asks for a free lease at once. The lease can also still be in its own name,
         // because it has restarted or given up. A store that runs the detector gives that back.
-        let asks_back = is_mine && self.store_watches() && !is_waiting && !is_granted;
+        let asks_back = is_mine && self.store_watches() && !has_pending_request && !is_granted;
         if let Role::Candidate { .. } = member.role
             && (record.holder.is_none() || asks_back)
         {
@@ -372,20 +379,20 @@ fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
 }
 
 /// With `poll_every`, a member watches the holder, and each change of the record is a heartbeat of
-/// that holder. `previous` is the holder in the record before.
+/// that holder.
 fn report_change_to_detector(
     member: &mut Member,
     context: &mut impl Context<Lease>,
-    previous: Option<NodeId>,
+    previous_holder: Option<NodeId>,
     record: Record,
 ) {
     member.is_lease_expired = false;
     let me = context.me();
-    let is_new_holder = previous != record.holder;
+    let is_new_holder = previous_holder != record.holder;
 
     // A member does not watch itself.
     if is_new_holder
-        && let Some(previous) = previous
+        && let Some(previous) = previous_holder
         && previous != me
     {
         context.unwatch(previous);

@@ -68,9 +68,10 @@ pub(crate) struct Packet {
 }
 
 impl Own {
-    /// Builds the protocol whose nodes are `N`, for [`AddedKind::new`].
+    /// Builds the protocol whose nodes are `N`, for [`AddedKind::new`]. The crate that reads
+    /// settings knows no protocols, so it gets an `Any`, and `read` asks for the real type again.
     pub fn protocol_of<N: Node>(settings: N::Settings) -> Box<dyn Any> {
-        let protocol: Arc<dyn AnyProtocol> = Arc::new(Protocol::<N>(settings));
+        let protocol: Arc<dyn AnyProtocol> = Arc::new(Protocol::<N> { settings });
         Box::new(protocol)
     }
 
@@ -110,11 +111,11 @@ impl Own {
         let elects_leader = protocol.elects_leader();
         let mut verdict_by = None;
         if !elects_leader && !matches!(detection, Detection::ByMonitors(_)) {
-            let usual = match detection {
+            let default_verdict_by = match detection {
                 Detection::ByPeers(max_subjects) if max_subjects < members - 1 => VerdictBy::First,
                 _ => VerdictBy::Majority,
             };
-            verdict_by = Some(default(usual).read(table, "verdict_by", "", &())?);
+            verdict_by = Some(default(default_verdict_by).read(table, "verdict_by", "", &())?);
         }
 
         Some(Own {
@@ -140,6 +141,11 @@ impl Own {
     /// Passes an event to the user's code.
     fn handle(&self, process: &mut dyn AnyProcess, context: &mut dyn Context<Own>, event: Event) {
         guarded(context, |context| process.handle(self, context, event));
+    }
+
+    #[inline]
+    fn uses_detector(&self) -> bool {
+        !matches!(self.detection, Detection::ByProtocol { .. })
     }
 
     /// The timeout that the protocol states, if it detects failures itself.
@@ -214,9 +220,8 @@ impl Topology for Own {
         // The engine cannot know how the protocol works. Its heartbeats may be replies, and if it
         // needs no detector, its nodes may pass on heartbeats and opinions.
         properties.heartbeats.are_replies = true;
-        let needs_no_detector = watches == Watches::Nobody;
-        properties.heartbeats.are_relayed = needs_no_detector;
-        properties.relays_opinions = needs_no_detector;
+        properties.heartbeats.are_relayed = !self.uses_detector();
+        properties.relays_opinions = !self.uses_detector();
         properties.watches = watches;
         properties
     }

@@ -61,7 +61,7 @@ impl Deaths {
 
         // The leader that it replaces is dead for the cluster, even if this member has never missed
         // it. The member may have restarted since, or have won before its own timeout had expired.
-        for replaced in context.succession().dead.clone() {
+        for replaced in context.succession().dead_leaders().clone() {
             if !self.dead.contains(replaced) {
                 self.on_leader_lost(context, replaced, silent_since);
             }
@@ -129,7 +129,8 @@ impl Deaths {
         }
     }
 
-    /// As follower: replaces the dead nodes by the list in a heartbeat of the leader.
+    /// As follower: replaces the dead nodes by the list in a heartbeat of the leader. A heartbeat
+    /// without a list says that nobody is dead.
     #[inline]
     pub(super) fn adopt_list(
         &mut self,

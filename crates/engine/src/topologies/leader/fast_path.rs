@@ -5,7 +5,7 @@
 //! `replay` functions afterwards update the state and the timers as the handlers would have done.
 //! The test `exact_shortcuts_change_no_result` in the crate `sim` checks that both ways agree.
 
-use hbsim_base::units::{MinMax, Time};
+use hbsim_base::units::Time;
 
 use super::state::MemberState;
 use super::{Leader, Message, Timer, majority, others};
@@ -24,7 +24,6 @@ impl Shortcuts for Leader {
     ) -> Option<Exchange> {
         let Timer::Heartbeat(due_time) = timer else { return None };
         let leader = view.state;
-        let MinMax { min, max } = self.election_timeout;
         if !leader.is_leader() || leader.next_heartbeat != Some(due_time) {
             return None;
         }
@@ -44,7 +43,8 @@ impl Shortcuts for Leader {
             living += 1;
             first_deadline = first_deadline.min(follower.election_deadline);
             if self.check_quorum {
-                first_deadline = first_deadline.min(leader.last_replies[node.index()] + min);
+                let reply_deadline = leader.last_replies[node.index()] + self.election_timeout.min;
+                first_deadline = first_deadline.min(reply_deadline);
             }
         }
         if living < majority(view.cluster) {
@@ -53,13 +53,16 @@ impl Shortcuts for Leader {
 
         // The leader has no timeout for a reply. But the fast path also takes this as the time by
         // which all timers of a round have expired. A heartbeat that is in time arrives within
-        // `max`, and starts an election timeout of at most `max`.
-        let timeout = Some(max + max);
+        // one election timeout, and starts another.
+        let timeout = Some(self.election_timeout.max + self.election_timeout.max);
         let kind = Self::message_kind(&Message::HeartbeatReply(leader.term));
         Some(Exchange {
             extra_bytes: u64::from(self.entry_bytes) * leader.deaths.nodes().len() as u64,
             reply: Some(Reply { kind, meaning: ReplyMeaning::Heartbeat, timeout }),
-            protocol_timeout: Some(RoundDeadline { first: first_deadline, after_previous: min }),
+            protocol_timeout: Some(RoundDeadline {
+                first: first_deadline,
+                after_previous: self.election_timeout.min,
+            }),
             ..self.heartbeat_schedule.exchange(view.me, due_time)
         })
     }

@@ -1,16 +1,24 @@
-//! The state of a member.
+//! What a member remembers of elections, and of its leader or its followers.
+//!
+//! Timers cannot be cancelled. So the fields `next_…` say which timer of each kind counts.
+//! `Time::NEVER` there means that none is set.
 
 use hbsim_base::units::{Span, Time};
 
+use super::Term;
 use super::deaths::Deaths;
 use crate::protocol::{ElectionRole, NodeId};
 use crate::topologies::DueTime;
+
+/// The entry of the leader itself in `last_replies`. It is later than any reply, so the leader
+/// always counts towards its own majority.
+pub(super) const ALWAYS_RECENT: Time = Time::NEVER;
 
 /// The state of a member. Only its term and its vote survive a restart.
 pub(crate) struct MemberState {
     pub(super) role: ElectionRole,
     /// The newest known term.
-    pub(super) term: u32,
+    pub(super) term: Term,
     /// Whether it has voted in this term.
     pub(super) has_voted: bool,
     /// Whether it is waiting for pre-votes.
@@ -35,7 +43,7 @@ pub(crate) struct MemberState {
     /// As leader with `check_quorum`: when the last reply of each member arrived.
     pub(super) last_replies: Vec<Time>,
     /// A buffer to sort `last_replies`.
-    pub(super) sorted_replies: Vec<Time>,
+    sorted_replies: Vec<Time>,
     /// As leader with `check_quorum`: when to check again whether a majority still replies.
     pub(super) next_quorum_check: Time,
 }
@@ -43,6 +51,7 @@ pub(crate) struct MemberState {
 impl MemberState {
     /// A member that starts. If it forgot its vote, it could vote twice in a term.
     pub(super) fn from_disk(disk: &[u8]) -> MemberState {
+        // At the first start, the disk is empty: that gives term 0 and no vote.
         let (term, has_voted) = postcard::from_bytes(disk).unwrap_or_default();
         MemberState {
             role: ElectionRole::Follower,
@@ -65,19 +74,21 @@ impl MemberState {
     }
 
     /// Enters a newer term, in which it has not voted yet.
-    pub(super) fn store_new_term(&mut self, disk: &mut Vec<u8>, term: u32) {
-        self.store(disk, term, false);
+    pub(super) fn store_new_term(&mut self, disk: &mut Vec<u8>, term: Term) {
+        self.term = term;
+        self.has_voted = false;
+        self.write_to(disk);
     }
 
     /// Uses up its vote in this term, which can be a newer one.
-    pub(super) fn store_vote(&mut self, disk: &mut Vec<u8>, term: u32) {
-        self.store(disk, term, true);
+    pub(super) fn store_vote(&mut self, disk: &mut Vec<u8>, term: Term) {
+        self.term = term;
+        self.has_voted = true;
+        self.write_to(disk);
     }
 
-    fn store(&mut self, disk: &mut Vec<u8>, term: u32, has_voted: bool) {
-        self.term = term;
-        self.has_voted = has_voted;
-        *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");
+    fn write_to(&self, disk: &mut Vec<u8>) {
+        *disk = postcard::to_stdvec(&(self.term, self.has_voted)).expect("numbers can be written");
     }
 
     #[inline]
@@ -111,9 +122,14 @@ impl MemberState {
         }
     }
 
-    /// As leader: the latest time since which a majority has replied. The leader's own entry is
-    /// `Time::NEVER`, which sorts as the newest. With `[NEVER, 9 s, 7 s, 4 s, 2 s]` and a majority
-    /// of three, the result is 7 s.
+    /// As a new leader: acts as if all members had just replied.
+    pub(super) fn reset_replies(&mut self, me: NodeId, members: u32, now: Time) {
+        self.last_replies = vec![now; members as usize];
+        self.last_replies[me.index()] = ALWAYS_RECENT;
+    }
+
+    /// As leader: the latest time since which a majority has replied. With the replies
+    /// `[ALWAYS_RECENT, 9 s, 7 s, 4 s, 2 s]` and a majority of three, the result is 7 s.
     pub(super) fn majority_replied_since(&mut self, majority: usize) -> Time {
         self.sorted_replies.clone_from(&self.last_replies);
         let (_, replied_at, _) =

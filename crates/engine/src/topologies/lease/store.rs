@@ -1,4 +1,7 @@
-//! The store that keeps the lease.
+//! The store that keeps the lease, such as etcd.
+//!
+//! It has one `Record`, which names the holder, and sends that record as its reply. If it takes the
+//! lease from n0, that is the verdict that n0 is dead. Any later message of n0 ends the verdict.
 
 use std::collections::BTreeSet;
 
@@ -12,35 +15,40 @@ pub(crate) struct Store {
     record: Record,
     /// A real store keeps the lease on disk. Here a restarted one gives it to nobody until its
     /// holder has renewed it, or must have given up.
-    waits_until: Time,
+    recovers_until: Time,
     /// Former holders that have been silent since they lost the lease.
-    dead: BTreeSet<NodeId>,
+    dead_holders: BTreeSet<NodeId>,
 }
 
 impl Store {
-    pub(super) fn start(lease: &Lease, now: Time) -> Store {
-        let waits_until = if now == Time::ZERO { now } else { now + lease.time_to_stop() };
-        Store { record: Record { holder: None, written: now }, waits_until, dead: BTreeSet::new() }
+    pub(super) fn start(config: &Lease, now: Time) -> Store {
+        let is_restart = now > Time::ZERO;
+        let recovers_until = if is_restart { now + config.time_to_stop() } else { now };
+        Store {
+            record: Record { holder: None, written: now },
+            recovers_until,
+            dead_holders: BTreeSet::new(),
+        }
     }
 
     #[inline]
     pub(super) fn on_message(
         &mut self,
-        lease: &Lease,
+        config: &Lease,
         context: &mut impl Context<Lease>,
         from: NodeId,
         sent: Time,
         message: Message,
     ) {
-        if self.dead.remove(&from) {
+        if self.dead_holders.remove(&from) {
             context.declare_alive(from);
             context.unwatch(from);
         }
 
         // After a restart, only a renewal tells the store who holds the lease.
-        if context.now() < self.waits_until {
+        if context.now() < self.recovers_until {
             if let Message::Renew = message {
-                self.hand_over(lease, context, Some(from));
+                self.replace_holder(config, context, Some(from));
             }
             return;
         }
@@ -49,14 +57,15 @@ impl Store {
             // The holder extends its lease.
             Message::Renew | Message::Acquire(_) if self.record.holder == Some(from) => {
                 self.record.written = context.now();
-                if lease.store_watches() {
+                if config.store_watches() {
                     context.heartbeat_received(from, sent);
                 }
             }
             // Compare-and-swap: nobody has written since the candidate read the record.
             Message::Acquire(seen) if seen == self.record => {
-                return self.hand_over(lease, context, Some(from));
+                return self.replace_holder(config, context, Some(from));
             }
+            // A `Read`, or a request that fails. The reply shows who holds the lease.
             _ => (),
         }
         context.send(from, Message::Record(self.record));
@@ -65,32 +74,33 @@ impl Store {
     /// The detector of the store has declared a node dead.
     pub(super) fn on_expiry(
         &mut self,
-        lease: &Lease,
+        config: &Lease,
         context: &mut impl Context<Lease>,
         node: NodeId,
     ) {
         if self.record.holder == Some(node) {
-            self.hand_over(lease, context, None);
+            self.replace_holder(config, context, None);
         }
     }
 
     /// Takes the lease from its holder, which is the verdict of the cluster, and gives it to
-    /// another node or to nobody.
-    fn hand_over(
+    /// another node or to nobody. Sends the new record to all members, or only to the new holder
+    /// if the others poll.
+    fn replace_holder(
         &mut self,
-        lease: &Lease,
+        config: &Lease,
         context: &mut impl Context<Lease>,
         holder: Option<NodeId>,
     ) {
         if let Some(previous) = self.record.holder {
-            self.dead.insert(previous);
+            self.dead_holders.insert(previous);
             context.declare_dead(previous);
         }
         self.record = Record { holder, written: context.now() };
-        self.waits_until = context.now();
+        self.recovers_until = context.now(); // The holder is known, so any recovery is over.
 
         let reply = Message::Record(self.record);
-        if lease.store_watches() {
+        if config.store_watches() {
             if let Some(holder) = holder {
                 context.watch(holder);
             }

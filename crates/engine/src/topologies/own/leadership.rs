@@ -19,20 +19,20 @@
 
 use std::collections::BTreeSet;
 
+use super::Own;
 use super::node::unknown_reason;
-use super::{Detection, Own};
 use crate::protocol::{Context, ElectionRole, NodeId};
 
 /// The part of one process in the elections.
 pub(super) struct Leadership {
     role: ElectionRole,
     /// The former leaders that this process has declared dead.
-    verdicts: BTreeSet<NodeId>,
+    declared_dead: BTreeSet<NodeId>,
 }
 
 impl Leadership {
     pub(super) fn new() -> Leadership {
-        Leadership { role: ElectionRole::Follower, verdicts: BTreeSet::new() }
+        Leadership { role: ElectionRole::Follower, declared_dead: BTreeSet::new() }
     }
 
     /// The user's code has reported a role.
@@ -65,13 +65,13 @@ impl Leadership {
         let me = context.me();
         let dead_predecessor = context.succession().take_over(me);
         if let Some(node) = dead_predecessor
-            && let Detection::ByProtocol { .. } = own.detection
+            && !own.uses_detector()
         {
             context.consider_dead(node, unknown_reason(context.now()));
         }
 
-        for node in context.succession().dead.clone() {
-            if self.verdicts.insert(node) {
+        for node in context.succession().dead_leaders().clone() {
+            if self.declared_dead.insert(node) {
                 context.declare_dead(node);
             }
         }
@@ -83,15 +83,15 @@ impl Leadership {
     /// are alive again.
     pub(super) fn follow_succession(&mut self, own: &Own, context: &mut dyn Context<Own>) {
         let me = context.me();
-        if context.succession().returning == Some(me) {
+        if context.succession().is_returning(me) {
             self.take_over(own, context);
         }
 
-        let still_dead = &context.succession().dead;
-        let alive_again: Vec<NodeId> = self.verdicts.difference(still_dead).copied().collect();
+        let still_dead = context.succession().dead_leaders();
+        let alive_again: Vec<NodeId> = self.declared_dead.difference(still_dead).copied().collect();
         for node in alive_again {
-            self.verdicts.remove(&node);
-            if let Detection::ByProtocol { .. } = own.detection {
+            self.declared_dead.remove(&node);
+            if !own.uses_detector() {
                 context.trust(node);
             }
             context.declare_alive(node);

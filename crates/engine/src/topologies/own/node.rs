@@ -105,7 +105,7 @@ impl<N: Node> Host<'_, N> {
     /// The same for a packet that stands for so many bytes.
     pub fn send_with_size(&mut self, to: u32, packet: &[u8], bytes: u32) {
         let to = self.checked_id(to, "sends a packet to");
-        self.state.storm_count.check(self.own, self.context, self.packet_sent);
+        self.state.storm_count.fail_if_storm(self.own, self.context, self.packet_sent);
         self.state.storm_count.packets += 1;
 
         let payload_id = self.context.store_payload(packet);
@@ -121,16 +121,16 @@ impl<N: Node> Host<'_, N> {
 
     /// Sets a timer that expires once. It waits while the process is paused, and ends with a crash.
     pub fn set_timer(&mut self, delay: Span, timer: N::Timer) {
-        self.state.storm_count.check(self.own, self.context, self.packet_sent);
+        self.state.storm_count.fail_if_storm(self.own, self.context, self.packet_sent);
         self.state.storm_count.timers += 1;
 
-        let HostState { timers, free_timers, .. } = &mut *self.state;
-        let position = free_timers.pop().unwrap_or_else(|| {
+        let HostState { timers, free_slots, .. } = &mut *self.state;
+        let slot = free_slots.pop().unwrap_or_else(|| {
             timers.push(None);
             timers.len() as u32 - 1
         });
-        timers[position as usize] = Some(timer);
-        self.context.wake_at(self.context.now() + delay.min(Span::LONGEST), position);
+        timers[slot as usize] = Some(timer);
+        self.context.wake_at(self.context.now() + delay.min(Span::LONGEST), slot);
     }
 
     /// Tells the detector to expect heartbeats of a node from now on.
@@ -141,8 +141,7 @@ impl<N: Node> Host<'_, N> {
         }
         let is_allowed = match self.own.detection {
             Detection::ByPeers(max_subjects) => self.state.watched.len() <= max_subjects as usize,
-            // Only monitors watch, and only members are watched.
-            Detection::ByMonitors(_) => self.me() >= self.nodes() && subject < self.nodes(),
+            Detection::ByMonitors(_) => self.is_monitor(self.me()) && !self.is_monitor(subject),
             Detection::ByProtocol { .. } => false,
         };
         if !is_allowed {
@@ -164,7 +163,7 @@ impl<N: Node> Host<'_, N> {
     /// Tells the detector of a sign of life. It only counts if this node watches the subject.
     pub fn heartbeat(&mut self, subject: u32) {
         let subject = self.checked_id(subject, "reports a heartbeat of");
-        if let Detection::ByProtocol { .. } = self.own.detection {
+        if !self.own.uses_detector() {
             fail("it reports a heartbeat, but with ByProtocol there is no detector".to_owned());
         }
         self.context.heartbeat_received(subject, self.packet_sent.unwrap_or(self.context.now()));
@@ -173,7 +172,7 @@ impl<N: Node> Host<'_, N> {
     /// Reports a new opinion of this node. At its start, it trusts all others.
     pub fn report(&mut self, subject: u32, opinion: Opinion) {
         let subject = self.checked_id(subject, "reports an opinion of");
-        if !matches!(self.own.detection, Detection::ByProtocol { .. }) {
+        if self.own.uses_detector() {
             fail(format!(
                 "it reports an opinion, but with {:?} the detector does",
                 self.own.detection
@@ -194,7 +193,7 @@ impl<N: Node> Host<'_, N> {
         if !self.own.elects_leader {
             fail("it reports a role, but does not state `elects_leader`".to_owned());
         }
-        if self.me() >= self.nodes() {
+        if self.is_monitor(self.me()) {
             fail("it reports a role, but a monitor takes no part in elections".to_owned());
         }
 
@@ -224,6 +223,10 @@ impl<N: Node> Host<'_, N> {
         self.context.records_events()
     }
 
+    fn is_monitor(&self, node: u32) -> bool {
+        node >= self.nodes()
+    }
+
     /// The id of a node. Ends the run if there is no such node; `action` is for that message.
     fn checked_id(&self, node: u32, action: &str) -> NodeId {
         let last = self.context.cluster().nodes() - 1;
@@ -238,10 +241,10 @@ impl<N: Node> Host<'_, N> {
 pub(super) struct HostState<T> {
     random: Random,
     /// The pending timers. The engine only takes timers that it can copy, so it gets their
-    /// positions in this list.
+    /// slots in this list.
     timers: Vec<Option<T>>,
-    /// The positions in `timers` that are `None`, and can be used again.
-    free_timers: Vec<u32>,
+    /// The slots in `timers` that are `None`, and can be used again.
+    free_slots: Vec<u32>,
     watched: BTreeSet<u32>,
     pub(super) leadership: Leadership,
     /// The true time of the last event.
@@ -261,7 +264,7 @@ impl<T> HostState<T> {
         HostState {
             random: context.random(RandomPurpose::PeerChoice, context.me()),
             timers: Vec::new(),
-            free_timers: Vec::new(),
+            free_slots: Vec::new(),
             watched: BTreeSet::new(),
             leadership: Leadership::new(),
             last_event: context.now(),
@@ -275,15 +278,16 @@ impl<T> HostState<T> {
     /// Moves the clock of the node forward to the current event.
     pub(super) fn advance_clock(&mut self, context: &dyn Context<Own>) {
         if context.now() > self.last_event {
+            // `at_rate` turns clock time into true time, and this is the reverse.
             self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
             self.last_event = context.now();
             self.packets_this_instant = 0;
         }
     }
 
-    pub(super) fn take_timer(&mut self, position: u32) -> T {
-        self.free_timers.push(position);
-        self.timers[position as usize].take().expect("a timer expires once")
+    pub(super) fn take_timer(&mut self, slot: u32) -> T {
+        self.free_slots.push(slot);
+        self.timers[slot as usize].take().expect("a timer expires once")
     }
 }
 
@@ -305,7 +309,7 @@ impl StormCount {
     ///
     /// This is not a method of the generic [`Host`], which is compiled in the user's crate, perhaps
     /// without optimisation.
-    fn check(&mut self, own: &Own, context: &dyn Context<Own>, packet_sent: Option<Time>) {
+    fn fail_if_storm(&mut self, own: &Own, context: &dyn Context<Own>, packet_sent: Option<Time>) {
         /// A storm is counted over this time, or over one interval if that is shorter.
         const STORM_PERIOD: Span = Span::from_secs(1);
         /// So many packets and timers of one node are a storm. Even a protocol in Python reaches

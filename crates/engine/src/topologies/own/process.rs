@@ -12,8 +12,11 @@ use super::{Detection, Host, Node, Own};
 use crate::protocol::{Context, NodeId, Opinion, PayloadId};
 
 /// A protocol with its settings.
-pub(super) struct Protocol<N: Node>(pub N::Settings);
+pub(super) struct Protocol<N: Node> {
+    pub settings: N::Settings,
+}
 
+/// The functions of [`Node`] that need only the settings.
 pub(super) trait AnyProtocol: Send + Sync {
     fn detection(&self, nodes: u32) -> Detection;
     fn elects_leader(&self) -> bool;
@@ -30,6 +33,7 @@ pub(crate) trait AnyProcess {
     fn handle(&mut self, own: &Own, context: &mut dyn Context<Own>, event: Event);
 }
 
+/// Which handler of the [`Node`] must run. A timer is given by its slot in the [`HostState`].
 pub(crate) enum Event {
     Timer(u32),
     Packet { from: NodeId, sent: Time, payload_id: PayloadId },
@@ -39,11 +43,11 @@ pub(crate) enum Event {
 
 impl<N: Node> AnyProtocol for Protocol<N> {
     fn detection(&self, nodes: u32) -> Detection {
-        N::detection(&self.0, nodes)
+        N::detection(&self.settings, nodes)
     }
 
     fn elects_leader(&self) -> bool {
-        N::elects_leader(&self.0)
+        N::elects_leader(&self.settings)
     }
 
     fn start(&self, own: &Own, context: &mut dyn Context<Own>) -> Box<dyn AnyProcess> {
@@ -54,7 +58,7 @@ impl<N: Node> AnyProtocol for Protocol<N> {
 
         let mut state = HostState::new(context);
         let mut host = Host { context, own, state: &mut state, packet_sent: None };
-        Box::new(Process { node: N::start(&self.0, &mut host), state })
+        Box::new(Process { node: N::start(&self.settings, &mut host), state })
     }
 }
 
@@ -64,12 +68,13 @@ impl<N: Node> AnyProcess for Process<N> {
         state.advance_clock(context);
         let host = &mut Host { context, own, state, packet_sent: None };
         match event {
-            Event::Timer(position) => {
-                let timer = host.state.take_timer(position);
+            Event::Timer(slot) => {
+                let timer = host.state.take_timer(slot);
                 node.on_timer(host, timer);
             }
             Event::Packet { from, sent, payload_id } => {
                 host.packet_sent = Some(sent);
+                // A packet can show that a replaced leader is alive or back: see `leadership.rs`.
                 if own.elects_leader {
                     let me = host.context.me();
                     let acting = host.context.acting_leader();
