@@ -40,7 +40,7 @@ use crate::protocol::{
 };
 use counters::Counters;
 use digests::EntryCount;
-use partners::{Partners, Seeds};
+use partners::{Partners, SeededCluster};
 
 /// Plain gossip only sends `Table`. The others belong to the other values of [`ExchangeMode`].
 #[derive(Clone, Copy, Debug)]
@@ -60,6 +60,9 @@ pub(crate) enum Message {
     /// The wanted entries.
     Delta(EntryCount, PayloadId),
 }
+
+/// The offset of a table in a payload that contains nothing else.
+const WHOLE_PAYLOAD: usize = 0;
 
 /// The next round is due.
 #[derive(Clone, Copy, Debug)]
@@ -127,7 +130,7 @@ impl Topology for Gossip {
         // get extra messages, so that the parts of a split cluster meet again.
         if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
             let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
-            let extra_partners = partners.select_extra(self.seeds(), me, &mut random);
+            let extra_partners = partners.select_extra(self.seeded_cluster(), me, &mut random);
             for other in extra_partners.into_iter().flatten() {
                 context.send(other, message);
             }
@@ -155,13 +158,13 @@ impl Topology for Gossip {
 
         match message {
             Message::Table(table) => {
-                self.merge_table(state, context, table, 0, sent);
+                self.merge_table(state, context, table, WHOLE_PAYLOAD, sent);
                 if self.exchange == ExchangeMode::PushPullAck {
                     context.send(from, Message::Ack);
                 }
             }
             Message::TableExchange(table) | Message::Delta(_, table) => {
-                self.merge_table(state, context, table, 0, sent)
+                self.merge_table(state, context, table, WHOLE_PAYLOAD, sent)
             }
             Message::Digest(theirs) => {
                 digests::reply_to_digest(&mut state.counters, context, from, theirs)
@@ -244,7 +247,7 @@ impl Topology for Gossip {
 
 impl Gossip {
     /// Takes over all higher counters, and reports their members as alive. The table begins at
-    /// `offset` in the payload, which is 0 except in a `DigestReply`.
+    /// `offset` in the payload.
     fn merge_table(
         &self,
         state: &mut Member,
@@ -257,8 +260,8 @@ impl Gossip {
 
         // If `start` has estimated too low, the others know a higher counter of this member from
         // before its restart. It continues from there, but that is no heartbeat.
-        if let Some(me) = my_entry(context) {
-            risen.remove(me);
+        if let Some(entry) = my_entry(context) {
+            risen.remove(entry);
         }
         if self.has_leaves {
             risen = self.report_leaves(state, context, &risen, sent);
@@ -430,8 +433,8 @@ impl Gossip {
         }
     }
 
-    fn seeds(&self) -> Seeds {
-        Seeds { seeds: self.seeds, members: self.members }
+    fn seeded_cluster(&self) -> SeededCluster {
+        SeededCluster { seeds: self.seeds, members: self.members }
     }
 
     /// A counter grows by at most this much in an average round.
@@ -456,11 +459,11 @@ impl Traffic for Gossip {
     fn message_kind(message: &Message) -> usize {
         match message {
             Message::Table(_) => 0,
-            Message::TableExchange(_) => 1,
+            Message::TableExchange(_) => 1, // "offer"
             Message::TableRequest => 2,
             // These share an index in `message_kinds`, because no `ExchangeMode` sends both.
             Message::Digest(_) | Message::Ack => 3,
-            Message::DigestReply(..) => 4,
+            Message::DigestReply(..) => 4, // "answer"
             Message::Delta(..) => 5,
         }
     }
@@ -504,7 +507,8 @@ impl Predictable for Gossip {
             ExchangeMode::PushPull => (1.0, 2.0),
             ExchangeMode::PushPullAck | ExchangeMode::Digests => (2.0, 2.0),
         };
-        let partners = f64::from(self.fanout) + self.seeds().extra_seeds_per_round(self.fanout);
+        let partners =
+            f64::from(self.fanout) + self.seeded_cluster().extra_seeds_per_round(self.fanout);
         let table_entries = f64::from(cluster.members);
         let bytes = table_entries * size_of::<u16>() as f64;
         let cost = Cost {

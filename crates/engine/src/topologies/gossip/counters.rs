@@ -115,8 +115,8 @@ impl Counters {
     #[inline(always)]
     pub(super) fn count_heartbeat(&mut self, entry: usize) {
         // Setting the bit first makes both 6 and 7 continue with 8.
-        let skipped = if self.has_leaves { HAS_LEFT } else { 0 };
-        self.set(entry, (self.get(entry) | skipped) + 1);
+        let leave_bit = if self.has_leaves { HAS_LEFT } else { 0 };
+        self.set(entry, (self.get(entry) | leave_bit) + 1);
     }
 
     pub(super) fn mark_left(&mut self, entry: usize) {
@@ -152,8 +152,8 @@ impl Counters {
         let (blocks, rest) = self.words.as_chunks_mut::<ENTRIES_PER_WORD>();
         let (their_blocks, their_rest) = theirs.as_chunks::<ENTRIES_PER_WORD>();
         let bits = risen.words_mut();
-        for number in 0..blocks.len() {
-            bits[number] = merge_narrow_block(&mut blocks[number], &their_blocks[number]);
+        for block in 0..blocks.len() {
+            bits[block] = merge_narrow_block(&mut blocks[block], &their_blocks[block]);
         }
         if !rest.is_empty() {
             bits[blocks.len()] = merge_narrow_block(rest, their_rest);
@@ -170,17 +170,19 @@ impl Counters {
         if theirs.len() == len {
             theirs.to_mut().resize(2 * len, 0);
         }
-        let (lower, upper) = self.words.split_at_mut(len);
-        let (their_lower, their_upper) = theirs.split_at(len);
+        let (lower_halves, upper_halves) = self.words.split_at_mut(len);
+        let (their_lower_halves, their_upper_halves) = theirs.split_at(len);
 
         for (first, bits) in (0..len).step_by(ENTRIES_PER_WORD).zip(risen) {
             let block = first..len.min(first + ENTRIES_PER_WORD);
-            let mine = lower[block.clone()].iter_mut().zip(&mut upper[block.clone()]);
-            let theirs = their_lower[block.clone()].iter().zip(&their_upper[block]);
+            let my_block =
+                lower_halves[block.clone()].iter_mut().zip(&mut upper_halves[block.clone()]);
+            let their_block =
+                their_lower_halves[block.clone()].iter().zip(&their_upper_halves[block]);
             let mut flags = [0; ENTRIES_PER_WORD];
-            for ((my_halves, their_halves), flag) in mine.zip(theirs).zip(&mut flags) {
-                let (lower, upper) = my_halves;
-                let (their_lower, their_upper) = their_halves;
+            for ((my_counter, their_counter), flag) in my_block.zip(their_block).zip(&mut flags) {
+                let (lower, upper) = my_counter;
+                let (their_lower, their_upper) = their_counter;
 
                 // The upper halves decide, and the lower ones break a tie. Unlike `||` and `&&`,
                 // `|` and `&` do not branch, so the compiler can vectorize this loop.

@@ -26,8 +26,8 @@ const WANTED: u16 = 1;
 /// The replying member has the higher counter, and sends it along.
 const INCLUDED: u16 = 2;
 
-/// How many entries a message has, in three bytes. This keeps messages small, and is enough because
-/// every member has a table of all others.
+/// How many entries a message has, in three bytes. This keeps messages small, and is enough for
+/// 16 million members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EntryCount([u8; 3]);
 
@@ -49,27 +49,26 @@ pub(super) fn reply_to_digest(
     counters: &mut Counters,
     context: &mut impl Context<Gossip>,
     from: NodeId,
-    theirs: PayloadId,
+    digest: PayloadId,
 ) {
-    let me = my_entry(context);
     let len = counters.len();
-    let theirs = context.payload(theirs);
+    let theirs = context.payload(digest);
     // After a restart, the others know a higher counter of this member. It continues from there.
-    if let Some(me) = me {
-        counters.set(me, counters.get(me).max(counter_in(theirs, len, me)));
+    if let Some(entry) = my_entry(context) {
+        counters.set(entry, counters.get(entry).max(counter_in(theirs, len, entry)));
     }
 
-    let mark = |entry| match counters.get(entry).cmp(&counter_in(theirs, len, entry)) {
+    let mark_of = |entry| match counters.get(entry).cmp(&counter_in(theirs, len, entry)) {
         Ordering::Less => WANTED,
         Ordering::Equal => SAME,
         Ordering::Greater => INCLUDED,
     };
-    let marks: Vec<u16> = (0..len).map(mark).collect();
+    let marks: Vec<u16> = (0..len).map(mark_of).collect();
 
-    let entries = count_marks(context.followed(), &marks, |mark| mark != SAME);
+    let differing = count_marks(context.followed(), &marks, |mark| mark != SAME);
     let newer = marked_entries(counters, &marks, INCLUDED);
     let payload_id = context.store_payload(&[marks, newer].concat());
-    context.send(from, Message::DigestReply(EntryCount::new(entries), payload_id));
+    context.send(from, Message::DigestReply(EntryCount::new(differing), payload_id));
 }
 
 /// Sends the entries that the other member wants, if any.
@@ -82,7 +81,7 @@ pub(super) fn send_wanted_entries(
     let marks = &context.payload(reply)[..counters.len()];
     // In a large cluster, tables only have entries for a sample of the members. If this member is
     // not among them, no mark asks for its latest counter, but a real system would send it.
-    let at_least = usize::from(my_entry(context).is_none());
+    let at_least = if my_entry(context).is_none() { 1 } else { 0 };
     let wanted = count_marks(context.followed(), marks, |mark| mark == WANTED).max(at_least);
     if wanted > 0 {
         let payload_id = context.store_payload(&marked_entries(counters, marks, WANTED));
@@ -103,6 +102,7 @@ fn count_marks(
     // An entry of a sample stands for several members.
     let mut count = 0;
     for (entry, mark) in marks.iter().enumerate() {
+        // Multiplying by 0 or 1 avoids a branch that the processor could not predict.
         count += usize::from(is_counted(*mark)) * followed.weight_at(entry) as usize;
     }
     count

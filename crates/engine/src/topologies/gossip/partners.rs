@@ -9,27 +9,27 @@ use smallvec::SmallVec;
 
 use crate::protocol::{NodeId, Random};
 
-/// Usually three partners, or one excluded member.
-type Members = SmallVec<[u32; 4]>;
+/// Ids of members. There are usually three partners and one excluded member, which fit inline.
+type MemberIds = SmallVec<[u32; 4]>;
 
 /// The partners of the current round, and the members that are never chosen.
 pub(super) struct Partners {
-    selected: Members,
+    selected: MemberIds,
     /// This member, those that have left, and with `avoid = "dead"` those that it considers dead.
     /// Sorted by id.
-    excluded: Members,
+    excluded: MemberIds,
 }
 
 /// How many members there are, and how many of them are seeds: the first ones.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Seeds {
+pub(super) struct SeededCluster {
     pub(super) seeds: u32,
     pub(super) members: u32,
 }
 
 impl Partners {
     pub(super) fn new(me: NodeId) -> Partners {
-        Partners { selected: Members::new(), excluded: Members::from_slice(&[me.0]) }
+        Partners { selected: MemberIds::new(), excluded: MemberIds::from_slice(&[me.0]) }
     }
 
     /// Excludes a member from the random choice, or includes it again.
@@ -49,8 +49,8 @@ impl Partners {
     /// must draw a random number from `0..n`.
     #[inline]
     pub(super) fn select(&mut self, fanout: u32, members: u32, below: impl FnMut(u32) -> u32) {
-        let others = members - self.excluded.len() as u32;
-        draw_distinct(&mut self.selected, fanout.min(others), others, below);
+        let eligible = members - self.excluded.len() as u32;
+        draw_distinct(&mut self.selected, fanout.min(eligible), eligible, below);
 
         // The drawn numbers are positions among the members that can be chosen, and become ids
         // here. If 1 and 2 are excluded, the positions 0, 1, 2 are the members 0, 3, 4.
@@ -72,36 +72,37 @@ impl Partners {
     /// The more members are excluded, the more likely is one of them.
     pub(super) fn select_extra(
         &self,
-        cluster: Seeds,
+        cluster: SeededCluster,
         me: NodeId,
         random: &mut Random,
     ) -> [Option<NodeId>; 2] {
-        let Seeds { seeds, members } = cluster;
+        let SeededCluster { seeds, members } = cluster;
         // All four numbers are drawn even if some are not needed, so that the choice of a seed does
         // not depend on whether an excluded member was chosen.
-        let to_excluded = random.fraction();
+        let whether_excluded = random.fraction();
         let which_excluded = random.fraction();
-        let to_seed = random.fraction();
+        let whether_seed = random.fraction();
         let which_seed = random.fraction();
 
         // Neither count includes this member itself.
-        let excluded = self.excluded.len() as u32 - 1;
-        let trusted = members - 1 - excluded;
+        let excluded_count = self.excluded.len() as u32 - 1;
+        let trusted_count = members - 1 - excluded_count;
         let one_of =
             |count: u32, fraction: f64| ((f64::from(count) * fraction) as u32).min(count - 1);
 
         // An excluded member is contacted with probability excluded / (trusted + 1).
         let mut excluded_partner = None;
-        if to_excluded * f64::from(trusted + 1) < f64::from(excluded) {
-            let position = one_of(excluded, which_excluded);
+        if whether_excluded * f64::from(trusted_count + 1) < f64::from(excluded_count) {
+            let position = one_of(excluded_count, which_excluded);
             let others = self.excluded.iter().filter(|member| **member != me.0);
             excluded_partner = others.copied().nth(position as usize).map(NodeId);
         }
 
         // A seed among the partners is enough, unless fewer members are trusted than there are
         // seeds. Otherwise a seed is contacted by chance, or always if nobody is trusted.
-        let has_seed = self.selected.iter().any(|partner| *partner < seeds) && trusted >= seeds;
-        let is_seed_drawn = trusted == 0 || to_seed < cluster.contact_probability();
+        let has_seed =
+            self.selected.iter().any(|partner| *partner < seeds) && trusted_count >= seeds;
+        let is_seed_drawn = trusted_count == 0 || whether_seed < cluster.contact_probability();
         let other_seeds = seeds - u32::from(me.0 < seeds);
         let mut seed_partner = None;
         if other_seeds > 0 && !has_seed && is_seed_drawn {
@@ -112,7 +113,7 @@ impl Partners {
     }
 }
 
-impl Seeds {
+impl SeededCluster {
     /// The probability that a member contacts a seed if none is among its partners.
     fn contact_probability(self) -> f64 {
         f64::from(self.seeds) / f64::from(self.members - 1)
@@ -121,14 +122,14 @@ impl Seeds {
     /// How many seeds a member contacts in a round besides its `fanout` partners, on average over
     /// all members.
     pub(super) fn extra_seeds_per_round(self, fanout: u32) -> f64 {
-        let Seeds { seeds, members } = self;
+        let SeededCluster { seeds, members } = self;
         if seeds == 0 {
             return 0.0;
         }
 
         let others = members - 1;
         // The probability that none of the partners is one of so many seeds.
-        let none_of = |other_seeds: u32| {
+        let probability_to_miss = |other_seeds: u32| {
             if others < seeds {
                 return 1.0; // `select_extra` then ignores the seeds among the partners.
             }
@@ -142,9 +143,9 @@ impl Seeds {
         };
 
         // A seed does not contact itself, so it has one seed fewer to choose from.
-        let for_seed = if seeds > 1 { none_of(seeds - 1) } else { 0.0 };
+        let for_seed = if seeds > 1 { probability_to_miss(seeds - 1) } else { 0.0 };
         let seed_share = f64::from(seeds) / f64::from(members);
-        let without_seed = seed_share * for_seed + (1.0 - seed_share) * none_of(seeds);
+        let without_seed = seed_share * for_seed + (1.0 - seed_share) * probability_to_miss(seeds);
         without_seed * self.contact_probability().min(1.0)
     }
 }
@@ -159,7 +160,7 @@ fn skipping(skipped: u32, position: u32) -> u32 {
 /// Chooses `count` different numbers below `bound` (Floyd's algorithm: Bentley and Floyd,
 /// "Programming pearls", 1987).
 fn draw_distinct(
-    partners: &mut Members,
+    partners: &mut MemberIds,
     count: u32,
     bound: u32,
     mut below: impl FnMut(u32) -> u32,
@@ -183,7 +184,7 @@ mod tests {
     #[test]
     fn partners_are_different_and_all_are_equally_likely() {
         let mut stream = stream();
-        let mut partners = Members::new();
+        let mut partners = MemberIds::new();
         let mut drawn = [0u32; 5];
         for _ in 0..10_000 {
             draw_distinct(&mut partners, 3, 5, |bound| stream.below(bound));
@@ -206,7 +207,8 @@ mod tests {
         for _ in 0..10_000 {
             partners.select(fanout, 6, |bound| stream.below(bound));
             partners.selected().for_each(|partner| drawn[partner.index()] += 1);
-            let others = partners.select_extra(Seeds { seeds, members: 6 }, NodeId(2), &mut stream);
+            let others =
+                partners.select_extra(SeededCluster { seeds, members: 6 }, NodeId(2), &mut stream);
             others.into_iter().flatten().for_each(|other| extra[other.index()] += 1);
         }
         (drawn, extra)
@@ -238,7 +240,11 @@ mod tests {
         partners.select(1, 6, |bound| stream.below(bound));
         for _ in 0..100 {
             assert_eq!(
-                partners.select_extra(Seeds { seeds: 1, members: 6 }, NodeId(0), &mut stream),
+                partners.select_extra(
+                    SeededCluster { seeds: 1, members: 6 },
+                    NodeId(0),
+                    &mut stream
+                ),
                 [None, None]
             );
         }
@@ -281,7 +287,7 @@ mod tests {
             (2, 6, 1, (2.0 / 6.0 * 0.8 + 4.0 / 6.0 * 0.6) * 0.4),
             (1, 6, 2, 5.0 / 6.0 * (0.8 * 0.75) * 0.2),
         ] {
-            let actual = Seeds { seeds, members }.extra_seeds_per_round(fanout);
+            let actual = SeededCluster { seeds, members }.extra_seeds_per_round(fanout);
             assert!(
                 (actual - expected).abs() < 1e-12,
                 "{seeds} of {members}: {actual}, not {expected}"
