@@ -53,5 +53,5 @@ pub use rng::{Random, RandomPurpose, RandomStreams, mix};
 pub(crate) use succession::Succession;
 pub use topology::DisconnectPolicy;
 pub(crate) use topology::{
-    ConnectionEvent, FullTopology, MessageRole, Shortcuts, Topology, Traffic,
+    ConnectionEvent, FullTopology, MessageRole, Shortcuts, Topology, Traffic, kind_index,
 };

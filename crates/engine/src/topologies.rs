@@ -54,7 +54,8 @@ pub struct TopologyReadContext<'a> {
     /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has
     /// no messages for it.
     pub has_leaves: bool,
-    /// Whether clients, actions or a limit depend on the verdicts about all members.
+    /// Whether clients, actions or a limit depend on the verdicts about all members. Then gossip
+    /// simulates them all by default, and not only a sample.
     pub needs_all_verdicts: bool,
     /// Which part of a member handles heartbeats.
     pub heartbeats_by: NodePart,
@@ -67,7 +68,7 @@ pub struct TopologyReadContext<'a> {
 }
 
 impl TopologyReadContext<'_> {
-    /// The context of a plain cluster.
+    /// The context of a scenario that says nothing but the number of members.
     pub fn of(members: Option<u32>) -> Self {
         TopologyReadContext {
             heartbeat_schedule: defaults(&()).expect("no key is required"),
@@ -92,7 +93,7 @@ impl TopologyReadContext<'_> {
     /// A default for how many other members a member contacts: three, or all others in a smaller
     /// cluster, but at least one.
     fn up_to_three_others(&self) -> u32 {
-        self.members.map_or(3, |members| 3.min(members.max(2) - 1))
+        self.members.map_or(3, |members| members.saturating_sub(1).clamp(1, 3))
     }
 }
 

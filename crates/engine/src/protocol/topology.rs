@@ -117,7 +117,7 @@ pub(crate) trait Traffic: Topology {
         0
     }
 
-    /// What a message is for. The name of its kind says that.
+    /// What a message is for. By default, the name of its kind decides that.
     fn message_role(&self, message: &Self::Message) -> MessageRole {
         match self.message_kinds()[Self::message_kind(message)] {
             "heartbeat" | "request" => MessageRole::Request,
@@ -165,13 +165,25 @@ pub(crate) trait Traffic: Topology {
     }
 }
 
+/// The index of a name in [`Traffic::message_kinds`]. In a `const` block, it costs nothing at run
+/// time, and a wrong name does not compile.
+pub(crate) const fn kind_index(kinds: &[&str], name: &str) -> usize {
+    let mut index = 0;
+    // `==` cannot compare strings in a `const fn`.
+    while !kinds[index].eq_ignore_ascii_case(name) {
+        index += 1;
+    }
+    index
+}
+
 /// Hooks that make a simulation faster, and change no result. All of them are optional.
 pub(crate) trait Shortcuts: Topology {
     /// This node will soon receive this payload. A topology can
     /// [`prefetch`](super::prefetch::prefetch) what it will read then.
     fn prefetch(_node: &Self::Node, _payload: &[Self::PayloadItem]) {}
 
-    // The fast path needs `Speed::has_exchanges` in the properties.
+    // The other hooks serve the *fast path*, which counts uneventful rounds of heartbeats without
+    // simulating them (see `exchange.rs`). It needs `Speed::has_exchanges` in the properties.
 
     /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds
     /// the receivers in the order of sending. `None` if anything else can happen.
@@ -201,7 +213,7 @@ pub(crate) trait Shortcuts: Topology {
     }
 
     /// Orders the timers of a node that expire at the same time. The timer of an exchange needs a
-    /// rank of its own.
+    /// rank that no other timer of the node has.
     fn timer_rank(_timer: &Self::Timer) -> u64 {
         0
     }

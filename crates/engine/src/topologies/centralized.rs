@@ -36,11 +36,14 @@ use member::{Member, has_closed_connection};
 use monitor::Monitor;
 use packing::{MESSAGE_KINDS, PackedMessage, PackedTimer, number_after};
 
+/// The number of a heartbeat that gets no reply.
+const UNNUMBERED: u32 = 0;
+
 /// Messages and timers wait in the event queue by the million. So `packing` stores a message in
 /// four bytes and a timer in eight, and each new variant needs its bits there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Message {
-    /// A heartbeat. It has a number if the monitor replies, otherwise 0.
+    /// A heartbeat. It has a number if the monitor replies, and is otherwise [`UNNUMBERED`].
     Heartbeat(u32),
     /// The monitor has received the heartbeat with this number.
     Reply(u32),
@@ -231,7 +234,7 @@ impl Centralized {
     ) {
         self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, heartbeat_timer);
         for receiver in receivers {
-            context.send(receiver, Message::Heartbeat(0).packed());
+            context.send(receiver, Message::Heartbeat(UNNUMBERED).packed());
         }
         self.heartbeat_schedule.repeat_after_fixed_delay(context, heartbeat_timer);
     }
@@ -442,18 +445,20 @@ impl Shortcuts for Centralized {
     }
 
     fn timer_rank(timer: &PackedTimer) -> u64 {
-        u64::from(timer.unpack() == Timer::Monitor)
+        if timer.unpack() == Timer::Monitor { 1 } else { 0 }
     }
 }
 
 impl Predictable for Centralized {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let members = f64::from(cluster.members);
-        let active = f64::from(self.monitors.active_count());
+        let active_monitors = f64::from(self.monitors.active_count());
         let standbys = f64::from(self.monitors.standby_count());
 
         let handled_share = self.monitors.handled_share(members, self.heartbeat_schedule.interval);
-        let replies = if self.acknowledge { active * handled_share.unwrap_or(1.0) } else { 0.0 };
+        let replies =
+            if self.acknowledge { active_monitors * handled_share.unwrap_or(1.0) } else { 0.0 };
+        // The active monitor announces itself to each standby, and all members share that cost.
         let to_standbys = standbys / members;
         let watches = self.monitors.watches_per_member();
         let cost = Cost {
@@ -477,9 +482,9 @@ impl Predictable for Centralized {
             announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
             next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
             traffic: Some(TrafficPattern {
-                replies: if self.acknowledge { active } else { 0.0 },
-                // The member sends `active` of the heartbeats, and monitors send the rest.
-                observer_initiated: to_standbys + watches - active,
+                replies: if self.acknowledge { active_monitors } else { 0.0 },
+                // The member sends a heartbeat to each active monitor. Monitors send the rest.
+                observer_initiated: to_standbys + watches - active_monitors,
                 ..self.monitors.traffic_pattern(cluster, Initiator::Subject)
             }),
             detection: self.monitors.detection_model(Initiator::Subject),

@@ -13,6 +13,9 @@
 //! 3. The global monitor adopts these opinions, and calls `declare_dead` or `declare_alive`. If
 //!    there are several global monitors, they vote first.
 //!
+//! A cluster without regions is divided into equal parts, as many as the key `groups` says. The
+//! code calls these regions, too.
+//!
 //! A region can also have standby coordinators, one of which takes over when the reports stop.
 //! This file shows which role gets which message. Each role then has a file of its own.
 //!
@@ -41,7 +44,7 @@ use super::{
 };
 use crate::protocol::{
     Authority, Capacity, Cluster, ClusterView, Context, Exchange, NodeId, NodeRole, ObserverGroup,
-    Opinion, PayloadId, Properties, Shortcuts, Topology, Traffic, Watches,
+    Opinion, PayloadId, Properties, Shortcuts, Topology, Traffic, Watches, kind_index,
 };
 use coordinator::Coordinator;
 use global::Global;
@@ -228,17 +231,18 @@ impl Topology for Hierarchical {
     }
 
     fn cluster(&self, members: u32) -> Cluster {
-        let coordinators = self.regions.len() as u32 * self.coordinators;
+        let coordinators = self.members_by_region.len() as u32 * self.coordinators;
         Cluster { members, monitors: 0, coordinators, globals: self.globals }
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
-        let region = |members: &Range<u32>| ObserverGroup {
+        let observer_group = |members: &Range<u32>| ObserverGroup {
             observers: self.coordinators_of(cluster, NodeId(members.start)),
             subjects: members.clone(),
         };
         let mut properties = self.heartbeat_schedule.properties();
-        properties.watches = Watches::Groups(self.regions.iter().map(region).collect());
+        properties.watches =
+            Watches::Groups(self.members_by_region.iter().map(observer_group).collect());
         properties.authority = Authority::Protocol;
         properties.reacts_to_opinions = true;
         properties.relays_opinions = true;
@@ -289,27 +293,27 @@ hbsim_base::table! {
         #[serde(skip)]
         report_schedule: HeartbeatSchedule
             => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
-        /// The regions or the groups, with their names.
+        /// The name and the members of each region.
         #[serde(skip)]
-        pub named_groups: Vec<(String, Range<u32>)> => match context.regions {
-            [] => equal_groups(context.members.unwrap_or(1), groups),
+        pub named_regions: Vec<(String, Range<u32>)> => match context.regions {
+            [] => equal_regions(context.members.unwrap_or(1), groups),
             regions => regions.to_vec(),
         },
-        /// The members of each of them.
+        /// The same without the names.
         #[serde(skip)]
-        regions: Vec<Range<u32>>
-            => named_groups.iter().map(|(_, members)| members.clone()).collect(),
+        members_by_region: Vec<Range<u32>>
+            => named_regions.iter().map(|(_, members)| members.clone()).collect(),
     }
     check Hierarchical::check;
 }
 
-/// Divides a cluster without regions among the coordinators. With the usual √N groups, a
+/// Divides a cluster without regions among the coordinators. With the usual √N regions, a
 /// coordinator has about as much to do as the global monitor.
-fn equal_groups(members: u32, count: Option<u32>) -> Vec<(String, Range<u32>)> {
+fn equal_regions(members: u32, count: Option<u32>) -> Vec<(String, Range<u32>)> {
     let count = count.unwrap_or(libm::sqrt(members.into()).round() as u32).min(members);
-    // The first groups get one member more: 8 members in 3 groups are 0..3, 3..6 and 6..8.
-    let start = |group: u32| group * (members / count) + group.min(members % count);
-    (0..count).map(|group| (group.to_string(), start(group)..start(group + 1))).collect()
+    // The first regions get one member more: 8 members in 3 regions are 0..3, 3..6 and 6..8.
+    let start = |region: u32| region * (members / count) + region.min(members % count);
+    (0..count).map(|region| (region.to_string(), start(region)..start(region + 1))).collect()
 }
 
 impl Hierarchical {
@@ -342,7 +346,7 @@ impl Hierarchical {
 
         if self.failover.is_none() {
             let help = "remove it, or write coordinators = 2";
-            Failover::reject(table, "with one coordinator per region", help);
+            Failover::report_unused_keys(table, "with one coordinator per region", help);
         }
     }
 
@@ -352,21 +356,21 @@ impl Hierarchical {
         (self.silent_region == SilentRegion::Dead).then(|| self.uplink.report_timeout())
     }
 
-    /// The region of a coordinator.
-    fn region_number(&self, cluster: Cluster, coordinator: NodeId) -> usize {
+    /// The region of a coordinator, as an index into `members_by_region`.
+    fn region_of_coordinator(&self, cluster: Cluster, coordinator: NodeId) -> usize {
         (cluster.number(coordinator) / self.coordinators) as usize
     }
 
     /// The coordinators of a member's region. Earlier ones take over first.
     fn coordinators_of(&self, cluster: Cluster, member: NodeId) -> Range<u32> {
-        let region = self.regions.partition_point(|members| members.end <= member.0) as u32;
+        let region =
+            self.members_by_region.partition_point(|members| members.end <= member.0) as u32;
         let first = cluster.range(NodeRole::Coordinator).start + region * self.coordinators;
         first..first + self.coordinators
     }
 }
 
-/// The names of the kinds of messages, which `message_kind` indexes. "leave" comes last, so that
-/// `message_kinds` can cut it off.
+/// The names of the kinds of messages. "leave" comes last, so that it can be cut off.
 const MESSAGE_KINDS: &[&str] = &["heartbeat", "report", "verdict", "vote", "role", "leave"];
 
 impl Traffic for Hierarchical {
@@ -376,12 +380,14 @@ impl Traffic for Hierarchical {
 
     fn message_kind(message: &Message) -> usize {
         match message {
-            Message::Heartbeat | Message::HeartbeatQuery => 0,
-            Message::Report(_) => 1,
-            Message::Change(_) => 2,
-            Message::Vote(_) | Message::VoteList(_) => 3,
-            Message::ActiveCoordinator(_) => 4,
-            Message::Leave => 5,
+            Message::Heartbeat | Message::HeartbeatQuery => {
+                const { kind_index(MESSAGE_KINDS, "heartbeat") }
+            }
+            Message::Report(_) => const { kind_index(MESSAGE_KINDS, "report") },
+            Message::Change(_) => const { kind_index(MESSAGE_KINDS, "verdict") },
+            Message::Vote(_) | Message::VoteList(_) => const { kind_index(MESSAGE_KINDS, "vote") },
+            Message::ActiveCoordinator(_) => const { kind_index(MESSAGE_KINDS, "role") },
+            Message::Leave => const { kind_index(MESSAGE_KINDS, "leave") },
         }
     }
 
@@ -426,7 +432,8 @@ impl Shortcuts for Hierarchical {
 impl Predictable for Hierarchical {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let cost = self.cost(cluster);
-        let largest_region = self.regions.iter().map(|members| members.len()).max().unwrap_or(0);
+        let largest_region =
+            self.members_by_region.iter().map(|members| members.len()).max().unwrap_or(0);
         let Uplink { interval, report, .. } = self.uplink;
         let detection = if self.globals > 1 {
             DetectionModel::Unknown("several global monitors learn of a crash at different times")
@@ -457,24 +464,25 @@ impl Hierarchical {
         let members = f64::from(cluster.members);
         let coordinators = f64::from(cluster.coordinators);
         let globals = f64::from(cluster.globals);
-        let regions = self.regions.len() as f64;
+        let regions = self.members_by_region.len() as f64;
         let coordinators_per_region = f64::from(self.coordinators);
 
         // Costs are per member and heartbeat interval. Reports have an interval of their own, so
         // this factor converts from messages of the whole cluster per report interval.
-        let per_report =
+        let to_cost_unit =
             self.heartbeat_schedule.interval.seconds() / self.uplink.interval.seconds() / members;
 
         // Each region reports to all global monitors and to its standbys. Each global monitor that
         // votes sends its list to the others.
         let voters = if self.quorum.needs_votes() { globals } else { 0.0 };
-        let votes = voters * (globals - 1.0);
-        let reports = (regions * (globals + coordinators_per_region - 1.0) + votes) * per_report;
+        let vote_lists = voters * (globals - 1.0);
+        let reports = regions * (globals + coordinators_per_region - 1.0);
         // Each active coordinator announces itself to its standbys.
         let announcements = regions * (coordinators_per_region - 1.0) / members;
-        // The 1 is the heartbeat of the member.
-        let messages = 1.0 + reports + announcements;
+        let heartbeats = 1.0;
+        let messages = heartbeats + (reports + vote_lists) * to_cost_unit + announcements;
 
+        let roster_bytes = coordinators_per_region * Coordinator::BYTES_PER_MEMBER;
         let observer_bytes = coordinators * size_of::<Coordinator>() as f64
             + globals * (size_of::<Global>() as f64 + regions * Global::BYTES_PER_REGION);
 
@@ -484,8 +492,7 @@ impl Hierarchical {
             // its votes, and one for the reports of each region.
             timers: (2.0 * coordinators + voters + regions * globals) / members,
             watches: coordinators_per_region,
-            // The roster of a coordinator needs at most one byte for each member.
-            bytes: coordinators_per_region + observer_bytes / members,
+            bytes: roster_bytes + observer_bytes / members,
             ..Cost::default()
         }
     }

@@ -22,7 +22,7 @@ pub struct TopologyModel {
     pub heartbeat_schedule: HeartbeatSchedule,
     /// What one member costs on average, without packet loss.
     pub cost: Cost,
-    /// How much the table of all members adds to the size of a message, if each round sends one.
+    /// In gossip: how much the table with the heartbeat counters of all members adds to a message.
     pub table_bytes: u64,
     /// Whether each member has a single observer at a time.
     pub has_single_observer: bool,
@@ -32,7 +32,8 @@ pub struct TopologyModel {
     pub has_irregular_probes: bool,
     /// Whether a probe also succeeds if only the machine of a crashed process answers.
     pub only_pings: bool,
-    /// A heartbeat that takes longer can end the connection.
+    /// With `connection_check`: a heartbeat that is delayed for longer than this can make its
+    /// sender close the connection.
     pub longest_delay: Option<Span>,
     /// The interval after a probe that has failed, if it has one of its own.
     pub retry_interval: Option<Span>,
@@ -43,12 +44,12 @@ pub struct TopologyModel {
     /// How often a member exchanges its whole state with another one, besides its heartbeats. That
     /// spreads suspicions and refutations which gossip has missed. Zero if it never does.
     pub push_pull_interval: Span,
-    /// How the messages arise.
+    /// How the messages arise; `None` if the topology does not describe that.
     pub traffic: Option<TrafficPattern>,
     /// How a crash is detected.
     pub detection: DetectionModel,
-    /// Why there is no formula for the rate of false positives. There is one if `detection` has
-    /// observers.
+    /// Why there is no formula for the rate of false positives. It does not apply to
+    /// [`DetectionModel::Observers`], which has a formula.
     pub no_false_positive_formula: &'static str,
 }
 
@@ -89,7 +90,7 @@ pub struct Cost {
     pub reserved_watches: f64,
     /// How many tables with the heartbeats of all members it receives per interval.
     pub tables: f64,
-    /// How many table entries observers have for it.
+    /// How many observers have an entry for it in such a table.
     pub table_entries: f64,
     /// Other memory for it on all nodes, in bytes.
     pub bytes: f64,

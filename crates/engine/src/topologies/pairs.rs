@@ -16,8 +16,11 @@ use crate::protocol::{
 };
 
 impl Topology for Pairs {
+    /// A node remembers nothing: its detector keeps the heartbeats.
     type Node = ();
+    /// The only message is a heartbeat, which needs no content.
     type Message = ();
+    /// The only timer is that of the next heartbeat.
     type Timer = DueTime;
     type PayloadItem = ();
 
@@ -29,6 +32,7 @@ impl Topology for Pairs {
     }
 
     fn on_timer(&self, (): &mut (), context: &mut impl Context<Self>, due_time: DueTime) {
+        // Each of the two `repeat` calls only acts in its own mode of the key `schedule`.
         self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, |due_time| due_time);
         if let Some(partner) = partner(context.me(), context.cluster()) {
             context.send(partner, ());
@@ -58,6 +62,7 @@ impl Topology for Pairs {
 
 /// The partner of a node, unless it is the last of an odd number.
 fn partner(node: NodeId, cluster: Cluster) -> Option<NodeId> {
+    // Flipping the lowest bit swaps 0 and 1, 2 and 3, and so on.
     let partner = NodeId(node.0 ^ 1);
     cluster.is_member(partner).then_some(partner)
 }
@@ -91,8 +96,8 @@ impl Shortcuts for Pairs {
 impl Predictable for Pairs {
     fn model(&self, Cluster { members, .. }: Cluster) -> TopologyModel {
         // With an odd number of members, the last one has no partner.
-        let paired = f64::from(members - members % 2) / f64::from(members);
-        let cost = Cost { messages: paired, watches: paired, ..Cost::default() };
+        let paired_share = f64::from(members - members % 2) / f64::from(members);
+        let cost = Cost { messages: paired_share, watches: paired_share, ..Cost::default() };
         TopologyModel {
             next_heartbeat_waits_for: WaitsFor::Nothing,
             traffic: Some(TrafficPattern::HEARTBEATS_ONLY),

@@ -77,14 +77,14 @@ impl Topology for Peers {
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let me = context.me();
-        let probes = if self.direction == HeartbeatDirection::Pull {
+        let probed_subjects = if self.direction == HeartbeatDirection::Pull {
             self.observers_per_member() as usize
         } else {
             0
         };
         let state = MemberState {
             observer_distances: self.draw_observer_distances(context),
-            probes: vec![Probes::new(context.now()); probes].into_boxed_slice(),
+            probes: vec![Probes::new(context.now()); probed_subjects].into_boxed_slice(),
             started_at: context.now(),
             quorum_state: QuorumState::default(),
         };
@@ -463,12 +463,16 @@ impl Shortcuts for Peers {
             }
         }
 
-        let kind = Self::message_kind(&Message::Reply(view.now));
+        let reply_kind = Self::message_kind(&Message::Reply(view.now));
         // The timer of a probe expires just after its timeout.
         let timeout = probe_timeout + Span::NANOSECOND;
         Some(Exchange {
             kind: Self::message_kind(&Message::Request),
-            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(timeout) }),
+            reply: Some(Reply {
+                kind: reply_kind,
+                meaning: ReplyMeaning::Reply,
+                timeout: Some(timeout),
+            }),
             interval_start: self
                 .heartbeat_schedule
                 .interval_start(IntervalStart::AfterSending(timeout)),
@@ -481,7 +485,7 @@ impl Shortcuts for Peers {
     }
 
     fn timer_rank(timer: &Timer) -> u64 {
-        u64::from(matches!(timer, Timer::Heartbeat(_)))
+        if let Timer::Heartbeat(_) = timer { 1 } else { 0 }
     }
 }
 

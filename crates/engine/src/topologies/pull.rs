@@ -53,7 +53,7 @@ use super::{
 use crate::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::protocol::{
     Cluster, ClusterView, ConnectionEvent, Context, Exchange, NodeId, Opinion, Properties,
-    Shortcuts, Topology, Traffic,
+    Shortcuts, Topology, Traffic, kind_index,
 };
 use prober::{Prober, schedule_owner};
 
@@ -137,7 +137,7 @@ impl Topology for Pull {
             Timer::Monitor => {
                 let Some(group) = &mut prober.group else { return };
                 let action = self.monitors.on_timer(group, context);
-                prober.follow_role(self, context, action);
+                prober.start_probing_on_takeover(self, context, action);
             }
         }
     }
@@ -160,7 +160,8 @@ impl Topology for Pull {
                 context.send(from, reply);
             }
             (Message::ProbeReply(requested_at), Some(prober)) => {
-                if prober.complete_probe(self, context, from, requested_at) {
+                let is_in_time = prober.complete_probe(self, context, from, requested_at);
+                if is_in_time {
                     context.reply_received(from, requested_at, sent);
                 } else if requested_at >= prober.started_at {
                     // The probe has failed already, but a detector may still count its reply. A
@@ -178,7 +179,7 @@ impl Topology for Pull {
             (Message::Monitor(message), Some(prober)) => {
                 let Some(group) = &mut prober.group else { return };
                 let action = self.monitors.on_monitor_message(group, context, from, sent, message);
-                prober.follow_role(self, context, action);
+                prober.start_probing_on_takeover(self, context, action);
             }
             (_, None) => (),
         }
@@ -349,8 +350,7 @@ impl Pull {
     }
 }
 
-/// The names of the kinds of messages, which `message_kind` indexes. "leave" comes last, so that
-/// `message_kinds` can cut it off.
+/// The names of the kinds of messages. "leave" comes last, so that it can be cut off.
 const MESSAGE_KINDS: &[&str] = &["request", "reply", "vote", "role", "role_request", "leave"];
 
 impl Traffic for Pull {
@@ -365,12 +365,20 @@ impl Traffic for Pull {
     #[inline]
     fn message_kind(message: &Message) -> usize {
         match message {
-            Message::ProbeRequest => 0,
-            Message::ProbeReply(_) | Message::LastReply(_) => 1,
-            Message::Monitor(MonitorMessage::Vote(_)) => 2,
-            Message::Monitor(MonitorMessage::ActiveMonitor(_)) => 3,
-            Message::Monitor(MonitorMessage::RoleRequest) => 4,
-            Message::Leave => 5,
+            Message::ProbeRequest => const { kind_index(MESSAGE_KINDS, "request") },
+            Message::ProbeReply(_) | Message::LastReply(_) => {
+                const { kind_index(MESSAGE_KINDS, "reply") }
+            }
+            Message::Monitor(MonitorMessage::Vote(_)) => {
+                const { kind_index(MESSAGE_KINDS, "vote") }
+            }
+            Message::Monitor(MonitorMessage::ActiveMonitor(_)) => {
+                const { kind_index(MESSAGE_KINDS, "role") }
+            }
+            Message::Monitor(MonitorMessage::RoleRequest) => {
+                const { kind_index(MESSAGE_KINDS, "role_request") }
+            }
+            Message::Leave => const { kind_index(MESSAGE_KINDS, "leave") },
         }
     }
 
@@ -421,6 +429,7 @@ impl Shortcuts for Pull {
 
     fn timer_rank(timer: &Timer) -> u64 {
         match timer {
+            // The probes of each subject are an exchange, and so need a rank of their own.
             Timer::Probe(subject, _) => 1 + u64::from(subject.0),
             Timer::ProbeTimeout(..) | Timer::ReplyTimeout(..) | Timer::Monitor => 0,
         }

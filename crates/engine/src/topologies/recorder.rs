@@ -10,7 +10,8 @@ use crate::protocol::{
     Traffic, Watching,
 };
 
-/// A context that records each action as a line of text.
+/// A context that records each action as a line of text, such as `to m0: Heartbeat`. `I` is the
+/// `PayloadItem` of the topology.
 pub(super) struct Recorder<I = ()> {
     pub(super) me: NodeId,
     pub(super) now: Time,
@@ -34,7 +35,7 @@ impl<I: Copy + Debug> Recorder<I> {
         }
     }
 
-    /// A payload that a received message can refer to.
+    /// Stores a payload that a received message can refer to.
     pub(super) fn payload_id(&mut self, items: &[I]) -> PayloadId {
         self.payloads.push(items.to_vec());
         PayloadId((self.payloads.len() - 1) as u32)
@@ -100,7 +101,7 @@ impl<I: Copy + Debug> NodeInfo for Recorder<I> {
     }
 
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
-        RandomStreams::new(1, 0).of(purpose).at(self.cluster.random_stream_id(about), 0)
+        self.random_streams().of(purpose).at(self.cluster.random_stream_id(about), 0)
     }
 
     fn random_streams(&self) -> RandomStreams {

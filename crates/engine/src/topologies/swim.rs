@@ -57,7 +57,7 @@ use crate::monitoring::grid_at_or_after;
 use crate::network::packets::MAX_DATAGRAM_BYTES;
 use crate::protocol::{
     Cluster, Context, NodeId, PayloadId, Properties, Random, RandomPurpose, Shortcuts,
-    SuspicionReason, Topology, Traffic, Watches,
+    SuspicionReason, Topology, Traffic, Watches, kind_index,
 };
 use broadcasts::{BroadcastQueue, Updates};
 use messages::{MemberStatus, Message, MessageKind, Timer, Update};
@@ -65,6 +65,9 @@ use records::Records;
 use shuffle::Shuffle;
 use state::{Belief, MemberRecord, MemberState, Probe, ProbeCursor, RelayedProbe, Suspicion};
 use timing::{SuspicionTimeoutRange, push_pull_scaled, retransmit_limit};
+
+/// The incarnation of all members when the run begins. A forgotten member falls back to it.
+const FIRST_INCARNATION: u64 = 0;
 
 /// The probe number of a message that belongs to no probe.
 const NO_PROBE: u32 = 0;
@@ -173,16 +176,16 @@ impl Topology for Swim {
             }
             // An indirect probe goes from its origin through a helper to the target, and back.
             MessageKind::PingReq => {
-                let target = message.subject;
+                let target = message.third_member;
                 self.ping_for_other(state, context, from, target, probe_number)
             }
             MessageKind::IndirectPing => {
-                let origin = message.subject;
+                let origin = message.third_member;
                 let ack = Message::indirect(MessageKind::IndirectAck, origin, probe_number);
                 self.send(state, context, from, ack)
             }
             MessageKind::IndirectAck => {
-                let origin = message.subject;
+                let origin = message.third_member;
                 // Without Lifeguard there are no nacks, so a helper does not track its pings.
                 if !self.lifeguard || state.end_relayed_probe(RelayedProbe { origin, probe_number })
                 {
@@ -220,7 +223,7 @@ impl Topology for Swim {
         member: NodeId,
     ) {
         state.remembered_members -= 1;
-        state.records.insert(member, 0, Belief::Forgotten);
+        state.records.insert(member, FIRST_INCARNATION, Belief::Forgotten);
         context.consider_dead(member, SuspicionReason::ReportedByOther);
     }
 
@@ -633,12 +636,17 @@ impl Swim {
     }
 
     /// Refutes my own suspicion or death with an incarnation that is higher than the suspected one.
-    fn refute(&self, state: &mut MemberState, context: &mut impl Context<Self>, suspected: u64) {
-        if suspected < state.incarnation || context.is_leaving() {
+    fn refute(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        suspected_incarnation: u64,
+    ) {
+        if suspected_incarnation < state.incarnation || context.is_leaving() {
             return; // It is refuted already, or this member really leaves.
         }
         let me = context.me();
-        let incarnation = suspected + 1;
+        let incarnation = suspected_incarnation + 1;
         state.incarnation = incarnation;
         if self.lifeguard {
             // Being suspected is a sign of bad health.
@@ -905,27 +913,33 @@ impl Swim {
     }
 }
 
+const MESSAGE_KINDS: &[&str] =
+    &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
+
 impl Traffic for Swim {
     fn message_kinds(&self) -> &'static [&'static str] {
-        let all =
-            &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
-        if self.tcp_fallback { all } else { &all[..all.len() - 2] }
+        let first_tcp_kind = const { kind_index(MESSAGE_KINDS, "tcp_ping") };
+        if self.tcp_fallback { MESSAGE_KINDS } else { &MESSAGE_KINDS[..first_tcp_kind] }
     }
 
     #[inline]
     fn message_kind(message: &Message) -> usize {
         match message.kind {
-            MessageKind::Ping | MessageKind::IndirectPing => 0,
-            MessageKind::Ack | MessageKind::IndirectAck => 1,
-            MessageKind::PingReq => 2,
-            MessageKind::Nack => 3,
-            MessageKind::Gossip => 4,
+            MessageKind::Ping | MessageKind::IndirectPing => {
+                const { kind_index(MESSAGE_KINDS, "ping") }
+            }
+            MessageKind::Ack | MessageKind::IndirectAck => {
+                const { kind_index(MESSAGE_KINDS, "ack") }
+            }
+            MessageKind::PingReq => const { kind_index(MESSAGE_KINDS, "ping-req") },
+            MessageKind::Nack => const { kind_index(MESSAGE_KINDS, "nack") },
+            MessageKind::Gossip => const { kind_index(MESSAGE_KINDS, "gossip") },
             MessageKind::PushPullRequest
             | MessageKind::PushPullReply
             | MessageKind::Connect
-            | MessageKind::Accept => 5,
-            MessageKind::TcpPing => 6,
-            MessageKind::TcpAck => 7,
+            | MessageKind::Accept => const { kind_index(MESSAGE_KINDS, "push-pull") },
+            MessageKind::TcpPing => const { kind_index(MESSAGE_KINDS, "tcp_ping") },
+            MessageKind::TcpAck => const { kind_index(MESSAGE_KINDS, "tcp_ack") },
         }
     }
 
@@ -934,7 +948,7 @@ impl Traffic for Swim {
         let updates = if is_push_pull(message.kind) {
             u64::from(self.members)
         } else {
-            u64::from(message.updates)
+            u64::from(message.update_count)
         };
         updates * u64::from(self.entry_bytes)
     }
@@ -1019,7 +1033,7 @@ impl Swim {
             // Each ping and each push-pull gets a reply.
             messages: 2.0 + 2.0 * push_pulls,
             timers: self.probe_timeout.seconds() / interval + push_pull_timers,
-            bytes: BYTES_PER_BROADCAST,
+            bytes: BYTES_FOR_FIRST_UPDATE,
             ..Cost::default()
         }
     }
@@ -1027,4 +1041,5 @@ impl Swim {
 
 /// Memory of a member for its first record and its first broadcast: a small map, and two short
 /// vectors.
-const BYTES_PER_BROADCAST: f64 = (6 * size_of::<MemberRecord>() + 10 * size_of::<Update>()) as f64;
+const BYTES_FOR_FIRST_UPDATE: f64 =
+    (6 * size_of::<MemberRecord>() + 10 * size_of::<Update>()) as f64;

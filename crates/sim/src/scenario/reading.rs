@@ -45,7 +45,7 @@ pub(super) fn read_scenario(
     if let Some(members) = &mut members
         && let Some(TopologyConfig::Hierarchical(hierarchy)) = &topology
     {
-        members.groups.clone_from(&hierarchy.named_groups);
+        members.groups.clone_from(&hierarchy.named_regions);
     }
     let member_count = members.as_ref().map_or(UNKNOWN_NODE_COUNT, ClusterConfig::node_count);
     let cluster = match &topology {

@@ -42,15 +42,15 @@ pub(crate) struct Member {
 }
 
 impl Member {
-    /// `first` is when its first heartbeat is due.
     pub(super) fn start(
         config: &Centralized,
         context: &mut impl Context<Centralized>,
-        first: DueTime,
+        first_heartbeat: DueTime,
     ) -> Member {
-        // The run starts with the first monitor active. After a restart, a member must ask.
+        // The run starts with the first monitor active. Later, a member must ask.
         let has_standbys = config.monitors.have_standbys();
-        if has_standbys && context.now() > Time::ZERO {
+        let is_restart = context.now() > Time::ZERO;
+        if has_standbys && is_restart {
             send_to_monitors(context, ROLE_REQUEST);
         }
         Member {
@@ -58,7 +58,7 @@ impl Member {
             last_number: 0,
             last_sent: context.now(),
             awaits_reply: false,
-            next_timer: heartbeat_timer(first),
+            next_timer: heartbeat_timer(first_heartbeat),
         }
     }
 
@@ -93,7 +93,8 @@ impl Member {
 
         if config.acknowledge {
             // The last heartbeat got no reply, so a standby may have taken over.
-            if self.awaits_reply && self.active_monitor.is_some() {
+            let has_standbys = self.active_monitor.is_some();
+            if self.awaits_reply && has_standbys {
                 send_to_monitors(context, ROLE_REQUEST);
             }
             self.last_number = number_after(self.last_number, 1);

@@ -26,7 +26,7 @@ impl Monitor {
     pub(super) fn start(config: &Centralized, context: &mut impl Context<Centralized>) -> Monitor {
         let (group, action) = config.monitors.start(context);
         let mut monitor = Monitor { group, silent_members: BTreeSet::new() };
-        monitor.follow_role(config, context, action);
+        monitor.announce_takeover(config, context, action);
         if config.monitors.watch_monitors {
             config.heartbeat_schedule.start(context, heartbeat_timer);
         }
@@ -46,7 +46,7 @@ impl Monitor {
             }
             Timer::Monitor => {
                 let action = config.monitors.on_timer(&mut self.group, context);
-                self.follow_role(config, context, action);
+                self.announce_takeover(config, context, action);
             }
             Timer::AckTimeout(_) => (),
         }
@@ -71,7 +71,7 @@ impl Monitor {
                     sent,
                     message,
                 );
-                self.follow_role(config, context, action);
+                self.announce_takeover(config, context, action);
             }
             Message::Reply(_) | Message::Leave => (),
         }
@@ -131,7 +131,7 @@ impl Monitor {
     }
 
     /// Announces a takeover to all members, and later repeats that to the silent ones.
-    fn follow_role(
+    fn announce_takeover(
         &mut self,
         config: &Centralized,
         context: &mut impl Context<Centralized>,
@@ -140,10 +140,12 @@ impl Monitor {
         let Some(action) = action else { return };
         // At the start of the run, all members know the active monitor.
         let must_announce = config.monitors.have_standbys() && context.now() > Time::ZERO;
-        if action == FailoverAction::TakeOver && must_announce {
-            self.silent_members.extend(context.cluster().all_members());
-        } else if action == FailoverAction::StepDown {
-            self.silent_members.clear();
+        match action {
+            FailoverAction::TakeOver if must_announce => {
+                self.silent_members.extend(context.cluster().all_members())
+            }
+            FailoverAction::TakeOver | FailoverAction::AnnounceActive => (),
+            FailoverAction::StepDown => self.silent_members.clear(),
         }
 
         for &member in &self.silent_members {

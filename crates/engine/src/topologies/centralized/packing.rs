@@ -94,16 +94,16 @@ impl fmt::Debug for PackedMessage {
 pub(crate) struct PackedTimer(u64);
 
 /// No run is long enough to need this bit for a time.
-const ACK_TIMEOUT: u64 = 1 << 63;
-const MONITOR: u64 = u64::MAX;
+const ACK_TIMEOUT_BIT: u64 = 1 << 63;
+const MONITOR_TIMER: u64 = u64::MAX;
 
 impl Timer {
     #[inline]
     pub(super) const fn packed(self) -> PackedTimer {
         PackedTimer(match self {
             Timer::Heartbeat(DueTime(time)) => time.nanos(),
-            Timer::AckTimeout(DueTime(time)) => ACK_TIMEOUT | time.nanos(),
-            Timer::Monitor => MONITOR,
+            Timer::AckTimeout(DueTime(time)) => ACK_TIMEOUT_BIT | time.nanos(),
+            Timer::Monitor => MONITOR_TIMER,
         })
     }
 }
@@ -112,9 +112,9 @@ impl PackedTimer {
     #[inline]
     pub(super) fn unpack(self) -> Timer {
         match self.0 {
-            nanos @ ..ACK_TIMEOUT => Timer::Heartbeat(DueTime(Time::from_nanos(nanos))),
-            MONITOR => Timer::Monitor,
-            bits => Timer::AckTimeout(DueTime(Time::from_nanos(bits & !ACK_TIMEOUT))),
+            nanos @ ..ACK_TIMEOUT_BIT => Timer::Heartbeat(DueTime(Time::from_nanos(nanos))),
+            MONITOR_TIMER => Timer::Monitor,
+            bits => Timer::AckTimeout(DueTime(Time::from_nanos(bits & !ACK_TIMEOUT_BIT))),
         }
     }
 }

@@ -22,8 +22,8 @@ use crate::topologies::shared::quorum::Vote;
 /// The state of a coordinator.
 #[derive(Default)]
 pub(crate) struct Coordinator {
-    /// The members of its region.
-    region: Range<u32>,
+    /// The ids of the members of its region.
+    members: Range<u32>,
     /// `None` if the region has one coordinator, which is always active.
     failover_state: Option<FailoverState>,
     /// What it knows while it is active. Empty in a standby.
@@ -69,6 +69,9 @@ enum Contact {
 }
 
 impl Coordinator {
+    /// The memory for each member of its region.
+    pub(super) const BYTES_PER_MEMBER: f64 = size_of::<Contact>() as f64;
+
     /// Starts as active coordinator or as standby.
     pub(super) fn start(
         config: &Hierarchical,
@@ -76,9 +79,9 @@ impl Coordinator {
     ) -> Coordinator {
         let me = context.me();
         let cluster = context.cluster();
-        let region = config.regions[config.region_number(cluster, me)].clone();
-        let coordinators = config.coordinators_of(cluster, NodeId(region.start));
-        let mut coordinator = Coordinator { region, ..Coordinator::default() };
+        let members = config.members_by_region[config.region_of_coordinator(cluster, me)].clone();
+        let coordinators = config.coordinators_of(cluster, NodeId(members.start));
+        let mut coordinator = Coordinator { members, ..Coordinator::default() };
         if let Some(failover) = &config.failover {
             let (failover_state, _) = failover.start(context, coordinators, Timer::Failover);
             coordinator.failover_state = Some(failover_state);
@@ -113,7 +116,7 @@ impl Coordinator {
         }
 
         if self.active.roster.unheard > 0 {
-            self.active.roster.record(&self.region, member, Contact::Heard);
+            self.active.roster.record(&self.members, member, Contact::Heard);
         }
         context.heartbeat_received(member, sent);
 
@@ -139,7 +142,7 @@ impl Coordinator {
         // From now on, the opinion is its own.
         self.active.inherited.remove(&member);
         if dead {
-            self.active.roster.record(&self.region, member, Contact::TimedOut);
+            self.active.roster.record(&self.members, member, Contact::TimedOut);
         }
         self.update_and_report(config, context, Vote { subject: member, dead });
     }
@@ -151,15 +154,15 @@ impl Coordinator {
         context: &mut impl Context<Hierarchical>,
         vote: Vote,
     ) {
-        let dead = &mut self.active.dead;
-        match dead.binary_search(&vote.subject) {
-            Err(position) if vote.dead => dead.insert(position, vote.subject),
-            Ok(position) if !vote.dead => _ = dead.remove(position),
+        let dead_members = &mut self.active.dead;
+        match dead_members.binary_search(&vote.subject) {
+            Err(position) if vote.dead => dead_members.insert(position, vote.subject),
+            Ok(position) if !vote.dead => _ = dead_members.remove(position),
             _ => return, // The list says so already.
         }
 
         if config.uplink.report == Reporting::Event {
-            self.send_to_observers(context, Message::Change(vote));
+            self.send_to_globals_and_standbys(context, Message::Change(vote));
         }
     }
 
@@ -174,7 +177,7 @@ impl Coordinator {
             count: self.active.dead.len() as u32,
             complete: self.active.roster.unknown == 0,
         };
-        self.send_to_observers(context, Message::Report(list));
+        self.send_to_globals_and_standbys(context, Message::Report(list));
 
         // The announcement of the takeover may have been lost.
         if self.must_announce_to_members && self.active.roster.unheard > 0 {
@@ -182,8 +185,11 @@ impl Coordinator {
         }
     }
 
-    /// Sends a message to the global monitors and the standbys.
-    fn send_to_observers(&self, context: &mut impl Context<Hierarchical>, message: Message) {
+    fn send_to_globals_and_standbys(
+        &self,
+        context: &mut impl Context<Hierarchical>,
+        message: Message,
+    ) {
         for global in context.cluster().nodes_with_role(NodeRole::Global) {
             context.send(global, message);
         }
@@ -254,7 +260,7 @@ impl Coordinator {
                 self.announce_to_members(context);
             }
             Some(FailoverAction::StepDown) => {
-                for member in self.region.clone() {
+                for member in self.members.clone() {
                     context.unwatch(NodeId(member));
                 }
                 self.active = ActiveState::default();
@@ -269,7 +275,7 @@ impl Coordinator {
     /// Watches all members, inherits the deaths that it has learned of as a standby, and tells the
     /// other coordinators.
     fn take_over(&mut self, context: &mut impl Context<Hierarchical>) {
-        for member in self.region.clone() {
+        for member in self.members.clone() {
             context.watch(NodeId(member));
         }
 
@@ -278,7 +284,7 @@ impl Coordinator {
         self.active = ActiveState {
             dead: self.reported_deaths.dead().collect(),
             inherited: self.reported_deaths.dead().collect(),
-            roster: Roster::new(&self.region),
+            roster: Roster::new(&self.members),
         };
         self.reported_deaths = ReportedDeaths::default();
         for member in &self.active.dead {
@@ -290,7 +296,7 @@ impl Coordinator {
     /// Tells members that it is active, unless they have sent a heartbeat to it already.
     fn announce_to_members(&self, context: &mut impl Context<Hierarchical>) {
         let me = context.me();
-        for (member, contact) in self.region.clone().zip(&self.active.roster.contacts) {
+        for (member, contact) in self.members.clone().zip(&self.active.roster.contacts) {
             if *contact != Contact::Heard {
                 context.send(NodeId(member), Message::ActiveCoordinator(me));
             }
@@ -308,15 +314,15 @@ pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, vote: Vote
 }
 
 impl Roster {
-    fn new(region: &Range<u32>) -> Roster {
-        let count = region.end - region.start;
-        Roster { contacts: vec![Contact::Unknown; region.len()], unheard: count, unknown: count }
+    fn new(members: &Range<u32>) -> Roster {
+        let count = members.end - members.start;
+        Roster { contacts: vec![Contact::Unknown; members.len()], unheard: count, unknown: count }
     }
 
     /// Records a heartbeat or a timeout of a member.
-    fn record(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
+    fn record(&mut self, members: &Range<u32>, member: NodeId, contact: Contact) {
         // A node outside of the region has no entry, and is ignored.
-        let Some(position) = member.0.checked_sub(region.start) else { return };
+        let Some(position) = member.0.checked_sub(members.start) else { return };
         let Some(entry) = self.contacts.get_mut(position as usize) else { return };
         match entry {
             Contact::Unknown => self.unknown -= 1,

@@ -70,12 +70,12 @@ impl Global {
         let now = context.now();
         let cluster = context.cluster();
         // A report exactly at the timeout is still in time.
-        let timeout = (now + config.uplink.report_timeout()).just_after();
-        let mut regions = Vec::with_capacity(config.regions.len());
-        for (number, members) in (0..).zip(&config.regions) {
+        let deadline = now + config.uplink.report_timeout();
+        let mut regions = Vec::with_capacity(config.members_by_region.len());
+        for (region_index, members) in (0..).zip(&config.members_by_region) {
             let first_coordinator =
                 NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
-            context.wake_at(timeout, Timer::ReportTimeout(number));
+            context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index));
             regions.push(Region {
                 last_coordinator: first_coordinator,
                 last_report_at: now,
@@ -105,8 +105,8 @@ impl Global {
     ) {
         let now = context.now();
         let cluster = context.cluster();
-        let number = config.region_number(cluster, coordinator);
-        let region = &mut self.regions[number];
+        let region_index = config.region_of_coordinator(cluster, coordinator);
+        let region = &mut self.regions[region_index];
         region.last_coordinator = coordinator;
         region.last_report_at = now;
 
@@ -114,7 +114,7 @@ impl Global {
         if !region.expects_report {
             region.expects_report = true;
             let deadline = now + config.uplink.report_timeout();
-            context.wake_at(deadline.just_after(), Timer::ReportTimeout(number as u32));
+            context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index as u32));
         }
 
         let is_dead = &mut self.dead_coordinators[cluster.number(coordinator) as usize];
@@ -128,19 +128,19 @@ impl Global {
         }
     }
 
-    /// Considers the coordinator of the region with this `number` dead if its report is late.
+    /// Considers the coordinator of a region dead if its report is late.
     /// [`SilentRegion`] decides about the members of the region.
     pub(super) fn on_report_timeout(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
-        number: u32,
+        region_index: u32,
     ) {
-        let region = &mut self.regions[number as usize];
+        let region = &mut self.regions[region_index as usize];
         let deadline = region.last_report_at + config.uplink.report_timeout();
         if context.now() <= deadline {
             // The deadline has not passed, usually because a report has moved it.
-            context.wake_at(deadline.just_after(), Timer::ReportTimeout(number));
+            context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index));
             return;
         }
 
@@ -154,7 +154,8 @@ impl Global {
         if config.silent_region == SilentRegion::Dead {
             // The silence counts as a report of all members. The next complete report corrects
             // that, but the first reports after a takeover or restart can be incomplete.
-            let members = Vec::from_iter(config.regions[number as usize].clone().map(NodeId));
+            let members =
+                Vec::from_iter(config.members_by_region[region_index as usize].clone().map(NodeId));
             let complete = false;
             for vote in region.reported_deaths.apply_list(context.now(), &members, complete) {
                 self.adopt_and_vote(config, context, vote);
@@ -189,9 +190,9 @@ impl Global {
         let cluster = context.cluster();
         let lifetime = config.uplink.interval.times(VOTE_LIFETIME_INTERVALS);
         for voter in other_globals(cluster, me) {
-            let number = cluster.number(voter) as usize;
-            if context.now() > self.last_vote_at[number] + lifetime {
-                self.votes_by_global[number] = ReportedDeaths::default();
+            let voter_index = cluster.number(voter) as usize;
+            if context.now() > self.last_vote_at[voter_index] + lifetime {
+                self.votes_by_global[voter_index] = ReportedDeaths::default();
                 config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
             }
         }
@@ -203,7 +204,7 @@ impl Global {
         let complete = self
             .regions
             .iter()
-            .all(|region| region.reported_deaths.has_full_list() || !region.expects_report);
+            .all(|region| region.reported_deaths.has_complete_list() || !region.expects_report);
 
         let list =
             DeadList { dead: context.store_payload(&dead), count: dead.len() as u32, complete };
@@ -221,9 +222,9 @@ impl Global {
         sent: Time,
         votes: Message,
     ) {
-        let number = context.cluster().number(voter) as usize;
-        self.last_vote_at[number] = context.now();
-        for vote in self.votes_by_global[number].apply(context, sent, votes) {
+        let voter_index = context.cluster().number(voter) as usize;
+        self.last_vote_at[voter_index] = context.now();
+        for vote in self.votes_by_global[voter_index].apply(context, sent, votes) {
             config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
         }
     }

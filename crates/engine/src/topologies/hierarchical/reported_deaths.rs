@@ -1,7 +1,7 @@
-//! The members that another node considers dead, from single verdicts and complete lists.
+//! The members that another node considers dead, from single changes and from lists.
 //!
 //! Messages can be lost or overtake each other. For each member, the message that was sent last
-//! counts. So a list also replaces verdicts that were lost.
+//! counts. So a list also replaces changes that were lost.
 //!
 //! For example, in the order of arrival:
 //!
@@ -27,8 +27,8 @@ use crate::topologies::shared::quorum::Vote;
 pub(super) struct ReportedDeaths {
     dead: BTreeSet<NodeId>,
     /// When the newest complete list was sent.
-    last_full_list: Option<Time>,
-    /// When the newest verdict on each member was sent, if that was after the list.
+    complete_list_at: Option<Time>,
+    /// When the newest change of each member was sent, if that was after the complete list.
     changed_at: BTreeMap<NodeId, Time>,
 }
 
@@ -55,7 +55,7 @@ impl ReportedDeaths {
 
     /// Applies a change on one member. Returns whether its status has changed.
     fn apply_change(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
-        let newest = self.changed_at.get(&subject).copied().or(self.last_full_list);
+        let newest = self.changed_at.get(&subject).copied().or(self.complete_list_at);
         if newest.is_some_and(|newest| sent < newest) {
             return false;
         }
@@ -66,21 +66,20 @@ impl ReportedDeaths {
     /// Applies a list of dead members, which must be sorted by id. If it is `complete`, all other
     /// members are alive. Returns the changes.
     pub(super) fn apply_list(&mut self, sent: Time, list: &[NodeId], complete: bool) -> Vec<Vote> {
-        if self.last_full_list.is_some_and(|newest| sent < newest) {
+        if self.complete_list_at.is_some_and(|newest| sent < newest) {
             return Vec::new(); // A newer list has arrived first.
         }
 
-        // What is known of a member only changes if it is older than the list.
-        let is_outdated =
+        let is_list_newer_for =
             |subject| self.changed_at.get(&subject).is_none_or(|newest| *newest < sent);
         let mut changes = Vec::new();
         for &subject in &self.dead {
-            if complete && list.binary_search(&subject).is_err() && is_outdated(subject) {
+            if complete && list.binary_search(&subject).is_err() && is_list_newer_for(subject) {
                 changes.push(Vote { subject, dead: false });
             }
         }
         for &subject in list {
-            if !self.dead.contains(&subject) && is_outdated(subject) {
+            if !self.dead.contains(&subject) && is_list_newer_for(subject) {
                 changes.push(Vote { subject, dead: true });
             }
         }
@@ -91,15 +90,15 @@ impl ReportedDeaths {
 
         // The time of a complete list stands for all members, so older times are no longer needed.
         if complete {
-            self.last_full_list = Some(sent);
+            self.complete_list_at = Some(sent);
             self.changed_at.retain(|_, newest| *newest > sent);
         }
         changes
     }
 
     /// Whether a complete list has arrived.
-    pub(super) fn has_full_list(&self) -> bool {
-        self.last_full_list.is_some()
+    pub(super) fn has_complete_list(&self) -> bool {
+        self.complete_list_at.is_some()
     }
 
     /// The dead members, sorted by id.

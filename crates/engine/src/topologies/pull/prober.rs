@@ -26,13 +26,13 @@ pub(crate) struct Prober {
     pub(super) connected_at: BTreeMap<NodeId, Time>,
     /// Whether the periodic timers are set. They continue until the node crashes, even if it
     /// becomes a standby.
-    has_timers: bool,
+    has_probe_timers: bool,
     /// The id of the first node that it probes.
     first_subject: u32,
     /// The open probes of each subject, in the order of their ids.
     probes: Vec<Probes>,
     /// The subjects whose next probe is due, and waits for the end of the last one.
-    waiting: BTreeSet<NodeId>,
+    overdue: BTreeSet<NodeId>,
 }
 
 impl Prober {
@@ -45,12 +45,12 @@ impl Prober {
         let subjects = cluster.range(if is_member { NodeRole::Monitor } else { NodeRole::Member });
         let mut prober = Prober {
             group: None,
-            has_timers: is_member,
+            has_probe_timers: is_member,
             started_at: context.now(),
             connected_at: BTreeMap::new(),
             first_subject: subjects.start,
             probes: vec![Probes::new(context.now()); subjects.len()],
-            waiting: BTreeSet::new(),
+            overdue: BTreeSet::new(),
         };
 
         if is_member {
@@ -64,20 +64,20 @@ impl Prober {
         } else {
             let (group, action) = config.monitors.start(context);
             prober.group = Some(group);
-            prober.follow_role(config, context, action);
+            prober.start_probing_on_takeover(config, context, action);
         }
         prober
     }
 
     /// Starts the timers for probes when the monitor becomes active for the first time.
-    pub(super) fn follow_role(
+    pub(super) fn start_probing_on_takeover(
         &mut self,
         config: &Pull,
         context: &mut impl Context<Pull>,
         action: Option<FailoverAction>,
     ) {
-        if action == Some(FailoverAction::TakeOver) && !self.has_timers {
-            self.has_timers = true;
+        if action == Some(FailoverAction::TakeOver) && !self.has_probe_timers {
+            self.has_probe_timers = true;
             let phase_index = context.cluster().number(context.me());
             for member in context.cluster().all_members() {
                 config.heartbeat_schedule.start_nth(context, member, phase_index, |due_time| {
@@ -88,7 +88,7 @@ impl Prober {
     }
 
     /// Sends a request, and sets the timer for its timeout. If the probe must wait for an open one,
-    /// it is only noted in `waiting`, and `plan_next_probe` sends it later.
+    /// it is only noted in `overdue`, and `plan_next_probe` sends it later.
     pub(super) fn send_probe(
         &mut self,
         config: &Pull,
@@ -98,7 +98,7 @@ impl Prober {
         let now = context.now();
         let index = self.index_of(subject);
         if config.probe_can_outlast_interval() && self.has_open_probe(subject) {
-            self.waiting.insert(subject);
+            self.overdue.insert(subject);
             return;
         }
 
@@ -107,8 +107,8 @@ impl Prober {
         self.connected_at.remove(&subject);
         context.send(subject, Message::ProbeRequest);
         // A reply exactly at the timeout is still in time.
-        let timeout = (now + config.first_timeout()).just_after();
-        context.wake_at(timeout, Timer::ProbeTimeout(subject, now));
+        let expires_at = (now + config.first_timeout()).just_after();
+        context.wake_at(expires_at, Timer::ProbeTimeout(subject, now));
     }
 
     /// A reply has arrived. Returns false if its probe has ended already.
@@ -166,8 +166,8 @@ impl Prober {
                     && let Some(probes) = self.probes.get(index as usize)
                 {
                     self.connected_at.insert(peer, now);
-                    let timeout = (now + config.probe_timeout).just_after();
-                    context.wake_at(timeout, Timer::ReplyTimeout(peer, probes.last_sent()));
+                    let expires_at = (now + config.probe_timeout).just_after();
+                    context.wake_at(expires_at, Timer::ReplyTimeout(peer, probes.last_sent()));
                 }
             }
             ConnectionEvent::Refused { sent, message: Message::ProbeRequest } => {
@@ -227,7 +227,7 @@ impl Prober {
         });
 
         // At a fixed rate, the next probe may be overdue already.
-        if self.waiting.remove(&subject) && self.is_active() {
+        if self.overdue.remove(&subject) && self.is_active() {
             self.send_probe(config, context, subject);
         }
     }

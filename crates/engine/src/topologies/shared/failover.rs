@@ -83,7 +83,7 @@ impl Failover {
     }
 
     /// Reports the keys of a failover as unused. For topologies without standbys.
-    pub(crate) fn reject(table: &TableReader<'_>, reason: &str, help: &str) {
+    pub(crate) fn report_unused_keys(table: &TableReader<'_>, reason: &str, help: &str) {
         for key in ["takeover_timeout", "election_delay"] {
             if table.has(key) {
                 table.report_unused(key, format!("`{key}` has no effect {reason}"), help);
@@ -133,21 +133,25 @@ impl Failover {
         timer: T::Timer,
     ) -> Option<FailoverAction> {
         let previous_role = state.role;
-        if previous_role == FailoverRole::Active && active_node >= context.me() {
-            // Of two active nodes, the one with the lower id stays active. That is this node, which
-            // says so at once, unless the announcement names this node itself.
-            return (active_node > context.me()).then_some(FailoverAction::AnnounceActive);
+        if previous_role == FailoverRole::Active {
+            // Of two active nodes, the one with the lower id stays active, and says so at once.
+            if context.me() < active_node {
+                return Some(FailoverAction::AnnounceActive);
+            }
+            if context.me() == active_node {
+                return None;
+            }
         }
 
         state.role = FailoverRole::Standby;
         state.active_node = Some(active_node);
         state.last_announcement = context.now();
-        let deadline = self.takeover_deadline(state, context.me()).just_after();
+        let takeover_at = self.takeover_deadline(state, context.me()).just_after();
         // A standby keeps the timer that it has, and sets a new one when that expires. So there is
         // no timer for each announcement. But a node that was no standby has a timer for something
         // else, and another active node can move the deadline before the present timer.
-        if previous_role != FailoverRole::Standby || deadline < state.next_wake {
-            state.next_wake = context.wake_at(deadline, timer);
+        if previous_role != FailoverRole::Standby || takeover_at < state.next_wake {
+            state.next_wake = context.wake_at(takeover_at, timer);
         }
         (previous_role == FailoverRole::Active).then_some(FailoverAction::StepDown)
     }
@@ -200,9 +204,9 @@ impl Failover {
     /// Until when a standby waits. Each node before it in the order gets one more interval to take
     /// over first, except for the active node that has fallen silent.
     fn takeover_deadline(&self, state: &FailoverState, me: NodeId) -> Time {
-        let earlier = (state.takeover_order.start..me.0)
+        let earlier_standbys = (state.takeover_order.start..me.0)
             .filter(|other| state.active_node != Some(NodeId(*other)));
-        let head_start = self.interval.times(earlier.count() as u64);
+        let head_start = self.interval.times(earlier_standbys.count() as u64);
         state.last_announcement.saturating_add(self.takeover_timeout).saturating_add(head_start)
     }
 }

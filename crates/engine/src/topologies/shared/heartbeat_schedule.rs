@@ -10,7 +10,8 @@
 //!
 //! A topology calls `start` once. For each heartbeat, it calls `repeat_at_fixed_rate` when the
 //! timer expires, and `repeat_after_fixed_delay` when the heartbeat is complete. Each of the two
-//! does nothing in the other mode, so the topology need not know the mode.
+//! does nothing in the other mode, so the topology need not know the mode. Their argument `timer`
+//! wraps the due time in the topology's own type of timers, as `Timer::Heartbeat` does.
 
 use hbsim_base::config::{Keyword, TableReader, default, optional};
 use hbsim_base::units::{MinMax, Span, Time};
@@ -49,6 +50,7 @@ hbsim_base::table! {
 
 /// Far above any real heartbeat. With such sizes, the bytes of the longest run fit into 64 bits.
 const MAX_HEARTBEAT_BYTES: u32 = 1_000_000;
+/// The limit of the key `entry_bytes`, in the topologies whose messages list members.
 pub(crate) const MAX_ENTRY_BYTES: u32 = 10_000;
 
 /// When the first heartbeat is sent.
@@ -90,8 +92,8 @@ impl HeartbeatSchedule {
         self.start_nth(context, context.me(), 0, timer)
     }
 
-    /// With a fixed rate, sets the next timer when one expires. Without jitter, the timer is
-    /// periodic and needs nothing.
+    /// With a fixed rate, sets the next timer when one expires. That is only needed with jitter,
+    /// because otherwise `start` has set a periodic timer.
     #[inline(always)]
     pub(crate) fn repeat_at_fixed_rate<T: Topology>(
         &self,

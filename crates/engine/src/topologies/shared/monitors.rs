@@ -418,7 +418,7 @@ impl Monitors {
 
         if self.redundancy == Redundancy::All {
             let help = "write redundancy = \"standby\", or remove the key";
-            return Failover::reject(table, "without standby monitors", help);
+            return Failover::report_unused_keys(table, "without standby monitors", help);
         }
 
         // The rest only applies to standbys.

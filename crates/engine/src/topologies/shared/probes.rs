@@ -23,6 +23,7 @@ impl Probes {
         Probes { open_from: now, sent_before: now }
     }
 
+    /// Notes that a probe is sent.
     pub(crate) fn open(&mut self, now: Time) {
         self.sent_before = now.just_after();
     }

@@ -64,7 +64,7 @@ pub(crate) struct QuorumState {
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
     /// By `[voter, subject]`: when the last withdrawal of that vote was sent.
-    withdrawn: BTreeMap<[NodeId; 2], Time>,
+    withdrawn_at: BTreeMap<[NodeId; 2], Time>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
     refresh_scheduled: bool,
 }
@@ -77,7 +77,7 @@ struct DeadVote {
 
 /// How long a vote counts. Two repetitions can be lost.
 pub(crate) const VOTE_LIFETIME_INTERVALS: u64 = 3;
-/// How long a withdrawal is remembered.
+/// How long a withdrawal is remembered, to reject older votes that are still on their way.
 const WITHDRAWAL_LIFETIME_INTERVALS: u64 = 60;
 
 impl Quorum {
@@ -133,9 +133,9 @@ impl Quorum {
 
         let key = [voter, vote.subject];
         if !vote.dead {
-            let withdrawn = state.withdrawn.entry(key).or_insert(sent);
-            *withdrawn = sent.max(*withdrawn);
-        } else if state.withdrawn.get(&key).is_some_and(|withdrawn| sent <= *withdrawn) {
+            let newest = state.withdrawn_at.entry(key).or_insert(sent);
+            *newest = sent.max(*newest);
+        } else if state.withdrawn_at.get(&key).is_some_and(|newest| sent <= *newest) {
             return; // The withdrawal has overtaken this vote.
         }
         self.record_vote(state, context, voter, vote, expires);
@@ -151,18 +151,18 @@ impl Quorum {
         state.refresh_scheduled = false;
         let me = context.me();
         let now = context.now();
-        state.withdrawn.retain(|_, sent| {
+        state.withdrawn_at.retain(|_, sent| {
             now - *sent < self.repeat_interval.times(WITHDRAWAL_LIFETIME_INTERVALS)
         });
 
-        let mut own = Vec::with_capacity(state.votes.subjects.len());
+        let mut own_votes = Vec::with_capacity(state.votes.subjects.len());
         let mut expired = Vec::new();
         for (subject, votes) in state.votes.iter() {
             for &DeadVote { voter, expires } in votes {
                 if expires < now {
                     expired.push((subject, voter));
                 } else if voter == me {
-                    own.push(Vote { subject, dead: true });
+                    own_votes.push(Vote { subject, dead: true });
                 }
             }
         }
@@ -171,7 +171,7 @@ impl Quorum {
         }
 
         self.schedule_refresh(state, context, timer);
-        own
+        own_votes
     }
 
     /// Removes all votes of an observer that has restarted or fallen silent.
@@ -222,7 +222,8 @@ impl Quorum {
         subject: NodeId,
     ) {
         let votes = state.votes.remove(subject, voter);
-        let stays_dead = self.is_reached_by(votes) || position_of(votes, context.me()).is_ok();
+        let has_own_vote = position_of(votes, context.me()).is_ok();
+        let stays_dead = self.is_reached_by(votes) || has_own_vote;
         if !stays_dead && state.declared_dead.remove(&subject) {
             context.declare_alive(subject);
         }

@@ -1,9 +1,9 @@
 //! The queue of updates that are still to be sent.
 //!
 //! An *update* is news such as "n3 is suspect". A member attaches updates to the messages that it
-//! sends, each update `limit` times. If not all fit into a message, those that were sent least
-//! often go first. With a limit of 2 and room for 2, the updates a, b, c (the newest) leave as
-//! `[c, b]`, `[a, c]`, and a last message with a and b.
+//! sends, each update `max_transmits` times. If not all fit into a message, those that were sent
+//! least often go first. With a limit of 2 and room for 2, the updates a, b, c (the newest) leave
+//! as `[c, b]`, `[a, c]`, and a last message with a and b.
 //!
 //! Usually the queue is a short list, and `take_from_queue` is the whole algorithm. A long queue is
 //! converted to a [`Backlog`], which chooses the same updates faster.
@@ -27,7 +27,7 @@ const LONG_QUEUE_MESSAGES: usize = 3;
 /// enough to be sorted for the next message, so the order of the updates stays the same.
 const SHORT_BACKLOG_MESSAGES: usize = 2;
 
-const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
+const BROADCASTS_PER_CACHE_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
 
 /// The updates of one message.
 pub(super) type Updates = SmallVec<[Update; USUAL_UPDATES]>;
@@ -43,6 +43,7 @@ pub(super) struct BroadcastQueue {
     last_number: u32,
 }
 
+/// An update in the queue.
 #[derive(Clone, Copy, Debug)]
 struct Broadcast {
     update: Update,
@@ -66,7 +67,7 @@ impl BroadcastQueue {
                 .queue
                 .iter()
                 .take(USUAL_UPDATES)
-                .step_by(BROADCASTS_PER_LINE)
+                .step_by(BROADCASTS_PER_CACHE_LINE)
                 .for_each(prefetch),
         }
     }
@@ -85,29 +86,30 @@ impl BroadcastQueue {
     }
 
     /// Takes updates for a message with `room` for so many. Those that were sent least often come
-    /// first, then the newest. An update that was sent `limit` times leaves the queue.
-    pub(super) fn take_updates(&mut self, limit: u32, room: usize, taken: &mut Updates) {
+    /// first, then the newest. An update that was sent `max_transmits` times leaves the queue.
+    pub(super) fn take_updates(&mut self, max_transmits: u32, room: usize, taken: &mut Updates) {
         // A backlog is built for one limit, which changes with the size of the cluster.
         if let Some(backlog) = &self.backlog
-            && backlog.limit != limit
+            && backlog.max_transmits != max_transmits
         {
             self.end_backlog();
         }
 
         if let Some(backlog) = &mut self.backlog {
             backlog.take_updates(room, taken);
-            if backlog.len <= SHORT_BACKLOG_MESSAGES * room || backlog.is_mostly_empty() {
+            if backlog.waiting_count <= SHORT_BACKLOG_MESSAGES * room || backlog.is_mostly_empty() {
                 self.end_backlog();
             }
         } else {
-            self.take_from_queue(limit, room, taken);
+            self.take_from_queue(max_transmits, room, taken);
             if self.queue.len() > LONG_QUEUE_MESSAGES * room {
-                self.backlog = Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), limit)));
+                self.backlog =
+                    Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), max_transmits)));
             }
         }
     }
 
-    fn take_from_queue(&mut self, limit: u32, room: usize, taken: &mut Updates) {
+    fn take_from_queue(&mut self, max_transmits: u32, room: usize, taken: &mut Updates) {
         if self.queue.len() > room {
             self.queue
                 .sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
@@ -116,7 +118,7 @@ impl BroadcastQueue {
             taken.push(broadcast.update);
             broadcast.transmits += 1;
         }
-        self.queue.retain(|broadcast| broadcast.transmits < limit);
+        self.queue.retain(|broadcast| broadcast.transmits < max_transmits);
     }
 
     /// Moves the updates of the backlog back into the queue.
@@ -141,13 +143,13 @@ mod tests {
         Update { member: NodeId(member), reported_by: NodeId(0), status, incarnation: 0 }
     }
 
-    fn take(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<u32> {
-        take_updates(broadcasts, limit).iter().map(|update| update.member.0).collect()
+    fn take(broadcasts: &mut BroadcastQueue, max_transmits: u32) -> Vec<u32> {
+        take_updates(broadcasts, max_transmits).iter().map(|update| update.member.0).collect()
     }
 
-    fn take_updates(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<Update> {
+    fn take_updates(broadcasts: &mut BroadcastQueue, max_transmits: u32) -> Vec<Update> {
         let mut taken = Updates::new();
-        broadcasts.take_updates(limit, ROOM, &mut taken);
+        broadcasts.take_updates(max_transmits, ROOM, &mut taken);
         taken.to_vec()
     }
 
@@ -191,7 +193,7 @@ mod tests {
     fn a_backlog_gives_the_same_messages_as_a_queue() {
         let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Gossip).at(0, 0);
         let [mut fast, mut plain] = [(); 2].map(|()| BroadcastQueue::default());
-        let mut limit = 4;
+        let mut max_transmits = 4;
         let mut with_backlog = 0;
         for message in 0..20_000 {
             // Waves of updates, between which the queue runs empty.
@@ -204,11 +206,11 @@ mod tests {
                 [&mut fast, &mut plain].into_iter().for_each(|queue| queue.add(update));
             }
             if random.below(200) == 0 {
-                limit = 1 + random.below(8);
+                max_transmits = 1 + random.below(8);
             }
             let mut expected = Updates::new();
-            plain.take_from_queue(limit, ROOM, &mut expected);
-            assert_eq!(take_updates(&mut fast, limit), expected[..], "message {message}");
+            plain.take_from_queue(max_transmits, ROOM, &mut expected);
+            assert_eq!(take_updates(&mut fast, max_transmits), expected[..], "message {message}");
             assert_eq!(fast.is_empty(), plain.is_empty());
             with_backlog += u32::from(fast.backlog.is_some());
         }

@@ -27,10 +27,10 @@ pub(crate) struct Message {
     /// that a member without an update is alive.
     pub(super) knows_cluster: bool,
     /// How many updates the payload contains. Without updates there is no payload.
-    pub(super) updates: u16,
+    pub(super) update_count: u16,
     /// In an indirect probe, the third member besides sender and receiver. That is the target in a
     /// `PingReq`, and the origin in an `IndirectPing` and its ack.
-    pub(super) subject: NodeId,
+    pub(super) third_member: NodeId,
     /// The number of the probe at the member that started it. A push-pull has no probe, and stores
     /// here when the member that started it began to wait, as [`wrapping_millis`].
     pub(super) probe_number: u32,
@@ -42,13 +42,13 @@ pub(crate) struct Message {
 pub(super) enum MessageKind {
     /// A direct probe.
     Ping,
-    /// A probe by a helper, on behalf of `subject`.
+    /// A probe by a helper, on behalf of `third_member`.
     IndirectPing,
     /// The answer to a direct probe, or an answer that a helper passes on.
     Ack,
-    /// The answer to a helper, which passes it on to `subject`.
+    /// The answer to a helper, which passes it on to `third_member`.
     IndirectAck,
-    /// Asks a helper to ping `subject`.
+    /// Asks a helper to ping `third_member`.
     PingReq,
     /// The helper got no answer, either.
     Nack,
@@ -130,12 +130,14 @@ impl Update {
 }
 
 impl Message {
+    /// A message without updates. `third_member` and `payload_id` are placeholders, which
+    /// `indirect` and `with_updates` replace.
     pub(super) fn new(kind: MessageKind, probe_number: u32) -> Message {
         Message {
             kind,
             knows_cluster: true,
-            updates: 0,
-            subject: NodeId(0),
+            update_count: 0,
+            third_member: NodeId(0),
             probe_number,
             payload_id: PayloadId(0),
         }
@@ -143,8 +145,8 @@ impl Message {
 
     /// A part of an indirect probe.
     #[inline]
-    pub(super) fn indirect(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
-        Message { subject, ..Message::new(kind, probe_number) }
+    pub(super) fn indirect(kind: MessageKind, third_member: NodeId, probe_number: u32) -> Message {
+        Message { third_member, ..Message::new(kind, probe_number) }
     }
 
     /// A part of a push-pull. The member that has started it waits `since` this time.
@@ -154,18 +156,19 @@ impl Message {
 
     /// How long the member that has started this push-pull has waited at `time`.
     pub(super) fn waited_until(&self, time: Time) -> Span {
-        Span::from_millis(wrapping_millis(time).wrapping_sub(self.probe_number).into())
+        let since_millis = self.probe_number;
+        Span::from_millis(wrapping_millis(time).wrapping_sub(since_millis).into())
     }
 
     /// Attaches a payload with at least one update.
-    pub(super) fn with_updates(self, payload_id: PayloadId, updates: usize) -> Message {
-        Message { updates: updates.min(usize::from(u16::MAX)) as u16, payload_id, ..self }
+    pub(super) fn with_updates(self, payload_id: PayloadId, update_count: usize) -> Message {
+        Message { update_count: update_count.min(usize::from(u16::MAX)) as u16, payload_id, ..self }
     }
 
     /// The payload, if there is one.
     #[inline]
     pub(super) fn payload_id(&self) -> Option<PayloadId> {
-        (self.updates > 0).then_some(self.payload_id)
+        (self.update_count > 0).then_some(self.payload_id)
     }
 }
 
@@ -177,7 +180,7 @@ fn wrapping_millis(time: Time) -> u32 {
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Message { kind, subject, probe_number, .. } = self;
+        let Message { kind, third_member, probe_number, .. } = self;
         match kind {
             MessageKind::Ping
             | MessageKind::Ack
@@ -187,7 +190,7 @@ impl fmt::Debug for Message {
                 write!(f, "{kind:?} {probe_number}")
             }
             MessageKind::IndirectPing | MessageKind::IndirectAck | MessageKind::PingReq => {
-                write!(f, "{kind:?} n{} {probe_number}", subject.0)
+                write!(f, "{kind:?} n{} {probe_number}", third_member.0)
             }
             _ => write!(f, "{kind:?}"),
         }

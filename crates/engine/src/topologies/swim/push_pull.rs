@@ -1,4 +1,5 @@
-//! Push-pull: two members exchange their full states over TCP.
+//! Push-pull: two members exchange their *full states* over TCP. A full state is all that a
+//! member believes about all members, so this repairs what gossip has missed.
 //!
 //! The member that starts it has two limits of `TCP_TIMEOUT`: one to send its request, and then one
 //! to get the reply. It sets no timers for them. Instead, each message says when the wait began,
@@ -19,25 +20,29 @@ use hbsim_base::units::{Span, Time};
 use super::messages::{MemberStatus, MessageKind};
 use super::state::MemberState;
 use super::timing::push_pull_scaled;
-use super::{Message, Swim, TCP_TIMEOUT, Timer, Update, pick_members};
+use super::{FIRST_INCARNATION, Message, Swim, TCP_TIMEOUT, Timer, Update, pick_members};
 use crate::protocol::{Context, NodeId, RandomPurpose, SuspicionReason};
 
-/// Sets the timer for the push-pull that follows one interval after `from`.
+fn is_enabled(config: &Swim) -> bool {
+    config.push_pull_interval > Span::ZERO
+}
+
+/// Sets the timer for the push-pull that follows one interval after `previous`.
 pub(super) fn schedule(
     config: &Swim,
     state: &mut MemberState,
     context: &mut impl Context<Swim>,
-    from: Time,
+    previous: Time,
 ) {
-    if config.push_pull_interval > Span::ZERO {
+    if is_enabled(config) {
         let wait = push_pull_scaled(config.push_pull_interval, state.remembered_members);
-        context.wake_at(from + wait, Timer::PushPull);
+        context.wake_at(previous + wait, Timer::PushPull);
     }
 }
 
 /// Starts a push-pull with a random member that is alive.
 pub(super) fn start(config: &Swim, state: &mut MemberState, context: &mut impl Context<Swim>) {
-    if config.push_pull_interval == Span::ZERO {
+    if !is_enabled(config) {
         return;
     }
     let is_alive = |member| state.status(member) == MemberStatus::Alive;
@@ -101,7 +106,8 @@ fn send_full_state(
 
     message.knows_cluster = state.knows_cluster;
     // If all members are alive with incarnation 0, there is nothing to list.
-    if state.records.is_empty() && incarnation == 0 && status == MemberStatus::Alive {
+    if state.records.is_empty() && incarnation == FIRST_INCARNATION && status == MemberStatus::Alive
+    {
         return context.send(to, message);
     }
     let all: Vec<Update> = std::iter::once(myself).chain(others).collect();
@@ -152,7 +158,7 @@ fn merge_full_state(
     updates.sort_by_key(|update| update.member);
     for member in state.members_with(|record| record.status() == MemberStatus::Forgotten) {
         if updates.binary_search_by_key(&member, |update| update.member).is_err() {
-            let alive = Update::about_self(member, MemberStatus::Alive, 0);
+            let alive = Update::about_self(member, MemberStatus::Alive, FIRST_INCARNATION);
             config.on_alive(state, context, alive);
         }
     }

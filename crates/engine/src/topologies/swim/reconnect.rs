@@ -21,15 +21,17 @@ pub(super) fn start(config: &Swim, state: &mut MemberState, context: &mut impl C
     let dead = state.members_with(|record| {
         matches!(record.status(), MemberStatus::Dead | MemberStatus::Forgotten)
     });
-    let alive = context.cluster().members - dead.len() as u32;
+    let dead_count = dead.len() as u32;
+    let alive_count = context.cluster().members - dead_count;
     let mut random = context.random_at_this_time(RandomPurpose::Reconnect, context.me());
 
     // The probability is dead / alive. With 2 dead and 10 living members, each living one tries in
     // every fifth interval, which makes 2 attempts per interval in all.
-    if random.below(alive) < dead.len() as u32 {
-        let member = dead[random.below(dead.len() as u32) as usize];
+    if random.below(alive_count) < dead_count {
+        let member = dead[random.below(dead_count) as usize];
         state.connecting_to = Some(member);
-        send_connect(context, member, 0);
+        let retransmissions = 0;
+        send_connect(context, member, retransmissions);
     } else {
         schedule_next(config, context);
     }

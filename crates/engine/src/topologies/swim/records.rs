@@ -15,6 +15,7 @@
 
 use hbsim_base::units::Time;
 
+use super::FIRST_INCARNATION;
 use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, Suspicion};
 use crate::protocol::prefetch::prefetch;
@@ -29,7 +30,7 @@ pub(super) struct Records {
     records: NodeMap<MemberRecord>,
     /// By member. Empty while there are only few records: see [`MEMBERS_PER_RECORD`].
     summaries: Vec<Summary>,
-    members: u32,
+    cluster_size: u32,
 }
 
 /// The incarnation in the upper bits, and how far a suspicion has got in the lower ones. Newer news
@@ -50,7 +51,7 @@ impl Summary {
     #[inline]
     fn new(incarnation: u64, stage: u8) -> Summary {
         let rank = incarnation.saturating_mul(Summary::STAGES.into()).saturating_add(stage.into());
-        Summary(rank.min(u8::MAX.into()) as u8)
+        Summary(rank.min(Summary::UNKNOWN.0.into()) as u8)
     }
 
     fn of(record: &MemberRecord) -> Summary {
@@ -66,8 +67,8 @@ impl Summary {
 }
 
 impl Records {
-    pub(super) fn new(members: u32) -> Records {
-        Records { records: NodeMap::default(), summaries: Vec::new(), members }
+    pub(super) fn new(cluster_size: u32) -> Records {
+        Records { records: NodeMap::default(), summaries: Vec::new(), cluster_size }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -116,7 +117,7 @@ impl Records {
     pub(super) fn incarnation(&self, member: NodeId) -> u64 {
         match self.summary(member) {
             Some(summary) => (summary.0 / Summary::STAGES).into(),
-            None => self.get(member).map_or(0, |record| record.incarnation),
+            None => self.get(member).map_or(FIRST_INCARNATION, |record| record.incarnation),
         }
     }
 
@@ -141,10 +142,10 @@ impl Records {
         }
         self.records.insert(member, record);
 
-        if self.summaries.is_empty()
-            && self.records.len() as u32 > self.members / MEMBERS_PER_RECORD
-        {
-            self.summaries = vec![Summary::new(0, Summary::ALIVE); self.members as usize];
+        let has_summaries = !self.summaries.is_empty();
+        if !has_summaries && self.records.len() as u32 > self.cluster_size / MEMBERS_PER_RECORD {
+            self.summaries =
+                vec![Summary::new(FIRST_INCARNATION, Summary::ALIVE); self.cluster_size as usize];
             for (member, record) in self.records.iter() {
                 self.summaries[member.index()] = Summary::of(record);
             }

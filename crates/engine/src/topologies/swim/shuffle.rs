@@ -2,8 +2,8 @@
 //!
 //! Every member probes all others in its own random order. Stored lists would need N² entries.
 //! Instead, this is a generalised Feistel cipher with cycle walking (Black and Rogaway, "Ciphers
-//! with Arbitrary Finite Domains", 2002). It encrypts pairs (left, right) with a × b ≥ n, and adds
-//! modulo a and b instead of using exclusive or. Results outside the list are encrypted again.
+//! with Arbitrary Finite Domains", 2002). It encrypts pairs (left, right) on a grid with room for
+//! all items, and adds modulo the sides of the grid instead of using exclusive or.
 //!
 //! For example, 10 items lie on a grid of 3 × 4, where position 7 is the pair (1, 3). Each round
 //! shifts one coordinate by a hash of the other. That can be undone, so no two pairs get the same
@@ -15,10 +15,10 @@ use crate::protocol::rng::mix;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Shuffle {
     len: u32,
-    /// An item is split into two digits, which are below these two sizes.
+    /// The sides of the grid. An item is `left * right_size + right`.
     left_size: u32,
     right_size: u32,
-    /// Each pair changes both sides once.
+    /// A pair of rounds changes each coordinate once.
     round_pairs: u64,
 }
 
@@ -28,19 +28,19 @@ const SHORT_LIST: u32 = 64;
 /// than others.
 const ROUNDS_OF_SHORT_LIST: u64 = 20;
 /// Rounds for a long list, where frequencies of permutations cannot be measured.
-const ROUNDS: u64 = 10;
+const ROUNDS_OF_LONG_LIST: u64 = 10;
 
 impl Shuffle {
     /// Permutations of `len` items, at least one.
     pub(super) fn of(len: u32) -> Shuffle {
-        // The right side must be even. Otherwise all rounds on a square would be even permutations,
-        // and half of the permutations could never occur.
-        let mut right = 2;
-        while u64::from(right) * u64::from(right) < u64::from(len) {
-            right += 2;
+        // The grid is about square, and `right_size` is even. If both sides were odd, each round
+        // would be an even permutation, so half of all permutations could never occur.
+        let mut right_size = 2;
+        while u64::from(right_size) * u64::from(right_size) < u64::from(len) {
+            right_size += 2;
         }
-        let rounds = if len <= SHORT_LIST { ROUNDS_OF_SHORT_LIST } else { ROUNDS };
-        Shuffle { len, left_size: len.div_ceil(right), right_size: right, round_pairs: rounds / 2 }
+        let rounds = if len <= SHORT_LIST { ROUNDS_OF_SHORT_LIST } else { ROUNDS_OF_LONG_LIST };
+        Shuffle { len, left_size: len.div_ceil(right_size), right_size, round_pairs: rounds / 2 }
     }
 
     /// The item at `position` in the permutation that `key` determines. `position` must be below
@@ -62,8 +62,8 @@ impl Shuffle {
         let mut left = item / self.right_size;
         let mut right = item % self.right_size;
         for round in 0..self.round_pairs {
-            // Each side is moved by a hash of the other. The input of the hash has that side in its
-            // lower 32 bits, then a bit that says which side it is, and then the round.
+            // Each coordinate is moved by a hash of the other. The input of the hash has the other
+            // in its lower 32 bits, then a bit that says which one it is, and then the round.
             let hash = mix(key ^ (round << 33 | u64::from(right)));
             left = rotated(left, self.left_size, hash);
             let hash = mix(key ^ (round << 33 | 1 << 32 | u64::from(left)));

@@ -10,6 +10,7 @@
 use hbsim_base::units::{Span, Time};
 use smallvec::SmallVec;
 
+use super::FIRST_INCARNATION;
 use super::broadcasts::BroadcastQueue;
 use super::messages::{MemberStatus, Update};
 use super::records::Records;
@@ -57,7 +58,7 @@ pub(super) struct Probe {
     pub(super) in_progress: bool,
     /// How many members were asked for an indirect probe.
     pub(super) helpers: u16,
-    /// How many of them sent a nack.
+    /// How many of them sent a *nack*, which says that they got no answer, either.
     pub(super) nacks: u16,
 }
 
@@ -82,7 +83,7 @@ pub(super) enum Belief {
     Forgotten,
 }
 
-/// Enough for a `suspicion_mult` of up to 6, as in all presets.
+/// So many need no allocation. That is enough for a `suspicion_mult` of up to 6, as in all presets.
 const USUAL_CONFIRMATIONS: usize = 4;
 
 /// A member that is suspected, and by whom.
@@ -151,7 +152,7 @@ impl MemberState {
         // `long_dead` includes those that were forgotten before.
         self.remembered_members = all_members - long_dead.len() as u32;
         for member in long_dead {
-            self.records.insert(member, 0, Belief::Forgotten);
+            self.records.insert(member, FIRST_INCARNATION, Belief::Forgotten);
         }
     }
 }
@@ -214,10 +215,9 @@ impl Probe {
 }
 
 impl Suspicion {
-    /// `from` is the member that suspects.
     pub(super) fn start(
         timeout: SuspicionTimeoutRange,
-        from: NodeId,
+        suspected_by: NodeId,
         reason: SuspicionReason,
         now: Time,
     ) -> Suspicion {
@@ -225,7 +225,7 @@ impl Suspicion {
         Suspicion {
             timeout,
             started: now,
-            suspected_by: from,
+            suspected_by,
             confirmed_by: SmallVec::new(),
             deadline,
             reason,
@@ -241,6 +241,7 @@ impl Suspicion {
     /// Another member suspects, too. If that is a new confirmation, it shortens the timeout, and
     /// the new deadline is returned.
     pub(super) fn confirm(&mut self, from: NodeId, reason: SuspicionReason) -> Option<Time> {
+        // A failed probe of my own is a better reason than the report of another member.
         if self.reason == SuspicionReason::ReportedByOther {
             self.reason = reason;
         }

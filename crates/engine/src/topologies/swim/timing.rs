@@ -35,16 +35,18 @@ impl SuspicionTimeoutRange {
     /// confirmation. In a cluster with too few members to confirm, it is the same as
     /// [`SuspicionTimeoutRange::fixed`].
     pub(super) fn shrinking(self, mult: u32, max_mult: u32, members: u32) -> SuspicionTimeoutRange {
-        // As in memberlist. The member itself and the suspect cannot confirm.
+        // memberlist asks for two confirmations fewer than the multiplier.
         let confirmations = mult.saturating_sub(2);
-        if confirmations == 0 || u64::from(members) < u64::from(confirmations) + 2 {
+        // The member itself and the suspect cannot confirm.
+        let possible_confirmations = members.saturating_sub(2);
+        if confirmations == 0 || possible_confirmations < confirmations {
             return self;
         }
         SuspicionTimeoutRange { max: self.min.times(u64::from(max_mult)), confirmations, ..self }
     }
 
-    /// The timeout after `count` confirmations, rounded down to a millisecond: max − (max − min) ·
-    /// ln(count + 1) / ln(confirmations + 1).
+    /// The timeout after `count` confirmations, rounded down to a millisecond:
+    /// max − (max − min) · ln(count + 1) / ln(confirmations + 1).
     pub(super) fn after_confirmations(self, count: u32) -> Span {
         let SuspicionTimeoutRange { min, max, confirmations } = self;
         if confirmations == 0 {
@@ -70,7 +72,8 @@ pub(super) fn retransmit_limit(mult: u32, members: u32) -> u32 {
 const PUSH_PULL_THRESHOLD: u32 = 32;
 
 /// The push-pull interval of a cluster of this size. Above [`PUSH_PULL_THRESHOLD`], it grows by
-/// `interval` with each doubling.
+/// `interval` with each doubling: it is twice as long for 33 to 64 members, and three times as long
+/// for 65 to 128.
 pub(super) fn push_pull_scaled(interval: Span, members: u32) -> Span {
     let doublings = if members <= PUSH_PULL_THRESHOLD {
         0

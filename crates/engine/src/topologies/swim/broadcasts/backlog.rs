@@ -5,7 +5,7 @@
 //! of updates is divided into *blocks* of 64, and a `u64` *mask* selects updates of one block. The
 //! updates of a block that were sent equally often form a *group*, and only groups are sorted.
 //!
-//! For example, with the updates a, b and c in bits 0, 1 and 2, a `limit` of two transmissions, and
+//! For example, with the updates a, b and c in bits 0, 1 and 2, a limit of two transmissions, and
 //! room for two updates in a message:
 //!
 //! ```text
@@ -35,13 +35,13 @@ const STORED_PER_WAITING: usize = 16;
 #[derive(Default)]
 pub(super) struct Backlog {
     /// How often an update is sent.
-    pub limit: u32,
+    pub max_transmits: u32,
     /// All updates that were ever added, the newest last.
     updates: Vec<Update>,
     /// For each block, a mask of the updates that were neither replaced nor sent often enough.
     waiting: Vec<u64>,
     /// The number of bits that are set in `waiting`.
-    pub len: usize,
+    pub waiting_count: usize,
     /// Sorted by priority, so the last group is sent first.
     groups: Vec<Group>,
     /// For each member, the position of its newest update in `updates`, counted from 1. The map
@@ -59,8 +59,8 @@ struct Group {
 }
 
 impl Backlog {
-    pub(super) fn of(mut broadcasts: Vec<Broadcast>, limit: u32) -> Backlog {
-        let mut backlog = Backlog { limit, ..Backlog::default() };
+    pub(super) fn of(mut broadcasts: Vec<Broadcast>, max_transmits: u32) -> Backlog {
+        let mut backlog = Backlog { max_transmits, ..Backlog::default() };
         broadcasts.sort_unstable_by_key(|broadcast| broadcast.number);
         for broadcast in broadcasts {
             backlog.add(broadcast.update, broadcast.transmits);
@@ -71,7 +71,7 @@ impl Backlog {
     /// Whether most of the memory holds updates that are no longer sent. `updates` never shrinks,
     /// so the owner should then replace this backlog.
     pub(super) fn is_mostly_empty(&self) -> bool {
-        self.updates.len() > STORED_PER_WAITING * self.len
+        self.updates.len() > STORED_PER_WAITING * self.waiting_count
     }
 
     /// Adds an update that was sent `transmits` times. It replaces any other about its member.
@@ -88,7 +88,7 @@ impl Backlog {
         self.updates.push(update);
         self.waiting.resize(block + 1, 0);
         self.waiting[block] |= bit;
-        self.len += 1;
+        self.waiting_count += 1;
         self.insert_group(Group { transmits, block: block as u32, mask: bit });
     }
 
@@ -106,7 +106,7 @@ impl Backlog {
 
     /// Stops sending these updates of a block. Some of them may have been removed before.
     fn remove(&mut self, block: usize, mask: u64) {
-        self.len -= (self.waiting[block] & mask).count_ones() as usize;
+        self.waiting_count -= (self.waiting[block] & mask).count_ones() as usize;
         self.waiting[block] &= !mask;
     }
 
@@ -123,9 +123,9 @@ impl Backlog {
         {
             let waiting = self.waiting_in(group);
             let mut taken_mask = 0;
-            for bit in newest_first(waiting).take(room - taken.len()) {
-                taken.push(self.updates[group.block() * BLOCK_LEN + bit]);
-                taken_mask |= 1 << bit;
+            for offset in newest_first(waiting).take(room - taken.len()) {
+                taken.push(self.updates[group.block() * BLOCK_LEN + offset]);
+                taken_mask |= 1 << offset;
             }
 
             if waiting != taken_mask {
@@ -140,7 +140,7 @@ impl Backlog {
         // The sent updates are only queued again now, so that no message has an update twice.
         for &group in &sent {
             let transmits = group.transmits + 1;
-            if transmits >= self.limit {
+            if transmits >= self.max_transmits {
                 self.remove(group.block(), group.mask);
             } else {
                 self.insert_group(Group { transmits, ..group });
@@ -150,10 +150,10 @@ impl Backlog {
 
     /// The updates that wait, in any order.
     pub(super) fn broadcasts(&self) -> Vec<Broadcast> {
-        let mut broadcasts = Vec::with_capacity(self.len);
+        let mut broadcasts = Vec::with_capacity(self.waiting_count);
         for &group in &self.groups {
-            for bit in newest_first(self.waiting_in(group)) {
-                let position = group.block() * BLOCK_LEN + bit;
+            for offset in newest_first(self.waiting_in(group)) {
+                let position = group.block() * BLOCK_LEN + offset;
                 let update = self.updates[position];
                 broadcasts.push(Broadcast {
                     update,
