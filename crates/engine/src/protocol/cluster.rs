@@ -1,17 +1,20 @@
 //! The nodes of a cluster: members, and the monitors, coordinators and global observers that watch
 //! them.
+//!
+//! Nodes are numbered role by role. With three members and two monitors, the ids 0 to 4 belong to
+//! `n0`, `n1`, `n2`, `m0` and `m1`. So `m1` has the id 4, and the number 1 within its role.
 
 use std::fmt;
 use std::ops::Range;
 
-/// A node. The number is an index into all data that is kept per node; members come first.
+/// A node. The id is an index into all data that is kept per node; members come first.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
 pub struct NodeId(pub u32);
 
 impl NodeId {
-    /// The number as an index.
+    /// The id as an index.
     #[inline]
     pub(crate) const fn index(self) -> usize {
         self.0 as usize
@@ -54,7 +57,7 @@ pub struct Cluster {
 pub struct Region {
     /// Its name in the scenario.
     pub name: String,
-    /// The numbers of its nodes of all roles.
+    /// The ids of its nodes of all roles.
     pub machines: Vec<Range<u32>>,
 }
 
@@ -116,17 +119,17 @@ impl Cluster {
         self.monitors + self.coordinators + self.globals
     }
 
-    /// The numbers of all nodes with this role.
+    /// The ids of all nodes with this role.
     #[inline]
     pub const fn range(self, role: NodeRole) -> Range<u32> {
-        let monitors = self.members;
-        let coordinators = monitors + self.monitors;
-        let globals = coordinators + self.coordinators;
+        let first_monitor = self.members;
+        let first_coordinator = first_monitor + self.monitors;
+        let first_global = first_coordinator + self.coordinators;
         match role {
-            NodeRole::Member => 0..monitors,
-            NodeRole::Monitor => monitors..coordinators,
-            NodeRole::Coordinator => coordinators..globals,
-            NodeRole::Global => globals..globals + self.globals,
+            NodeRole::Member => 0..first_monitor,
+            NodeRole::Monitor => first_monitor..first_coordinator,
+            NodeRole::Coordinator => first_coordinator..first_global,
+            NodeRole::Global => first_global..first_global + self.globals,
         }
     }
 
@@ -165,7 +168,7 @@ impl Cluster {
         node.0 < self.members
     }
 
-    /// The role of `node`.
+    /// The role of `node`. An id beyond the cluster counts as a member.
     pub fn role(self, node: NodeId) -> NodeRole {
         let has_role = |role: &NodeRole| self.range(*role).contains(&node.0);
         NodeRole::ALL.into_iter().find(has_role).unwrap_or(NodeRole::Member)
@@ -184,13 +187,15 @@ impl Cluster {
         if self.is_member(node) {
             return u64::from(node.0);
         }
-        let role = match self.role(node) {
+        // The upper three of 32 bits tell the roles apart. Any distinct tags would do, but other
+        // ones would change all results.
+        let role_tag = match self.role(node) {
             NodeRole::Member => 0,
-            NodeRole::Monitor => 4, // Kept from earlier versions, so that results do not change.
+            NodeRole::Monitor => 4,
             NodeRole::Coordinator => 5,
             NodeRole::Global => 6,
         };
-        u64::from(role << ROLE_SHIFT | self.number(node))
+        u64::from(role_tag << ROLE_SHIFT | self.number(node))
     }
 
     /// The name of `node`.

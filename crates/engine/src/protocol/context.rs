@@ -131,9 +131,10 @@ pub(crate) trait Watching {
     /// Reports that `subject` did not answer in time.
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply);
 
-    // Where all members watch each other, and heartbeats arrive in tables.
+    // Where all members watch each other, as in gossip. A message then brings a *table*, whose
+    // entries are the heartbeat counters of many members.
 
-    /// The members that have an entry in tables.
+    /// The members that have an entry in tables: all, or a sample of a large cluster.
     fn followed(&self) -> &FollowedMembers {
         const { &FollowedMembers::ALL }
     }

@@ -1,13 +1,15 @@
 //! A set of entries of a table, with one bit for each.
 //!
-//! A message of gossip brings news of hundreds of members. As bits, 64 of them are handled in one
-//! step.
+//! In gossip, a *table* has an *entry* with the heartbeat counter of each member, and one message
+//! can raise hundreds of these counters. As bits of a `u64` *word*, 64 entries are handled in one
+//! step. For example, the entries 0, 2 and 65 are the two words `[0b101, 0b10]`.
 
 use smallvec::{SmallVec, smallvec};
 
 /// How many entries a word has.
 pub(crate) const ENTRIES_PER_WORD: usize = u64::BITS as usize;
-/// Sets for up to 1024 entries need no allocation. Larger clusters usually follow a sample.
+/// Sets for up to 1024 entries need no allocation. The tables of larger clusters usually have only
+/// a sample of the members: see `followed.rs`.
 const INLINE_WORDS: usize = 16;
 
 /// Some of the entries of a table. Sets that are combined must belong to tables of the same size.
@@ -17,23 +19,23 @@ pub(crate) struct EntrySet(SmallVec<[u64; INLINE_WORDS]>);
 impl EntrySet {
     /// An empty set for a table of this size.
     #[inline]
-    pub(crate) fn none_of(entries: usize) -> EntrySet {
-        EntrySet::with_words(entries.div_ceil(ENTRIES_PER_WORD))
+    pub(crate) fn none_of(table_len: usize) -> EntrySet {
+        EntrySet::with_words(table_len.div_ceil(ENTRIES_PER_WORD))
     }
 
     /// An empty set with this many words.
     #[inline(always)]
-    pub(crate) fn with_words(length: usize) -> EntrySet {
+    pub(crate) fn with_words(word_count: usize) -> EntrySet {
         // A buffer of a known size is cleared without a call of a function.
-        EntrySet(match length {
-            ..=INLINE_WORDS => SmallVec::from_buf_and_len([0; INLINE_WORDS], length),
-            _ => smallvec![0; length],
+        EntrySet(match word_count {
+            ..=INLINE_WORDS => SmallVec::from_buf_and_len([0; INLINE_WORDS], word_count),
+            _ => smallvec![0; word_count],
         })
     }
 
     /// The set of the `chosen` entries of a table of this size.
-    pub(crate) fn of(entries: usize, chosen: impl IntoIterator<Item = usize>) -> EntrySet {
-        let mut set = EntrySet::none_of(entries);
+    pub(crate) fn of(table_len: usize, chosen: impl IntoIterator<Item = usize>) -> EntrySet {
+        let mut set = EntrySet::none_of(table_len);
         for entry in chosen {
             set.insert(entry);
         }
@@ -153,14 +155,15 @@ impl Iterator for SetBits<'_> {
 
 /// Calls `step` with the position of each word of a set.
 #[inline(always)]
-pub(crate) fn for_each_word(length: usize, mut step: impl FnMut(usize)) {
-    // A usual sample has two words. Preparing a loop for them takes longer than the work.
-    if length == 2 {
+pub(crate) fn for_each_word(word_count: usize, mut step: impl FnMut(usize)) {
+    // The sample of a large cluster usually has about 100 entries, which are two words. Preparing
+    // a loop for them takes longer than the work.
+    if word_count == 2 {
         step(0);
         step(1);
         return;
     }
-    for word in 0..length {
+    for word in 0..word_count {
         step(word);
     }
 }

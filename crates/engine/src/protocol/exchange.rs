@@ -44,9 +44,10 @@ pub(crate) struct Reply {
     pub kind: usize,
     /// What it means for the detector.
     pub meaning: ReplyMeaning,
-    /// How long the sender waits for it. The topology must choose this so that all timers of a
-    /// round have expired just after that time, because the fast path relies on it. So `leader`
-    /// sets it, although a leader waits for no reply.
+    /// How long the sender waits for it, if it sets a timer for that.
+    ///
+    /// The fast path assumes that all timers of a round have expired just after this time. So a
+    /// topology whose rounds start other timers, as `leader` does, must cover those here, too.
     pub timeout: Option<Span>,
 }
 
@@ -127,7 +128,7 @@ impl JitteredInterval {
         time.max(now)
     }
 
-    /// A random interval.
+    /// The interval with a random jitter: from 0.9 s to 1.1 s for 1 s and `[-0.1, 0.1]`.
     pub(crate) fn draw(&self, mut random: Random) -> Span {
         let MinMax { min, max } = self.jitter.unwrap_or_default();
         self.interval.scaled(1.0 + (min + (max - min) * random.fraction()))

@@ -1,4 +1,7 @@
-//! What a fault must provide.
+//! What a fault must provide, and the random numbers with which it is planned.
+//!
+//! Random numbers are drawn for an *entity* (see `rng.rs`), which here is one fault together with
+//! one of its targets. So the crashes of n7 are independent of those of n8, and of its own pauses.
 
 use hbsim_base::units::{Span, Time};
 
@@ -41,28 +44,34 @@ pub struct FaultContext {
 }
 
 impl FaultContext {
-    /// The id of the random streams that this fault uses for a target.
+    /// The entity for which this fault draws the random numbers of a target.
     pub(crate) fn entity(&self, target: FaultTarget) -> u64 {
-        let FaultTarget::Node(mut node) = target else { return self.shared_entity() };
+        let FaultTarget::Node(node) = target else { return self.shared_entity() };
 
-        // A global monitor gets the faults that a monitor has in another topology.
-        let mut cluster = self.cluster;
+        let cluster = self.cluster;
         if cluster.role(node) == NodeRole::Global {
-            node = cluster.monitor(cluster.number(node));
-            cluster = Cluster::monitored(cluster.members, cluster.globals);
+            // For a fair comparison, g0 gets the faults that m0 has in a topology with monitors.
+            let with_monitors = Cluster::monitored(cluster.members, cluster.globals);
+            let monitor = with_monitors.monitor(cluster.number(node));
+            return self.with_fault_index(with_monitors.random_stream_id(monitor));
         }
-        self.fault_index << 32 | cluster.random_stream_id(node)
+        self.with_fault_index(cluster.random_stream_id(node))
     }
 
     /// The id of an occurrence of this fault. Occurrences are numbered from 0, across all targets.
-    pub(crate) fn fault_id(&self, number: usize) -> u64 {
-        self.fault_index << 32 | number as u64
+    pub(crate) fn fault_id(&self, occurrence: usize) -> u64 {
+        self.with_fault_index(occurrence as u64)
     }
 
-    /// The random stream id for nodes that are affected together, for the leader, and for the
-    /// network.
+    /// The entity for nodes that are affected together, for the leader, and for the network.
     pub(crate) fn shared_entity(&self) -> u64 {
-        self.fault_index << 32 | u64::from(u32::MAX)
+        const NO_NODE: u32 = u32::MAX;
+        self.with_fault_index(NO_NODE.into())
+    }
+
+    /// Makes an id of 32 bits unique among all faults of the scenario.
+    fn with_fault_index(&self, id: u64) -> u64 {
+        self.fault_index << 32 | id
     }
 
     pub(crate) fn random(&self, purpose: RandomPurpose, entity: u64, occurrence: u64) -> Random {

@@ -3,6 +3,9 @@
 //! Before a run, each fault in `faults/` turns its settings into a *plan*: a list of times and
 //! [`FaultEvent`]s. For example, a crash of n7 begins at 60 s, and ends at 90 s. The event loop
 //! carries out the plan, and knows a fault only by its [`FaultEffect`].
+//!
+//! A partition or a degradation that names no nodes applies to the [`FaultTarget`] of its event. So
+//! their methods take the `target_node`, which is `None` if the target is the network.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -192,7 +195,7 @@ impl FaultEffect {
     /// All messages from and to a node take this much longer.
     pub fn delay(added_latency: Span) -> FaultEffect {
         FaultEffect::Degradation(Arc::new(Degradation {
-            links: DegradedLinks::ToAndFrom(Vec::new()),
+            links: DegradedLinks::AROUND_TARGET,
             loss: 0.0,
             latency_factor: 1.0,
             added_latency,
@@ -298,30 +301,34 @@ impl NetworkPartition {
         self.sides.iter().position(|side| contains_node(side, node))
     }
 
-    /// Whether it blocks the messages between two nodes in at least one direction. `affected` is
-    /// the target of the fault.
-    pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
+    /// Whether it blocks the messages between two nodes in at least one direction.
+    pub(crate) fn separates(
+        &self,
+        target_node: Option<NodeId>,
+        one: NodeId,
+        other: NodeId,
+    ) -> bool {
         match self.sides.as_slice() {
-            [] => (Some(one) == affected) != (Some(other) == affected),
+            [] => (Some(one) == target_node) != (Some(other) == target_node),
             [side] => contains_node(side, one) != contains_node(side, other),
-            _ => {
-                let sides = [one, other].map(|node| self.side_of(node));
-                sides[0] != sides[1] && !sides.contains(&None)
-            }
+            _ => match (self.side_of(one), self.side_of(other)) {
+                (Some(one_side), Some(other_side)) => one_side != other_side,
+                _ => false,
+            },
         }
     }
 
     /// Whether some nodes are on no side, and so reach all others. Then only some links are broken.
-    pub(crate) fn is_partial(&self, nodes: u32) -> bool {
+    pub(crate) fn is_partial(&self, node_count: u32) -> bool {
         let on_sides: usize = self.sides.iter().map(|side| count_nodes(side)).sum();
-        self.sides.len() > 1 && on_sides < nodes as usize
+        self.sides.len() > 1 && on_sides < node_count as usize
     }
 
     /// The nodes that it separates from the rest: the isolated target, the only side however large
     /// that is, or all sides but the largest.
-    pub fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+    pub fn cut_off(&self, target_node: Option<NodeId>) -> Vec<NodeId> {
         match self.sides.as_slice() {
-            [] => Vec::from_iter(affected),
+            [] => Vec::from_iter(target_node),
             [side] => nodes_in(side).collect(),
             _ => {
                 // Among sides of equal size, the one with the highest node number counts as the
@@ -374,21 +381,24 @@ pub struct Degradation {
 }
 
 impl Degradation {
-    /// The nodes whose links are all degraded, including their links to clients. `affected` is the
-    /// target of the fault, if that is a node.
-    pub(crate) fn nodes(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+    /// The nodes whose links are all degraded, including their links to clients.
+    pub(crate) fn nodes(&self, target_node: Option<NodeId>) -> Vec<NodeId> {
         match &self.links {
-            _ if self.is_around_target() => Vec::from_iter(affected),
+            _ if self.is_around_target() => Vec::from_iter(target_node),
             DegradedLinks::ToAndFrom(nodes) => nodes_in(nodes).collect(),
             DegradedLinks::Between(..) => Vec::new(),
         }
     }
 
-    /// Whether it loses every packet between two nodes, in at least one direction. `affected` is
-    /// the target of the fault, if that is a node.
-    pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
+    /// Whether it loses every packet between two nodes, in at least one direction.
+    pub(crate) fn separates(
+        &self,
+        target_node: Option<NodeId>,
+        one: NodeId,
+        other: NodeId,
+    ) -> bool {
         let is_degraded = if self.is_around_target() {
-            affected == Some(one) || affected == Some(other)
+            target_node == Some(one) || target_node == Some(other)
         } else {
             self.affects(one, other) || self.affects(other, one)
         };
@@ -397,7 +407,7 @@ impl Degradation {
 
     /// Whether it names no links, and so degrades all links of the target of the fault.
     fn is_around_target(&self) -> bool {
-        matches!(&self.links, DegradedLinks::ToAndFrom(nodes) if nodes.is_empty())
+        self.links == DegradedLinks::AROUND_TARGET
     }
 
     /// Whether `links` names the link from one node to the other. It names none if the degradation
@@ -422,6 +432,10 @@ pub enum DegradedLinks {
     ToAndFrom(NodeRanges),
     /// All links from the first nodes to the second ones.
     Between(NodeRanges, NodeRanges),
+}
+
+impl DegradedLinks {
+    const AROUND_TARGET: DegradedLinks = DegradedLinks::ToAndFrom(Vec::new());
 }
 
 /// A set of nodes, as ranges of their numbers.

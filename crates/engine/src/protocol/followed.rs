@@ -35,8 +35,8 @@ const GROWTH: usize = 3;
 /// A sample for thousands of nodes has up to about this many entries.
 const USUAL_ENTRIES: usize = 112;
 
-/// A word for each entry. Those of a usual sample need no allocation, so they are loaded together
-/// with their node.
+/// A 16-bit word for each entry, such as its heartbeat counter. The words of a usual sample need no
+/// allocation, so they are loaded together with their node.
 pub(crate) type WordPerEntry = SmallVec<[u16; USUAL_ENTRIES]>;
 
 /// The followed members. Each has an entry in the tables.
@@ -81,6 +81,7 @@ struct Stratum<Links> {
     partition_magnitude: Reverse<Option<u32>>,
     side: usize,
     has_other_fault: bool,
+    /// Any value that is equal for members with the same kind of network links.
     links: Links,
 }
 
@@ -105,12 +106,12 @@ impl FollowedMembers {
         members: u32,
         links_of: impl Fn(NodeId) -> Links,
         faults: &[(Time, FaultEvent)],
-        end: Time,
+        run_end: Time,
         streams: RandomStreams,
     ) -> FollowedMembers {
         // Each crash needs its own detection time. The other members are sorted by what disturbs
         // them.
-        let exposures = exposures(members, faults, end);
+        let exposures = exposures(members, faults, run_end);
         let mut strata: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         let mut groups = Vec::new();
         for (member, exposure) in (0..members).map(NodeId).zip(&exposures) {
@@ -133,13 +134,13 @@ impl FollowedMembers {
         let mut random = streams.of(RandomPurpose::FollowedMembers).at(0, 0);
         for mut stratum in strata.into_values() {
             stratum.sort_by_key(|member| Reverse(severity(member)));
-            let largest = (members as usize)
+            let largest_group = (members as usize)
                 .div_ceil(GROUPS_OF_ALL)
                 .min(stratum.len().div_ceil(GROUPS_OF_STRATUM));
 
             let mut start = 0;
             while start < stratum.len() {
-                let candidates = &stratum[start..stratum.len().min(start + largest)];
+                let candidates = &stratum[start..stratum.len().min(start + largest_group)];
                 // Where faults differ, groups begin with one member, and grow slowly.
                 let are_alike = candidates.first().map(severity) == candidates.last().map(severity);
                 let size = if are_alike {
@@ -214,13 +215,13 @@ impl FollowedMembers {
 }
 
 /// What the faults of a run do to each member.
-fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Exposure> {
-    let ends = FaultEvent::end_times(faults);
+fn exposures(members: u32, faults: &[(Time, FaultEvent)], run_end: Time) -> Vec<Exposure> {
+    let fault_ends = FaultEvent::end_times(faults);
 
     let mut exposures = vec![Exposure::default(); members as usize];
-    for (start, event) in faults.iter().filter(|(start, _)| *start <= end) {
+    for (start, event) in faults.iter().filter(|(start, _)| *start <= run_end) {
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
-        let length = ends.get(fault_id).map_or(end, |time| end.min(*time)) - *start;
+        let length = fault_ends.get(fault_id).map_or(run_end, |time| run_end.min(*time)) - *start;
         for (side, member) in sides_and_nodes(*target, effect) {
             let Some(exposure) = exposures.get_mut(member.index()) else { continue };
             match effect {

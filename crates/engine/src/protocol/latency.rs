@@ -14,7 +14,7 @@ use super::rng::{Random, RandomByTime};
 pub trait Latency: Debug + Send + Sync {
     /// A random latency.
     fn sample(&self, random: &mut Random) -> Span;
-    /// The fastest way to get the results of `sample`.
+    /// Gives the same latencies as `sample`, in the fastest way. Runs use it for their messages.
     fn sampler(&self) -> &dyn Sampler;
     /// The probability that the latency is at most `seconds`.
     fn cdf(&self, seconds: f64) -> f64;
@@ -36,15 +36,15 @@ pub trait Sampler {
     /// The latency of one message.
     fn latency(&self, random: Random) -> Span;
 
-    /// Adds to each time the latency for `random.at(time)`.
+    /// Turns the send times of messages into their arrival times.
     fn add_latencies(&self, times: &mut [Time], random: RandomByTime) {
         for time in times {
             *time += self.latency(random.at(*time));
         }
     }
 
-    /// Like `add_latencies`, but may add upper bounds instead. Each result must be in the same
-    /// second as the exact one.
+    /// Like `add_latencies`, but may add upper bounds that are cheaper to calculate. Each result
+    /// must be in the same second as the exact one, because messages are counted per second.
     fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
         self.add_latencies(times, random);
     }

@@ -22,7 +22,9 @@ const SLOTS_PER_SPARE_SLOT: usize = 8;
 /// Iteration is always in the order of the nodes, so the hash function cannot affect results.
 #[derive(Clone, Debug)]
 pub(crate) enum NodeMap<V> {
+    /// `highest` is the highest node that was ever inserted. It gives the size of a table.
     Sparse { map: FxHashMap<NodeId, V>, highest: NodeId },
+    /// `entries` counts the slots that have a value.
     Table { slots: Vec<Option<V>>, entries: usize },
 }
 
@@ -98,7 +100,9 @@ impl<V> NodeMap<V> {
             NodeMap::Sparse { map, highest } => {
                 let previous = map.insert(node, value);
                 *highest = node.max(*highest);
-                if map.len() >= MIN_ENTRIES && highest.index() < SLOTS_PER_ENTRY * map.len() {
+                let is_dense =
+                    map.len() >= MIN_ENTRIES && highest.index() < SLOTS_PER_ENTRY * map.len();
+                if is_dense {
                     let entries = map.len();
                     let mut slots = Vec::new();
                     slots.resize_with(highest.index() + 1, || None);
@@ -118,7 +122,9 @@ impl<V> NodeMap<V> {
                     slots.resize_with(node.index() + 1, || None);
                 }
                 let previous = slots[node.index()].replace(value);
-                *entries += usize::from(previous.is_none());
+                if previous.is_none() {
+                    *entries += 1;
+                }
                 previous
             }
         }
@@ -138,16 +144,18 @@ impl<V> NodeMap<V> {
     /// The values in the order of their nodes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &V)> {
         // Both variants must return the same type of iterator, so one of its two parts is empty.
-        let (mut sparse, slots) = match self {
+        let mut sparse = Vec::new();
+        let mut table: &[Option<V>] = &[];
+        match self {
             NodeMap::Sparse { map, .. } => {
-                (map.iter().map(|(node, value)| (*node, value)).collect(), &[][..])
+                sparse = map.iter().map(|(node, value)| (*node, value)).collect();
+                sparse.sort_unstable_by_key(|(node, _)| *node);
             }
-            NodeMap::Table { entries: 0, .. } => (Vec::new(), &[][..]),
-            NodeMap::Table { slots, .. } => (Vec::new(), &slots[..]),
-        };
-        sparse.sort_unstable_by_key(|(node, _)| *node);
+            NodeMap::Table { entries: 0, .. } => (), // Saves a search of all slots.
+            NodeMap::Table { slots, .. } => table = slots,
+        }
         let in_table =
-            (0..).zip(slots).filter_map(|(node, slot)| Some((NodeId(node), slot.as_ref()?)));
+            (0..).zip(table).filter_map(|(node, slot)| Some((NodeId(node), slot.as_ref()?)));
         sparse.into_iter().chain(in_table)
     }
 

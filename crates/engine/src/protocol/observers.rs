@@ -15,16 +15,16 @@ pub enum Watches {
     /// In each group, all observers watch all subjects. A node is observer in one group at most.
     /// The groups are in the order of their subjects.
     Groups(Vec<ObserverGroup>),
-    /// All members watch each other. Their heartbeats mostly arrive many at a time, in tables.
+    /// All members watch each other. Their heartbeats mostly arrive many at a time, as in gossip.
     AllMembers,
 }
 
 /// Observers that watch the same subjects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObserverGroup {
-    /// The numbers of the observers.
+    /// The ids of the observers.
     pub observers: Range<u32>,
-    /// The numbers of the nodes that they watch.
+    /// The ids of the nodes that they watch.
     pub subjects: Range<u32>,
 }
 
@@ -34,8 +34,8 @@ pub enum Authority {
     /// The first observer that considers it dead.
     #[default]
     FirstObserver,
-    /// More than half of the other living members. Only the results know that: the members send no
-    /// votes.
+    /// More than half of the other living members. The members send no votes: the simulator counts
+    /// their opinions.
     Majority,
     /// The node that the protocol appoints; it calls `Context::declare_dead`.
     Protocol,
@@ -54,7 +54,7 @@ impl Watches {
         Watches::Groups(vec![ObserverGroup { observers, subjects }])
     }
 
-    /// The nodes that `observer` can watch, if it belongs to a group.
+    /// The nodes that `observer` can watch. The range is empty if it belongs to no group.
     pub(crate) fn subjects_in_group(&self, observer: NodeId) -> Range<u32> {
         let Watches::Groups(groups) = self else { return 0..0 };
         groups

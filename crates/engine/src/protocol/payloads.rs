@@ -12,7 +12,8 @@ pub(crate) struct Payloads<I> {
     buffers: Vec<Vec<I>>,
     /// How many messages in flight carry each payload.
     reference_counts: Vec<u32>,
-    free: Vec<u32>,
+    /// The ids whose buffers can be used again.
+    free_ids: Vec<u32>,
     /// The payload that was stored last. It has one extra reference until the next one is stored,
     /// because a node may still send it.
     last_stored: Option<PayloadId>,
@@ -23,7 +24,7 @@ impl<I: Copy> Payloads<I> {
         Payloads {
             buffers: Vec::new(),
             reference_counts: Vec::new(),
-            free: Vec::new(),
+            free_ids: Vec::new(),
             last_stored: None,
         }
     }
@@ -34,17 +35,17 @@ impl<I: Copy> Payloads<I> {
         if let Some(last) = self.last_stored {
             self.release(last);
         }
-        let number = self.free.pop().unwrap_or_else(|| {
+        let id = self.free_ids.pop().unwrap_or_else(|| {
             self.buffers.push(Vec::new());
             self.reference_counts.push(0);
             (self.buffers.len() - 1) as u32
         });
-        let buffer = &mut self.buffers[number as usize];
+        let buffer = &mut self.buffers[id as usize];
         buffer.clear();
         buffer.extend_from_slice(items);
-        self.reference_counts[number as usize] = 1;
-        self.last_stored = Some(PayloadId(number));
-        PayloadId(number)
+        self.reference_counts[id as usize] = 1;
+        self.last_stored = Some(PayloadId(id));
+        PayloadId(id)
     }
 
     /// The content of a payload.
@@ -59,11 +60,11 @@ impl<I: Copy> Payloads<I> {
 
     /// A message that carried the payload has been handled or lost.
     #[inline]
-    pub(crate) fn release(&mut self, PayloadId(number): PayloadId) {
-        let count = &mut self.reference_counts[number as usize];
+    pub(crate) fn release(&mut self, PayloadId(id): PayloadId) {
+        let count = &mut self.reference_counts[id as usize];
         *count -= 1;
         if *count == 0 {
-            self.free.push(number);
+            self.free_ids.push(id);
         }
     }
 }

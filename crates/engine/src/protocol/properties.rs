@@ -36,7 +36,7 @@ pub struct Properties {
 /// How signs of life reach their observers. That decides what can be the cause of a silence.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Heartbeats {
-    /// The size of a message without tables and updates.
+    /// The size of a message without contents of variable length, such as a list of members.
     pub bytes: u64,
     /// The usual time between two heartbeats. The scenario sets it.
     pub interval: Span,
@@ -95,7 +95,7 @@ pub struct MonitorLease {
     pub(crate) exits_after: Option<Span>,
 }
 
-/// What lets the engine save time and memory. Only a sample changes the results.
+/// What lets the engine save time and memory. Only `follows_sample` changes the results.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Speed {
     /// Whether `Shortcuts::exchange` describes the heartbeats, so that the fast path can count
@@ -104,8 +104,8 @@ pub struct Speed {
     /// The interval of heartbeats if each member sends them in a random phase of its own. Members
     /// with similar phases are then stored close to each other.
     pub(crate) phase_interval: Option<Span>,
-    /// No member has heartbeats more often than this, if its clock is right. Tables then need less
-    /// memory.
+    /// No member has heartbeats more often than this, if its clock is right. That bounds the memory
+    /// for the heartbeat histories of gossip.
     pub shortest_interval: Option<Span>,
     /// Whether only a sample of the members is watched, which stands for all.
     pub follows_sample: bool,
@@ -164,7 +164,8 @@ impl Properties {
     }
 
     /// The nodes whose opinions of `subject` count in the results, including `subject` itself.
-    /// `None` if these are the nodes that watch it at the time.
+    /// These are two ranges of ids: the nodes that can watch it, and the global monitors.
+    /// `None` if only the nodes that watch it at the time count.
     pub fn counted_observers(&self, cluster: Cluster, subject: NodeId) -> Option<[Range<u32>; 2]> {
         if !self.counts_all_opinions() {
             return None;
@@ -203,7 +204,10 @@ impl Properties {
         let mut pairs = 0;
         for subject in cluster.all_members() {
             for observers in self.counted_observers(cluster, subject)? {
-                pairs += observers.len() as u64 - u64::from(observers.contains(&subject.0));
+                pairs += observers.len() as u64;
+                if observers.contains(&subject.0) {
+                    pairs -= 1; // A node has no opinion of itself.
+                }
             }
         }
         Some(pairs)

@@ -3,6 +3,12 @@
 //! The *entity* is what the numbers are drawn for, such as a node or a link. The *index* tells its
 //! draws apart, and is often a time. [`RandomPurpose`] says what they are for most purposes.
 //!
+//! A draw names all five:
+//!
+//! ```text
+//! RandomStreams::new(seed, run).of(RandomPurpose::Loss).at(link, send_time).fraction()
+//! ```
+//!
 //! The numbers do not depend on the order of events. For example, the crash times of node 7 are the
 //! same for every topology and detector. So two scenarios that differ in one setting differ only by
 //! the effects of that setting.
@@ -20,13 +26,13 @@ use hbsim_base::units::Time;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u64)]
 pub enum RandomPurpose {
-    /// The phase of periodic timers. Entity: the node; index: its generation.
+    /// The phase of periodic timers. Entity: the node; index: how often it has crashed.
     Phase = 1,
     /// How long a message travels. Entity: the link; index: the send time.
     Latency = 2,
     /// Whether a message is lost. Entity: the link; index: the send time.
     Loss = 3,
-    /// When an observer scans its subjects. Entity: the observer; index: its generation.
+    /// When an observer scans its subjects. Entity: the observer; index: how often it has crashed.
     Scan = 4,
     /// When a fault starts. Entity: the fault and the node; index: the occurrence.
     FaultTime = 5,
@@ -95,7 +101,9 @@ pub struct Random {
 impl RandomStreams {
     /// The streams of one run of a scenario.
     pub fn new(seed: u64, run: u64) -> RandomStreams {
-        RandomStreams { root: mix(mix(seed ^ 0x6862_7369_6d5f_3031) ^ run.wrapping_mul(STEP)) }
+        /// Keeps the seed 0 away from `mix(0)`, which is 0.
+        const SALT: u64 = u64::from_be_bytes(*b"hbsim_01");
+        RandomStreams { root: mix(mix(seed ^ SALT) ^ run.wrapping_mul(STEP)) }
     }
 
     /// The streams for one purpose.
@@ -112,7 +120,8 @@ impl RandomSource {
         self.by_time(entity, index).at(Time::ZERO)
     }
 
-    /// The streams of an entity. Their index is a time, combined with `index_bits` by exclusive or.
+    /// The streams of an entity. Their index is `time ^ index_bits`, so different `index_bits`
+    /// give different numbers for the same time, and the time zero gives the index `index_bits`.
     #[inline]
     pub(crate) fn by_time(self, entity: u64, index_bits: u64) -> RandomByTime {
         RandomByTime { entity_key: mix(self.key ^ entity.wrapping_mul(STEP)), index_bits }
