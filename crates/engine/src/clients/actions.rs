@@ -110,7 +110,7 @@ impl Actions {
         }
     }
 
-    /// The action that changes a node, if there is one.
+    /// What the engine must do to a node for `restart` or `fence`; `None` without either.
     pub fn restart_policy(&self) -> Option<RestartPolicy> {
         if let Some(restart) = self.restart {
             // The first probe can come at once, so n probes span n - 1 intervals.

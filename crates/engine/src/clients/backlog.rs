@@ -60,14 +60,13 @@ pub(super) struct Servers {
     /// The requests of all clients per second.
     rate: f64,
     /// One server for each member, by its number.
-    all: Vec<Server>,
+    members: Vec<Server>,
     /// The indices of the nodes that a step must visit, in ascending order. All other nodes are in
     /// service and serve each request at once.
     affected: Vec<usize>,
 
     // What `distribute_requests` derives from that state.
-    /// The number of nodes in service.
-    in_service: usize,
+    nodes_in_service: usize,
     /// What each node in service gets per second, by the number of retries before.
     rates_per_node: Vec<f64>,
     /// Whether every request is served at once, so that no steps are needed.
@@ -109,8 +108,8 @@ pub(super) fn recount_requests(
 impl Backlogs for Servers {
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work {
         self.advance(history, now);
-        let server = &mut self.all[node.index()];
-        server.set_arrival_rates(&self.rates_per_node, self.in_service);
+        let server = &mut self.members[node.index()];
+        server.set_arrival_rates(&self.rates_per_node, self.nodes_in_service);
         server.work_after((now - self.now).seconds())
     }
 }
@@ -129,9 +128,9 @@ impl Servers {
             now: Time::ZERO,
             cursor: HistoryCursor::new(clients.removal_delay()),
             rate: clients.rate.per_second(),
-            all: vec![Server::new(clients, attempts); clients.members as usize],
+            members: vec![Server::new(clients, attempts); clients.members as usize],
             affected: Vec::new(),
-            in_service: 0,
+            nodes_in_service: 0,
             rates_per_node: vec![0.0; attempts],
             keeps_up: true,
             collapse: CollapseTracker::new(tally.measured.clone()),
@@ -170,7 +169,7 @@ impl Servers {
                 self.apply_change(history, change);
             }
             while let Some(verdict) = self.cursor.take_verdict(next) {
-                self.all[verdict.node.index()].set_removed(verdict.is_marked_down);
+                self.members[verdict.node.index()].set_removed(verdict.is_marked_down);
                 self.mark_affected(verdict.node);
             }
 
@@ -181,9 +180,9 @@ impl Servers {
     fn apply_change(&mut self, history: &History, change: &StatusChange) {
         let node = change.node;
         // Only members serve requests.
-        let Some(server) = self.all.get_mut(node.index()) else { return };
+        let Some(server) = self.members.get_mut(node.index()) else { return };
 
-        let failing_share = self.links.shares(history, &change.statuses).failing;
+        let failing_share = self.links.added_shares(history, &change.statuses).failing;
         for batch in server.set_statuses(&change.statuses, failing_share) {
             self.fail(node.index(), &batch);
         }
@@ -199,14 +198,15 @@ impl Servers {
 
     /// Recalculates the rate at which requests arrive at each node, and whether steps are needed.
     fn distribute_requests(&mut self) {
-        self.affected.retain(|node| !self.all[*node].is_unaffected());
-        let out_of_service = self.affected.iter().filter(|node| !self.all[**node].is_in_service());
-        self.in_service = self.all.len() - out_of_service.count();
+        self.affected.retain(|node| !self.members[*node].is_unaffected());
+        let out_of_service =
+            self.affected.iter().filter(|node| !self.members[**node].is_in_service());
+        self.nodes_in_service = self.members.len() - out_of_service.count();
 
         // New requests are divided evenly among the nodes in service.
         let arriving = self.usual_network.arrivals(self.rate);
         for (rate, at_all_nodes) in self.rates_per_node.iter_mut().zip(arriving) {
-            *rate = at_all_nodes / self.in_service.max(1) as f64;
+            *rate = at_all_nodes / self.nodes_in_service.max(1) as f64;
         }
 
         // The retries after failures at one node are divided among the others. If three nodes get
@@ -214,39 +214,42 @@ impl Servers {
         // `Server::set_arrival_rates` subtracts a node's own retries, so that node gets `[40, 0]`.
         for node in &self.affected {
             for (retries, rate) in self.rates_per_node.iter_mut().enumerate() {
-                *rate += self.all[*node].retry_rate_per_other_node(retries, self.in_service);
+                *rate +=
+                    self.members[*node].retry_rate_per_other_node(retries, self.nodes_in_service);
             }
         }
 
         // Above the capacity, even healthy nodes build up a backlog.
         if total(&self.rates_per_node) > self.capacity {
-            self.affected = Vec::from_iter(0..self.all.len());
+            self.affected = Vec::from_iter(0..self.members.len());
         }
 
-        self.keeps_up = self.in_service > 0;
+        self.keeps_up = self.nodes_in_service > 0;
         let mut strained = 0;
         for node in &self.affected {
-            let server = &mut self.all[*node];
-            server.set_arrival_rates(&self.rates_per_node, self.in_service);
+            let server = &mut self.members[*node];
+            server.set_arrival_rates(&self.rates_per_node, self.nodes_in_service);
             self.keeps_up &= server.keeps_up();
-            strained += usize::from(server.is_strained());
+            if server.is_strained() {
+                strained += 1;
+            }
         }
-        self.collapse.end_if_recovered(strained, self.all.len(), self.now);
+        self.collapse.end_if_recovered(strained, self.members.len(), self.now);
     }
 
     /// Requests arrive and are served for some seconds, in which nothing else changes.
     fn flow(&mut self, seconds: f64, step: u64) {
         for position in 0..self.affected.len() {
             let node = self.affected[position];
-            let failed = self.all[node].flow(seconds, step, self.in_service);
+            let failed = self.members[node].flow(seconds, step, self.nodes_in_service);
             for batch in failed.into_iter().flatten() {
                 self.fail(node, &batch);
             }
 
             // Without a node in service, all new requests fail. Each node takes an equal blame.
-            if self.in_service == 0 {
-                let requests = self.rate * seconds / self.all.len() as f64;
-                let cause = self.all[node].cause_of_removal;
+            if self.nodes_in_service == 0 {
+                let requests = self.rate * seconds / self.members.len() as f64;
+                let cause = self.members[node].cause_of_removal;
                 let attempts = self.usual_network.arrivals(requests).collect();
                 self.fail(node, &Batch { step, attempts, cause });
             }
@@ -258,11 +261,11 @@ impl Servers {
         for position in 0..self.affected.len() {
             let node = self.affected[position];
             if let Some(expired_step) = step.checked_sub(self.steps.per_timeout)
-                && let Some(batch) = self.all[node].time_out(expired_step)
+                && let Some(batch) = self.members[node].time_out(expired_step)
             {
                 self.fail(node, &batch);
             }
-            self.all[node].begin_retries(self.steps.length.seconds());
+            self.members[node].begin_retries(self.steps.length.seconds());
         }
         self.collapse.end_step(self.steps.times_of(step), self.rate * self.steps.length.seconds());
     }
@@ -276,15 +279,15 @@ impl Servers {
         // This is 0 for a step in the warm-up, and 1 for a step within the measured time.
         let measured_share =
             self.tally.seconds(&self.steps.times_of(*step)) / self.steps.length.seconds();
-        let server = &mut self.all[node];
+        let server = &mut self.members[node];
         let failed = &mut self.tally.outcome.failed[*cause as usize];
         let retried = &mut self.tally.outcome.retried;
-        let others = server.others_among(self.in_service);
+        let other_nodes = server.others_among(self.nodes_in_service);
 
         for (retries, &requests) in attempts.iter().enumerate() {
             let is_first_attempt = retries == 0;
             let later_attempts = &mut server.to_retry[retries + 1..];
-            let can_retry = !later_attempts.is_empty() && retries < others;
+            let can_retry = !later_attempts.is_empty() && retries < other_nodes;
 
             if can_retry {
                 // The usual network may use up further retries before one arrives, or all of them.

@@ -7,6 +7,9 @@
 //! 2. The changes of all nodes are applied to a [`Pool`] in the order of time. Between two changes,
 //!    a constant share of the requests fails. For example, if one of ten nodes has crashed and is
 //!    still in service, a tenth of the requests fail, or need a retry.
+//!
+//! A circuit breaker is *open* while it keeps requests away from a failing node. Now and then it
+//! lets one request through, a *trial*, to see whether the node works again.
 
 mod pool;
 
@@ -24,6 +27,7 @@ use super::{Breaker, Clients, FailureCause};
 use pool::Pool;
 
 /// Adds the results for the nodes with these timelines. All other nodes always work.
+/// `usual` is what the network does to attempts when there is no fault.
 pub(super) fn add(
     clients: &Clients,
     timelines: &[NodeTimeline],
@@ -136,13 +140,15 @@ impl<'a> Backend<'a> {
         removed = removed.overlaid_with(timeline.not_joined.with_value(FailureCause::Deployment));
 
         let degraded = &timeline.degraded;
-        let mut node = Backend { clients, tally, degraded, disruptions, failing, removed };
+        let mut backend = Backend { clients, tally, degraded, disruptions, failing, removed };
         if let Some(breaker) = clients.breaker {
             // Where the node is removed already, the earlier cause stays.
-            node.removed = node.open_while_failing(breaker, changes).overlaid_with(node.removed);
-            node.removed = node.open_while_degraded(breaker, changes).overlaid_with(node.removed);
+            backend.removed =
+                backend.open_while_failing(breaker, changes).overlaid_with(backend.removed);
+            backend.removed =
+                backend.open_while_degraded(breaker, changes).overlaid_with(backend.removed);
         }
-        node
+        backend
     }
 
     /// Adds when the node is failing, removed or degraded. It is never two of these at once.
@@ -185,7 +191,8 @@ impl<'a> Backend<'a> {
             };
 
             let is_retried_at_once = self.clients.retries > 0 && first.symptom == Symptom::Refused;
-            failovers.push(period.start..if is_retried_at_once { period.start } else { end });
+            let recovery = if is_retried_at_once { period.start } else { end };
+            failovers.push(period.start..recovery);
         }
     }
 

@@ -115,8 +115,12 @@ fn add_terms(
     // Each failover counts once, as the clients outside a partition experience it.
     outside.add_failovers(tally);
 
-    let local_share = share * clients.local_share;
-    if local_share > 0.0 {
-        ClientGroup::new(clients, Side::Local, terms).add_requests(local_share, usual, tally);
+    let share_of_local_clients = share * clients.local_share;
+    if share_of_local_clients > 0.0 {
+        ClientGroup::new(clients, Side::Local, terms).add_requests(
+            share_of_local_clients,
+            usual,
+            tally,
+        );
     }
 }

@@ -56,7 +56,7 @@ pub struct Links {
     pub(super) usual: FailureShares,
     timeout: Span,
     /// The last result. A fault that recurs has the same quality thousands of times.
-    last_shares: Option<(LinkQuality, FailureShares)>,
+    cached_shares: Option<(LinkQuality, FailureShares)>,
 }
 
 impl Links {
@@ -66,9 +66,9 @@ impl Links {
             loss,
             usual: FailureShares::default(),
             timeout,
-            last_shares: None,
+            cached_shares: None,
         };
-        links.usual = links.shares_with(LinkQuality::UNCHANGED);
+        links.usual = links.total_shares(LinkQuality::UNCHANGED);
         links
     }
 
@@ -77,28 +77,28 @@ impl Links {
         &mut self,
         history: &History,
     ) -> BTreeMap<NodeId, Periods<FailureShares>> {
-        let mut shares: BTreeMap<NodeId, Periods<FailureShares>> = BTreeMap::new();
+        let mut by_node: BTreeMap<NodeId, Periods<FailureShares>> = BTreeMap::new();
         // The start and the shares of each node's period that has not ended yet.
         let mut ongoing = BTreeMap::new();
         for change in history.changes() {
-            if let Some((start, share)) = ongoing.remove(&change.node) {
-                shares.entry(change.node).or_default().push(start..change.time, share);
+            if let Some((start, shares)) = ongoing.remove(&change.node) {
+                by_node.entry(change.node).or_default().push(start..change.time, shares);
             }
-            let share = self.shares(history, &change.statuses);
-            if share.failing > 0.0 {
-                ongoing.insert(change.node, (change.time, share));
+            let shares = self.added_shares(history, &change.statuses);
+            if shares.failing > 0.0 {
+                ongoing.insert(change.node, (change.time, shares));
             }
         }
 
-        for (node, (start, share)) in ongoing {
-            shares.entry(node).or_default().push(start..FOREVER, share);
+        for (node, (start, shares)) in ongoing {
+            by_node.entry(node).or_default().push(start..FOREVER, shares);
         }
-        shares
+        by_node
     }
 
     /// What happens to attempts on their way to a node with these statuses, and back. These are
     /// shares of the attempts that the usual network would have let through.
-    pub(super) fn shares(&mut self, history: &History, statuses: &[Status]) -> FailureShares {
+    pub(super) fn added_shares(&mut self, history: &History, statuses: &[Status]) -> FailureShares {
         let qualities = statuses.iter().filter_map(|status| match status {
             Status::Degraded(fault) => {
                 Some(LinkQuality::of(&history.degradations[fault].degradation))
@@ -109,22 +109,22 @@ impl Links {
             return FailureShares::default();
         };
 
-        if let Some((last_quality, shares)) = self.last_shares
+        if let Some((last_quality, shares)) = self.cached_shares
             && last_quality == quality
         {
             return shares;
         }
-        let all = self.shares_with(quality);
+        let all = self.total_shares(quality);
         let shares = FailureShares {
             failing: beyond(self.usual.failing, all.failing),
             lost: beyond(self.usual.lost, all.lost),
         };
-        self.last_shares = Some((quality, shares));
+        self.cached_shares = Some((quality, shares));
         shares
     }
 
     /// Sums over all combinations of how often the request and its reply are retransmitted.
-    fn shares_with(&self, quality: LinkQuality) -> FailureShares {
+    fn total_shares(&self, quality: LinkQuality) -> FailureShares {
         let transmissions = self.transmissions(quality.loss(self.loss));
         let mut succeeding = 0.0;
         for (request_delay, request_chance) in &transmissions {
@@ -132,7 +132,8 @@ impl Links {
                 let delay = *request_delay + *reply_delay + quality.added_latency.times(2);
                 let chance = request_chance * reply_chance;
                 if delay <= self.timeout && chance > f64::EPSILON {
-                    let too_slow = self.too_slow(quality.latency_factor, self.timeout - delay);
+                    let too_slow =
+                        self.chance_too_slow(quality.latency_factor, self.timeout - delay);
                     succeeding += chance * (1.0 - too_slow);
                 }
             }
@@ -148,31 +149,33 @@ impl Links {
         let mut transmissions = Vec::new();
         let mut delay = Span::ZERO;
         let mut chance = 1.0 - loss;
-        for earlier in 0..=MOST_RETRANSMISSIONS {
+        for retransmissions in 0..=MOST_RETRANSMISSIONS {
             if delay > self.timeout || chance == 0.0 {
                 break;
             }
             transmissions.push((delay, chance));
-            delay += retransmission_timeout(USUAL_RTO, earlier);
+            delay += retransmission_timeout(USUAL_RTO, retransmissions);
             chance *= loss;
         }
         transmissions
     }
 
     /// The chance that a round trip takes longer than `limit`, with this factor on the latency.
-    fn too_slow(&self, factor: f64, limit: Span) -> f64 {
-        let limit = limit.seconds() / factor;
+    fn chance_too_slow(&self, factor: f64, limit: Span) -> f64 {
+        let limit_s = limit.seconds() / factor;
 
         // Either both ways take more than half of the limit, or one is short and the other takes
         // the rest. So only short latencies are integrated, and a heavy tail counts in full.
-        let long = self.latency.tail(limit / 2.0);
-        if long < f64::EPSILON {
+        let chance_long = self.latency.tail(limit_s / 2.0);
+        if chance_long < f64::EPSILON {
             return 0.0;
         }
 
-        let step = (1.0 - long) / f64::from(LATENCY_STEPS);
-        let short = (0..LATENCY_STEPS).map(|n| self.latency.quantile((f64::from(n) + 0.5) * step));
-        let one_short: f64 = short.map(|short| step * self.latency.tail(limit - short)).sum();
-        long * long + 2.0 * one_short
+        let chance_of_step = (1.0 - chance_long) / f64::from(LATENCY_STEPS);
+        let short_latencies = (0..LATENCY_STEPS)
+            .map(|n| self.latency.quantile((f64::from(n) + 0.5) * chance_of_step));
+        let chance_one_short: f64 =
+            short_latencies.map(|short| chance_of_step * self.latency.tail(limit_s - short)).sum();
+        chance_long * chance_long + 2.0 * chance_one_short
     }
 }

@@ -15,26 +15,27 @@ use super::timeline::{ALWAYS, Disruption, Disruptions, NodeTimeline, Symptom};
 use crate::outcome::history::History;
 use crate::protocol::NodeId;
 
-/// The periods in which a leader reaches too few members that work. The members without a timeline
-/// always work.
+/// The periods in which `leader` reaches no majority of `voters` that work. The voters are the
+/// members for a write, and the monitors for a failover. `timelines` are sorted by node, and a
+/// voter without one always works.
 pub(super) fn without_majority(
     leader: NodeId,
-    members: Range<u32>,
+    voters: Range<u32>,
     history: &History,
     timelines: &[NodeTimeline],
 ) -> Disruptions {
     let mut changes = Vec::new();
-    for member in members.clone().map(NodeId) {
-        for (period, disruption) in disruptions_seen_by(leader, member, history, timelines).iter() {
+    for voter in voters.clone().map(NodeId) {
+        for (period, disruption) in disruptions_seen_by(leader, voter, history, timelines).iter() {
             let is_crash = disruption.cause == FailureCause::Crash;
-            changes.push(Change { time: period.start, missing: 1, is_crash });
-            changes.push(Change { time: period.end, missing: -1, is_crash });
+            changes.push(Change { time: period.start, missing_delta: 1, is_crash });
+            changes.push(Change { time: period.end, missing_delta: -1, is_crash });
         }
     }
     changes.sort_unstable_by_key(|change| change.time);
 
-    let majority = members.len() / 2 + 1;
-    let tolerated = (members.len() - majority) as isize;
+    let majority = voters.len() / 2 + 1;
+    let tolerated = (voters.len() - majority) as isize;
 
     let mut periods = Disruptions::default();
     let mut last_change = Time::ZERO;
@@ -51,45 +52,45 @@ pub(super) fn without_majority(
             periods.push(last_change..change.time, disruption);
         }
 
-        missing += change.missing;
+        missing += change.missing_delta;
         if change.is_crash {
-            crashed += change.missing;
+            crashed += change.missing_delta;
         }
         last_change = change.time;
     }
     periods
 }
 
-/// The leader loses or regains one member.
+/// The leader loses or regains one voter.
 struct Change {
     time: Time,
-    /// What this adds to the number of missing members: 1 or -1.
-    missing: isize,
+    /// What this adds to the number of missing voters: 1 or -1.
+    missing_delta: isize,
     is_crash: bool,
 }
 
-/// When `member` does not work, or the network separates it from `leader`.
+/// When `voter` does not work, or the network separates it from `leader`.
 fn disruptions_seen_by(
     leader: NodeId,
-    member: NodeId,
+    voter: NodeId,
     history: &History,
     timelines: &[NodeTimeline],
 ) -> Disruptions {
     let mut outages = Vec::new();
     for past in history.partitions() {
-        if past.partition.separates(past.node, leader, member) {
-            outages.push((past.period.clone(), Disruption::PAUSE));
+        if past.partition.separates(past.node, leader, voter) {
+            outages.push((past.period.clone(), Disruption::OUTAGE));
         }
     }
     for past in history.degradations.values() {
-        if past.degradation.separates(past.node, leader, member) {
-            outages.push((past.period.clone(), Disruption::PAUSE));
+        if past.degradation.separates(past.node, leader, voter) {
+            outages.push((past.period.clone(), Disruption::OUTAGE));
         }
     }
     outages.sort_by_key(|(period, _)| period.start);
     let outages = Disruptions::from_iter(outages);
 
-    match timelines.binary_search_by_key(&Some(member), |timeline| timeline.id) {
+    match timelines.binary_search_by_key(&Some(voter), |timeline| timeline.id) {
         Ok(position) => outages.overlaid_with(timelines[position].seen_by_all(ALWAYS)),
         Err(_) => outages,
     }
@@ -109,10 +110,10 @@ impl<'a> MonitorMajority<'a> {
         }
 
         let mut blocked = BTreeMap::new();
-        for (monitor, own) in monitors.clone().map(NodeId).zip(&timelines) {
+        for (monitor, timeline) in monitors.clone().map(NodeId).zip(&timelines) {
             let in_minority = without_majority(monitor, monitors.clone(), history, &timelines);
-            blocked
-                .insert(monitor, in_minority.overlaid_with(own.seen_by_all(ALWAYS)).with_value(()));
+            let own_disruptions = timeline.seen_by_all(ALWAYS);
+            blocked.insert(monitor, in_minority.overlaid_with(own_disruptions).with_value(()));
         }
         MonitorMajority { history, blocked }
     }
@@ -127,10 +128,10 @@ impl<'a> MonitorMajority<'a> {
         // Each monitor that has declared the node dead can start the failover: at once if it has a
         // majority, or else when it regains one. The earliest of them counts.
         let mut starts = Vec::new();
-        for (declared, monitor) in self.history.votes_of_monitors.get(&node)? {
-            if *declared >= marked_down.start {
-                match self.blocked[monitor].at(*declared) {
-                    None => starts.push(*declared),
+        for (declared_at, monitor) in self.history.votes_of_monitors.get(&node)? {
+            if *declared_at >= marked_down.start {
+                match self.blocked[monitor].at(*declared_at) {
+                    None => starts.push(*declared_at),
                     // The regained majority only agrees if the node is still disrupted by then.
                     Some((wait, ())) if disruptions.contains(wait.end) => starts.push(wait.end),
                     Some(_) => (),

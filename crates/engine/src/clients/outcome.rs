@@ -26,7 +26,7 @@ pub enum FailureCause {
 }
 
 impl FailureCause {
-    /// All causes, in the same order.
+    /// All causes, in the order above, so that `cause as usize` is an index.
     pub const ALL: [FailureCause; 5] = [
         FailureCause::Crash,
         FailureCause::Pause,
@@ -93,9 +93,9 @@ impl ClientOutcome {
     /// because a request and its retry can lie on different sides of the warm-up, or of the end of
     /// a run.
     pub(super) fn keep_within_requests(&mut self) {
-        let excess = (self.failed_total() / self.requests).max(1.0);
+        let excess_factor = (self.failed_total() / self.requests).max(1.0);
         for failed in &mut self.failed {
-            *failed /= excess;
+            *failed /= excess_factor;
         }
         self.retried = self.retried.clamp(0.0, (self.requests - self.failed_total()).max(0.0));
     }
@@ -152,11 +152,11 @@ impl Tally {
 
     /// The requests of all clients in the measured part of a period.
     pub(super) fn requests(&self, period: &Range<Time>) -> f64 {
-        let mut seconds = self.seconds(period);
+        let mut seconds_at_usual_rate = self.seconds(period);
         for (surge, factor) in self.surges.within(period.clone()) {
-            seconds += (factor - 1.0) * self.seconds(&surge);
+            seconds_at_usual_rate += (factor - 1.0) * self.seconds(&surge);
         }
-        self.rate * seconds
+        self.rate * seconds_at_usual_rate
     }
 
     pub(super) fn add_failed(&mut self, cause: FailureCause, requests: f64) {

@@ -71,7 +71,7 @@ impl NodeTimeline {
     pub(super) fn of(
         node: NodeId,
         periods: &[(Status, Range<Time>)],
-        of_links: &Periods<FailureShares>,
+        link_failures: &Periods<FailureShares>,
     ) -> NodeTimeline {
         let mut timeline = NodeTimeline::default();
         let mut pauses = Disruptions::default();
@@ -100,15 +100,19 @@ impl NodeTimeline {
             }
         }
 
-        for (period, FailureShares { failing, lost }) in of_links.iter() {
+        for (period, FailureShares { failing, lost }) in link_failures.iter() {
             timeline.lost_requests.push(period.clone(), lost);
             if failing == 1.0 {
-                timeline.unreachable.push(period, Disruption::PAUSE);
+                timeline.unreachable.push(period, Disruption::OUTAGE);
             } else {
                 timeline.degraded.push(period, failing);
             }
         }
         NodeTimeline { id: Some(node), of_process: pauses.overlaid_with(failures), ..timeline }
+    }
+
+    pub(super) fn is_standby(&self) -> bool {
+        self.id.is_none()
     }
 
     /// The disruptions in a period that are the same on both sides of a partition.
@@ -119,13 +123,17 @@ impl NodeTimeline {
 
     /// The disruptions of clients that a partition separates from the node.
     pub(super) fn seen_from_outside(&self) -> Disruptions {
-        self.cut_off.with_value(Disruption::PAUSE).overlaid_with(self.seen_by_all(ALWAYS))
+        self.cut_off.with_value(Disruption::OUTAGE).overlaid_with(self.seen_by_all(ALWAYS))
     }
 }
 
 impl Disruption {
     pub(super) const PAUSE: Disruption =
         Disruption { cause: FailureCause::Pause, symptom: Symptom::Waiting };
+    /// Clients cannot tell a node that they do not reach from a paused one.
+    pub(super) const OUTAGE: Disruption = Disruption::PAUSE;
+    /// The wait for the first election counts as a pause, too.
+    pub(super) const NO_LEADER: Disruption = Disruption::PAUSE;
     pub(super) const HANG: Disruption =
         Disruption { cause: FailureCause::Crash, symptom: Symptom::Waiting };
     pub(super) const START: Disruption =
@@ -164,7 +172,8 @@ pub(super) fn failing_attempts(
 
         // Attempts in the last `timeout` before the node continues still get their reply.
         if served_at < deadline {
-            period.end = period.end.min(without_last(&(period.start..served_at), timeout).end);
+            let too_early = without_last(&(period.start..served_at), timeout);
+            period.end = period.end.min(too_early.end);
         }
     }
     failing.into_iter().collect()

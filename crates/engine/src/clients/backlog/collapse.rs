@@ -11,13 +11,13 @@ use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 /// In a collapse, more than this share of the requests fails.
-const FAILED_SHARE: f64 = 0.5;
+const MAX_FAILED_SHARE: f64 = 0.5;
 /// The failures must go on for this long. A short burst, such as the requests of one backlog that
 /// fail together, is no collapse.
 const SHORTEST_COLLAPSE: Span = Span::SECOND;
 /// A large cluster always has a few nodes with a backlog. So it counts as recovered if at most one
 /// in this many nodes is strained.
-const NODES_PER_STRAINED: usize = 10;
+const NODES_PER_STRAINED_NODE: usize = 10;
 
 /// The collapses in one run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub struct Collapse {
 pub(super) struct CollapseTracker {
     measured: Range<Time>,
     /// The requests that overload and false positives have made fail in the current step.
-    failed: f64,
+    failed_in_step: f64,
     /// Since when most requests have failed in every step.
     failing_since: Option<Time>,
     /// When the current collapse began; `None` if there is none.
@@ -46,7 +46,7 @@ impl CollapseTracker {
     pub(super) fn new(measured: Range<Time>) -> CollapseTracker {
         CollapseTracker {
             measured,
-            failed: 0.0,
+            failed_in_step: 0.0,
             failing_since: None,
             collapsed_since: None,
             summary: Collapse::default(),
@@ -54,13 +54,13 @@ impl CollapseTracker {
     }
 
     pub(super) fn add_failed(&mut self, requests: f64) {
-        self.failed += requests;
+        self.failed_in_step += requests;
     }
 
     /// Ends a step in which clients have sent this many new requests. A collapse may begin.
     pub(super) fn end_step(&mut self, step: Range<Time>, requests: f64) {
-        let failed = std::mem::take(&mut self.failed);
-        if failed > FAILED_SHARE * requests && step.end <= self.measured.end {
+        let failed_in_step = std::mem::take(&mut self.failed_in_step);
+        if failed_in_step > MAX_FAILED_SHARE * requests && step.end <= self.measured.end {
             let since = *self.failing_since.get_or_insert(step.start);
             if step.end - since >= SHORTEST_COLLAPSE {
                 self.collapsed_since.get_or_insert(since);
@@ -73,7 +73,7 @@ impl CollapseTracker {
     /// Ends a collapse if few enough nodes are strained, that is, overloaded or needlessly out of
     /// service.
     pub(super) fn end_if_recovered(&mut self, strained: usize, nodes: usize, now: Time) {
-        if strained * NODES_PER_STRAINED <= nodes && now <= self.measured.end {
+        if strained * NODES_PER_STRAINED_NODE <= nodes && now <= self.measured.end {
             self.end_collapse(now);
         }
     }

@@ -6,6 +6,8 @@
 //! For example, a node serves 50 requests per second, and has a backlog of 100. A new request would
 //! be served after 2 s. With a timeout of 1 s, it fails before that, and moves from `waiting` to
 //! `abandoned`, where it still takes its share of the capacity.
+//!
+//! Requests flow like a fluid, so their numbers have fractions. Time advances in numbered *steps*.
 
 use std::collections::VecDeque;
 
@@ -47,15 +49,23 @@ pub(super) struct RequestQueue {
     abandoned: f64,
     /// The requests behind them, for which clients still wait, the oldest first.
     waiting: VecDeque<Batch>,
-    /// The abandoned and the waiting requests together, apart from errors of rounding. Serving
-    /// `length` requests makes it exactly 0, and drops what rounding has left of the others.
-    pub length: f64,
-    /// The requests that were served, or have timed out without leaving work. Those that
-    /// `fail_all` removes do not count.
-    pub done: f64,
+    /// The abandoned and the waiting requests together. It is stored because every step needs it,
+    /// and because a sum over the batches would not return to exactly 0, due to rounding.
+    length: f64,
+    done: f64,
 }
 
 impl RequestQueue {
+    /// The requests that the node still has to serve.
+    pub(super) fn length(&self) -> f64 {
+        self.length
+    }
+
+    /// The requests that have been served or withdrawn so far.
+    pub(super) fn done(&self) -> f64 {
+        self.done
+    }
+
     /// Whether there is neither work, nor a batch that could time out.
     pub(super) fn is_empty(&self) -> bool {
         self.length == 0.0 && self.waiting.is_empty()
@@ -68,8 +78,19 @@ impl RequestQueue {
         self.waiting.drain(..).map(|batch| Batch { cause, ..batch }).collect()
     }
 
-    /// Adds a batch of this many `requests`. The sum of its attempts can differ by rounding.
-    pub(super) fn admit(&mut self, batch: Batch, requests: f64) {
+    /// Adds this many `requests`, with first attempts and retries in the proportion of `rates`.
+    ///
+    /// Each step has only one batch. If the step has one already, the requests join it, and take
+    /// its cause instead of `cause`.
+    pub(super) fn admit(
+        &mut self,
+        requests: f64,
+        rates: &Attempts,
+        step: u64,
+        cause: FailureCause,
+    ) {
+        let seconds_to_arrive = requests / total(rates);
+        let batch = Batch::of_rates(rates, seconds_to_arrive, step, cause);
         self.length += requests;
         if let Some(last) = self.waiting.back_mut()
             && last.step == batch.step
@@ -87,6 +108,7 @@ impl RequestQueue {
         self.done += requests;
         self.length -= requests;
         if self.length == 0.0 {
+            // Serving them one by one could leave a tiny rest, due to rounding.
             self.abandoned = 0.0;
             self.waiting.clear();
             return;
@@ -102,8 +124,8 @@ impl RequestQueue {
         {
             let waiting = total(&first.attempts);
             if rest < waiting {
-                for requests in &mut first.attempts {
-                    *requests *= 1.0 - rest / waiting;
+                for count in &mut first.attempts {
+                    *count *= 1.0 - rest / waiting;
                 }
                 return;
             }
@@ -112,21 +134,24 @@ impl RequestQueue {
         }
     }
 
-    /// Takes out the oldest batch if it has arrived in `step` or earlier, because its clients give
-    /// up. With `leaves_work`, the node still has to serve its requests.
-    pub(super) fn time_out(&mut self, step: u64, leaves_work: bool) -> Option<Batch> {
-        if self.waiting.front()?.step > step {
-            return None;
-        }
-
-        let batch = self.waiting.pop_front()?;
-        if leaves_work {
-            self.abandoned += total(&batch.attempts);
-        } else {
-            self.done += total(&batch.attempts);
-            let waiting: f64 = self.waiting.iter().map(|batch| total(&batch.attempts)).sum();
-            self.length = self.abandoned + waiting;
-        }
+    /// The clients of the oldest batch give up, if it has arrived by `step`. The node still has to
+    /// serve their requests.
+    pub(super) fn abandon(&mut self, step: u64) -> Option<Batch> {
+        let batch = self.pop_if_arrived_by(step)?;
+        self.abandoned += total(&batch.attempts);
         Some(batch)
+    }
+
+    /// Like [`Self::abandon`], but for a node that requests do not reach, so that no work remains.
+    pub(super) fn withdraw(&mut self, step: u64) -> Option<Batch> {
+        let batch = self.pop_if_arrived_by(step)?;
+        self.done += total(&batch.attempts);
+        let waiting: f64 = self.waiting.iter().map(|batch| total(&batch.attempts)).sum();
+        self.length = self.abandoned + waiting;
+        Some(batch)
+    }
+
+    fn pop_if_arrived_by(&mut self, step: u64) -> Option<Batch> {
+        if self.waiting.front()?.step <= step { self.waiting.pop_front() } else { None }
     }
 }

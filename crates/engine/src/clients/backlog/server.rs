@@ -35,7 +35,7 @@ pub(super) struct Server {
     /// Whether requests get to its process. Otherwise only their clients wait.
     is_reached: bool,
     /// The share of attempts that fail on its degraded links. They take no capacity.
-    lost_share: f64,
+    link_failure_share: f64,
     /// Why its process is gone; `None` while it runs.
     stop_reason: Option<StopReason>,
     /// Whether clients avoid the node because of a verdict.
@@ -62,7 +62,7 @@ impl Server {
             queue: RequestQueue::default(),
             disruption: None,
             is_reached: true,
-            lost_share: 0.0,
+            link_failure_share: 0.0,
             stop_reason: None,
             is_removed: false,
             cause_of_removal: FailureCause::FalsePositive,
@@ -73,20 +73,19 @@ impl Server {
         }
     }
 
-    /// Lets some seconds of a step pass, in which `in_service` nodes are in service. Returns the
-    /// attempts that fail at once.
+    /// Lets some seconds of a step pass. Returns the attempts that fail at once.
     pub(super) fn flow(
         &mut self,
         seconds: f64,
         step: u64,
-        in_service: usize,
+        nodes_in_service: usize,
     ) -> [Option<Batch>; 3] {
         let cause = self.cause_or(FailureCause::Overload);
         let refused = self.admit_and_serve(seconds, step, cause);
-        let lost = (self.lost_share > 0.0)
+        let lost = (self.link_failure_share > 0.0)
             .then(|| Batch::of_rates(&self.lost_per_s, seconds, step, FailureCause::NETWORK));
         // All other nodes may have gone out of service since the last attempt.
-        let retries_without_node = (self.others_among(in_service) == 0)
+        let retries_without_node = (self.others_among(nodes_in_service) == 0)
             .then(|| Batch::of_rates(&self.retries_per_s, seconds, step, cause));
         [refused, lost, retries_without_node]
     }
@@ -94,40 +93,40 @@ impl Server {
     /// Moves the requests of some seconds through the queue. Returns those that find no room.
     fn admit_and_serve(&mut self, seconds: f64, step: u64, cause: FailureCause) -> Option<Batch> {
         let rate = total(&self.arriving_per_s);
-        if self.queue.length == 0.0 && rate <= self.present_capacity() {
+        if self.queue.length() == 0.0 && rate <= self.present_capacity() {
             return None;
         }
-        let (admitted, served) = self.admitted_and_served(seconds);
+        let (admitted, served) = self.admitted_and_served(rate, seconds);
 
-        // The admitted requests are the arrivals of `admitted / rate` seconds. The arrivals of the
-        // remaining seconds are refused.
         if admitted > 0.0 {
-            let batch = Batch::of_rates(&self.arriving_per_s, admitted / rate, step, cause);
-            self.queue.admit(batch, admitted);
+            self.queue.admit(admitted, &self.arriving_per_s, step, cause);
         }
         self.queue.serve(served);
 
+        // The admitted requests are the arrivals of `admitted / rate` seconds. The arrivals of the
+        // remaining seconds are refused.
         (admitted < rate * seconds)
             .then(|| Batch::of_rates(&self.arriving_per_s, seconds - admitted / rate, step, cause))
     }
 
-    /// How many of the requests that arrive in some seconds find room, and how many requests it
-    /// serves meanwhile.
-    fn admitted_and_served(&self, seconds: f64) -> (f64, f64) {
+    /// How many of the requests that arrive at `rate` for some seconds find room, and how many
+    /// requests the node serves meanwhile.
+    fn admitted_and_served(&self, rate: f64, seconds: f64) -> (f64, f64) {
         let can_serve = self.present_capacity() * seconds;
         let room = match self.disruption {
             Some(Disruption { symptom: Symptom::Refused, .. }) => 0.0,
-            _ if self.is_reached => (self.max_backlog - self.queue.length + can_serve).max(0.0),
+            _ if self.is_reached => (self.max_backlog - self.queue.length() + can_serve).max(0.0),
             // Only the clients wait, and their number has no limit.
             _ => f64::INFINITY,
         };
-        let admitted = room.min(total(&self.arriving_per_s) * seconds);
-        (admitted, can_serve.min(self.queue.length + admitted))
+        let admitted = room.min(rate * seconds);
+        (admitted, can_serve.min(self.queue.length() + admitted))
     }
 
     /// Returns the requests of a step that still wait. Their clients give up.
     pub(super) fn time_out(&mut self, step: u64) -> Option<Batch> {
-        let batch = self.queue.time_out(step, self.is_reached)?;
+        let batch =
+            if self.is_reached { self.queue.abandon(step)? } else { self.queue.withdraw(step)? };
         Some(Batch { cause: self.cause_or(batch.cause), ..batch })
     }
 
@@ -160,7 +159,7 @@ impl Server {
         };
         self.is_reached = crash.is_none() && !is_cut_off;
         // During a disruption, all attempts count under its cause, and none as lost on the links.
-        self.lost_share = if self.disruption.is_none() { failing_share } else { 0.0 };
+        self.link_failure_share = if self.disruption.is_none() { failing_share } else { 0.0 };
         self.note_cause_of_removal();
 
         match (old_stop_reason, self.stop_reason) {
@@ -193,24 +192,25 @@ impl Server {
         self.stop_reason != Some(StopReason::NotJoined) && !self.is_removed
     }
 
-    /// How many of the `in_service` nodes are left without this one.
-    pub(super) fn others_among(&self, in_service: usize) -> usize {
-        in_service.saturating_sub(self.is_in_service().into())
+    /// How many of the nodes in service are left without this one.
+    pub(super) fn others_among(&self, nodes_in_service: usize) -> usize {
+        let this_node = usize::from(self.is_in_service());
+        nodes_in_service.saturating_sub(this_node)
     }
 
     /// How many attempts per second each other node gets after failures here, of those that have
     /// this number of `retries`.
-    pub(super) fn retry_rate_per_other_node(&self, retries: usize, in_service: usize) -> f64 {
-        self.retries_per_s[retries] / self.others_among(in_service).max(1) as f64
+    pub(super) fn retry_rate_per_other_node(&self, retries: usize, nodes_in_service: usize) -> f64 {
+        self.retries_per_s[retries] / self.others_among(nodes_in_service).max(1) as f64
     }
 
     /// Sets the rates that arrive: what each node in service gets, without the retries of requests
     /// that have failed here.
-    pub(super) fn set_arrival_rates(&mut self, rates_per_node: &[f64], in_service: usize) {
+    pub(super) fn set_arrival_rates(&mut self, rates_per_node: &[f64], nodes_in_service: usize) {
         for (retries, rate) in rates_per_node.iter().enumerate() {
-            let own_retries = self.retry_rate_per_other_node(retries, in_service);
+            let own_retries = self.retry_rate_per_other_node(retries, nodes_in_service);
             let sent = if self.is_in_service() { (rate - own_retries).max(0.0) } else { 0.0 };
-            self.lost_per_s[retries] = sent * self.lost_share;
+            self.lost_per_s[retries] = sent * self.link_failure_share;
             self.arriving_per_s[retries] = sent - self.lost_per_s[retries];
         }
     }
@@ -229,7 +229,7 @@ impl Server {
     /// capacity.
     pub(super) fn is_unaffected(&self) -> bool {
         let is_healthy =
-            self.is_in_service() && self.disruption.is_none() && self.lost_share == 0.0;
+            self.is_in_service() && self.disruption.is_none() && self.link_failure_share == 0.0;
         let has_no_retries = total(&self.to_retry) + total(&self.retries_per_s) == 0.0;
         is_healthy && self.queue.is_empty() && has_no_retries
     }
@@ -238,7 +238,7 @@ impl Server {
     pub(super) fn keeps_up(&self) -> bool {
         let has_failures =
             total(&self.lost_per_s) + total(&self.to_retry) + total(&self.retries_per_s) > 0.0;
-        self.queue.length == 0.0
+        self.queue.length() == 0.0
             && total(&self.arriving_per_s) <= self.present_capacity()
             && !has_failures
     }
@@ -249,7 +249,7 @@ impl Server {
             Some(disruption) => disruption.cause == FailureCause::FalsePositive,
             None => {
                 self.is_removed
-                    || self.queue.length > 0.0
+                    || self.queue.length() > 0.0
                     || total(&self.arriving_per_s) > self.capacity
             }
         }
@@ -260,9 +260,12 @@ impl Server {
     /// `done` includes the requests of these seconds even if they are served at once, which `flow`
     /// does not count. So it can go back, and should only be compared while there is a backlog.
     pub(super) fn work_after(&self, seconds: f64) -> Work {
-        let (admitted, served) = self.admitted_and_served(seconds);
+        let (admitted, served) = self.admitted_and_served(total(&self.arriving_per_s), seconds);
         // A probe can get through to a node that clients do not reach.
-        let waiting = if self.is_reached { self.queue.length + admitted - served } else { 0.0 };
-        Work { waiting: waiting / self.capacity, done: (self.queue.done + served) / self.capacity }
+        let waiting = if self.is_reached { self.queue.length() + admitted - served } else { 0.0 };
+        Work {
+            waiting: waiting / self.capacity,
+            done: (self.queue.done() + served) / self.capacity,
+        }
     }
 }

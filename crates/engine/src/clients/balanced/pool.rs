@@ -67,16 +67,17 @@ impl Pool {
     }
 
     /// Adds what becomes of a number of requests that arrive at `rate` per second.
-    fn add_requests(&self, clients: &Clients, requests: f64, rate: f64, tally: &mut Tally) {
-        if requests == 0.0 {
+    fn add_requests(&self, clients: &Clients, all_requests: f64, rate: f64, tally: &mut Tally) {
+        if all_requests == 0.0 {
             return;
         }
         let nodes_in_service = f64::from(clients.members) - total(self.removed);
         if nodes_in_service == 0.0 {
-            add_failed_by_cause(self.removed, requests, tally);
+            add_failed_by_cause(self.removed, all_requests, tally);
             return;
         }
-        let requests = requests - self.add_trials(clients, requests, rate, tally);
+        let failed_trials = self.add_trials(clients, all_requests, rate, tally);
+        let requests = all_requests - failed_trials;
 
         // Failures in the network count as fractions of nodes: a node that half of the attempts do
         // not reach is half unreachable.

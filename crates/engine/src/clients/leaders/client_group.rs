@@ -54,7 +54,7 @@ impl<'a> ClientGroup<'a> {
             side,
             switches: vec![first_election],
             disruptions: Periods::default(),
-            failing: Periods::from_iter([(Time::ZERO..first_election, Disruption::PAUSE)]),
+            failing: Periods::from_iter([(Time::ZERO..first_election, Disruption::NO_LEADER)]),
             degraded: Periods::default(),
             lost_requests: Periods::default(),
             late_writes: Vec::new(),
@@ -82,8 +82,7 @@ impl<'a> ClientGroup<'a> {
     fn switch_time(&self, term: &Term<'_>, next: &Term<'_>) -> Time {
         // There is nothing to learn if the same machine goes on leading. A standby always does,
         // under the name of the node that it has replaced.
-        let is_standby = term.node.id.is_none();
-        if is_standby || term.node.id == next.node.id {
+        if term.node.is_standby() || term.node.id == next.node.id {
             return next.leads.start;
         }
 
@@ -108,7 +107,7 @@ impl<'a> ClientGroup<'a> {
         let cause = node.down.at(deposed).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
         let refusing = overlap(&(deposed..FOREVER), &used);
 
-        // Where disruptions overlap, the later line counts. The last has crashes and pauses.
+        // Where disruptions overlap, the one on top counts. Crashes and pauses are topmost.
         let mut disruptions = Periods::from_iter([(refusing, Disruption::refused(cause))])
             .overlaid_with(node.without_majority.within(used.clone()).collect())
             .overlaid_with(self.partition_disruptions(node, used.clone()))
@@ -140,7 +139,7 @@ impl<'a> ClientGroup<'a> {
     fn partition_disruptions(&self, node: &NodeTimeline, period: Range<Time>) -> Disruptions {
         if self.side == Side::Outside {
             let outages = node.cut_off.within(period);
-            return outages.map(|(outage, ())| (outage, Disruption::PAUSE)).collect();
+            return outages.map(|(outage, ())| (outage, Disruption::OUTAGE)).collect();
         }
         let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
         periods_without_writes(node, stop_after, period.clone())
@@ -152,7 +151,7 @@ impl<'a> ClientGroup<'a> {
     fn record_late_writes(&mut self, term: &Term<'_>, replaced_at: Time, used: Range<Time>) {
         let Term { node, leads } = term;
 
-        let late = match node.cut_off.at(replaced_at) {
+        let unknown_to_successor = match node.cut_off.at(replaced_at) {
             // The successor lacks all that the old leader has accepted since it was cut off.
             Some((outage, ())) if self.clients.async_replication => outage.start..leads.end,
             _ => replaced_at..leads.end,
@@ -160,7 +159,7 @@ impl<'a> ClientGroup<'a> {
         // The old leader accepts such writes whenever it runs and these clients reach it.
         let of_process = node.of_process.within(used.clone()).collect();
         let disruptions = self.partition_disruptions(node, used.clone()).overlaid_with(of_process);
-        self.late_writes.extend(disruptions.gaps(overlap(&late, &used)));
+        self.late_writes.extend(disruptions.gaps(overlap(&unknown_to_successor, &used)));
 
         // A leader that is replaced during a pause does not know that when it resumes, so it
         // executes the writes that have waited for it.
@@ -193,30 +192,30 @@ impl<'a> ClientGroup<'a> {
         }
 
         // While the leader works, attempts can still fail in the network.
-        let all_fail = |failing| libm::pow(failing, f64::from(self.clients.retries + 1));
+        let all_fail = |chance| libm::pow(chance, f64::from(self.clients.retries + 1));
         let intact = self.degraded.gaps(ALWAYS).map(|period| (period, 0.0));
         for (period, by_fault) in self.degraded.iter().chain(intact) {
-            let failing = either(usual.failing, by_fault);
+            let failing_share = either(usual.failing, by_fault);
             for working in self.failing.gaps(period) {
                 let requests = share * tally.requests(&working);
-                tally.add_failed(FailureCause::NETWORK, all_fail(failing) * requests);
-                tally.outcome.retried += (failing - all_fail(failing)) * requests;
+                tally.add_failed(FailureCause::NETWORK, all_fail(failing_share) * requests);
+                tally.outcome.retried += (failing_share - all_fail(failing_share)) * requests;
             }
         }
 
         // A write conflicts if one of its attempts arrives, whether the client learns that or not.
-        let mut late = 0.0;
+        let mut late_writes = 0.0;
         for period in &self.late_writes {
             let intact = self.lost_requests.gaps(period.clone()).map(|part| (part, 0.0));
             for (part, by_fault) in intact.chain(self.lost_requests.within(period.clone())) {
                 let arriving = 1.0 - all_fail(either(usual.lost, by_fault));
-                late += share * tally.requests(&part) * arriving;
+                late_writes += share * tally.requests(&part) * arriving;
             }
         }
         if self.clients.fencing_tokens {
-            tally.outcome.rejected_writes += late;
+            tally.outcome.rejected_writes += late_writes;
         } else {
-            tally.outcome.conflicting_writes += late;
+            tally.outcome.conflicting_writes += late_writes;
         }
     }
 

@@ -61,11 +61,11 @@ pub(in crate::clients) fn add_standbys(
                 continue; // The standby still leads.
             }
 
-            let start = match (&majority, node.id) {
+            let start_unless_blocked = match (&majority, node.id) {
                 (Some(majority), Some(id)) => majority.start_of_failover(id, verdict, &disruptions),
                 _ => Some(verdict.start),
             };
-            let Some(start) = start else {
+            let Some(start) = start_unless_blocked else {
                 if tally.measured.contains(&verdict.start) {
                     tally.outcome.blocked_failovers += 1;
                 }
@@ -79,8 +79,9 @@ pub(in crate::clients) fn add_standbys(
             let swap = node.degraded.wait_out(back);
 
             // A node that was fenced does not lead again, even if it is back before the promotion.
-            let replaced = if clients.actions.fence.is_some() { verdict.start } else { promotion };
-            let steps_down = end_of_lead(node, replaced..back, fail_over);
+            let replaced_at =
+                if clients.actions.fence.is_some() { verdict.start } else { promotion };
+            let steps_down = end_of_lead(node, replaced_at..back, fail_over);
             terms.push(Term { node, leads: leads_since..steps_down.max(leads_since) });
             terms.push(Term { node: faultless, leads: promotion..swap });
             leads_since = swap;
@@ -90,8 +91,8 @@ pub(in crate::clients) fn add_standbys(
     }
 
     // Nothing has happened to the members without a timeline, so only the network fails them.
-    let untouched = 1.0 - timelines.len() as f64 / f64::from(clients.members);
-    add_terms(clients, &[Term { node: faultless, leads: ALWAYS }], untouched, usual, tally);
+    let untouched_share = 1.0 - timelines.len() as f64 / f64::from(clients.members);
+    add_terms(clients, &[Term { node: faultless, leads: ALWAYS }], untouched_share, usual, tally);
 }
 
 /// When a replaced node stops leading. That is the end of `replaced`, unless its process is gone
