@@ -155,11 +155,15 @@ impl FaultConfig {
     /// Whether a new process of a node starts because of it.
     pub fn starts_nodes(&self) -> bool {
         match self {
-            FaultConfig::Crash(_) | FaultConfig::Leave(_) => {
-                self.timing().and_then(FaultTiming::duration).is_some()
-            }
-            _ => matches!(self, FaultConfig::Join(_)),
+            FaultConfig::Crash(_) | FaultConfig::Leave(_) => self.has_end(),
+            FaultConfig::Join(_) => true,
+            _ => false,
         }
+    }
+
+    /// Whether it has the key `for`, instead of lasting until the end of the run.
+    fn has_end(&self) -> bool {
+        self.timing().and_then(FaultTiming::duration).is_some()
     }
 
     /// Whether it is a fault of the network between machines.
@@ -213,8 +217,7 @@ impl FaultConfig {
 
     /// Like [`Self::starts_per_s`], but `None` for a fault that never ends, and so cannot recur.
     pub fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
-        let has_end = self.timing()?.duration().is_some();
-        if has_end { self.starts_per_s(cluster) } else { None }
+        if self.has_end() { self.starts_per_s(cluster) } else { None }
     }
 
     /// The mean time after which it occurs again. A failure only has a period if it occurs at
@@ -224,7 +227,7 @@ impl FaultConfig {
             return Some(log.period);
         }
         let timing = self.timing()?;
-        let recurs_at_random = timing.is_random() && timing.duration().is_some();
+        let recurs_at_random = timing.is_random() && self.has_end();
         if self.stops_nodes() && !recurs_at_random { None } else { timing.period() }
     }
 
@@ -339,7 +342,7 @@ impl HasFaultContext for FaultReadContext<'_> {
 impl FaultReadContext<'_> {
     /// Narrows the regions among `nodes` to their members. Then reports an error unless the nodes
     /// can leave and join.
-    fn check_membership(&self, nodes: &mut Target, table: &TableReader<'_>) {
+    fn restrict_to_members(&self, nodes: &mut Target, table: &TableReader<'_>) {
         nodes.leave_out_observers_of_regions(self.cluster);
         if !self.allows_leaves {
             let reason = "leaves and joins need the topology centralized, pull, gossip, swim or \

@@ -26,6 +26,7 @@ impl FromValue<FaultReadContext<'_>> for Channel {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<Channel> {
+        // If the network has an error, its channels are unknown, and that error is enough.
         let channels = context.channels?;
         let is_named = |name: &String| matches!(&value.kind, ValueKind::Text(text) if text == name);
         if let Some(number) = channels.iter().position(is_named) {

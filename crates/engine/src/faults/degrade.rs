@@ -13,6 +13,10 @@ use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
 };
 
+/// The links of the node that an occurrence of the fault hits. The engine takes that node if the
+/// list is empty.
+pub(super) const LINKS_OF_TARGET: DegradedLinks = DegradedLinks::ToAndFrom(Vec::new());
+
 hbsim_base::table! {
     /// Links have more latency or loss, but messages still pass.
     pub struct Degrade(context: FaultReadContext<'_>) {
@@ -51,7 +55,7 @@ hbsim_base::table! {
 
 impl Degrade {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        self.timing.check_nodes(self.nodes.as_ref(), table, context);
+        self.timing.fit_to_nodes(self.nodes.as_ref(), table, context);
     }
 
     /// The sets of nodes that `nodes` and `links` name. There are none if only `channel` is given.
@@ -66,10 +70,10 @@ impl Degrade {
 
 impl Fault for Degrade {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let hit_separately = self.nodes.as_ref().filter(|nodes| !self.timing.hits_together(nodes));
-        let links = if hit_separately.is_some() {
-            // Without a list of nodes, the engine takes the node that each occurrence names.
-            DegradedLinks::ToAndFrom(Vec::new())
+        let nodes_hit_separately =
+            self.nodes.as_ref().filter(|nodes| !self.timing.hits_together(nodes));
+        let links = if nodes_hit_separately.is_some() {
+            LINKS_OF_TARGET
         } else if let Some(nodes) = &self.nodes {
             DegradedLinks::ToAndFrom(nodes.fixed_set().to_vec())
         } else if let Some(Links { from, to }) = &self.links {
@@ -85,14 +89,18 @@ impl Fault for Degrade {
             added_latency: self.added_latency,
             channel: self.channel.as_ref().map(|channel| channel.number),
         };
-        self.timing.plan(hit_separately, &FaultEffect::Degradation(Arc::new(degradation)), context)
+        self.timing.plan(
+            nodes_hit_separately,
+            &FaultEffect::Degradation(Arc::new(degradation)),
+            context,
+        )
     }
 
-    /// An upper limit, which assumes that each node is affected separately.
+    /// An upper limit, which assumes that each node is affected separately. A channel counts once.
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
-        let nodes: f64 =
+        let node_count: f64 =
             self.targets().into_iter().map(|target| f64::from(target.size(cluster))).sum();
-        EVENTS_PER_OCCURRENCE * nodes.max(1.0) * self.timing.expected_occurrences(duration)
+        EVENTS_PER_OCCURRENCE * node_count.max(1.0) * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {

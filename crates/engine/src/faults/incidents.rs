@@ -17,6 +17,9 @@ use super::{Degrade, FaultConfig, Replay, Target, all_nodes};
 use crate::latencies::LatencyDistribution;
 use crate::protocol::{Cluster, Latency, NodeRole};
 
+/// Nobody hears from a node that has crashed, is paused or is cut off.
+const TOTAL_LOSS: f64 = 1.0;
+
 /// Random occurrences of a fault that are alike, such as the pauses of all monitors.
 pub struct Incidents {
     /// The nodes of a typical incident; only their number and their roles are meaningful. If the
@@ -34,11 +37,11 @@ impl Incidents {
     ///
     /// There are none if the fault occurs equally often and equally long in every run. Faults such
     /// as `slow` and `surge` have none either, because their length does not tell what they do.
-    pub fn of(fault: &FaultConfig, cluster: Cluster, duration: Span) -> Vec<Incidents> {
+    pub fn of(fault: &FaultConfig, cluster: Cluster, run_duration: Span) -> Vec<Incidents> {
         let loss = match fault {
             FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
             FaultConfig::Degrade(degrade) => degrade.loss,
-            FaultConfig::Crash(_) | FaultConfig::Pause(_) | FaultConfig::Partition(_) => 1.0,
+            FaultConfig::Crash(_) | FaultConfig::Pause(_) | FaultConfig::Partition(_) => TOTAL_LOSS,
             _ => return Vec::new(),
         };
 
@@ -46,14 +49,14 @@ impl Incidents {
             return Vec::new();
         };
         // A fault without an end counts as lasting for the whole run.
-        let length = timing.duration().unwrap_or(LatencyDistribution::constant(duration));
+        let length = timing.duration().unwrap_or(LatencyDistribution::constant(run_duration));
         let has_fixed_length = length.quantile(0.0) == length.quantile(1.0);
         if !timing.is_random() && has_fixed_length {
             return Vec::new();
         }
 
         // A fault that does not repeat occurs once in each run.
-        let period = timing.period().unwrap_or(duration);
+        let period = timing.period().unwrap_or(run_duration);
         if let Some(target) = fault.nodes_hit_separately() {
             return incidents_by_role(target, cluster, period, loss, &length);
         }
@@ -68,9 +71,11 @@ impl Incidents {
     }
 
     /// By how much the longer incidents exceed `seconds` on average, within a run of this duration.
-    pub fn mean_excess(&self, seconds: f64, duration: Span) -> f64 {
-        let excess = self.length.capped_mean(duration.seconds()) - self.length.capped_mean(seconds);
-        (excess / self.share_longer_than(seconds)).clamp(0.0, duration.seconds())
+    pub fn mean_excess(&self, seconds: f64, run_duration: Span) -> f64 {
+        // The two means differ by the mean excess of all incidents, where short ones count as 0.
+        let excess =
+            self.length.capped_mean(run_duration.seconds()) - self.length.capped_mean(seconds);
+        (excess / self.share_longer_than(seconds)).clamp(0.0, run_duration.seconds())
     }
 }
 
@@ -96,7 +101,7 @@ fn incidents_in_log(log: &Replay, cluster: Cluster) -> Vec<Incidents> {
     let mut incidents = Vec::new();
     for event in &log.events {
         let loss = match event.kind {
-            ReplayKind::Outage | ReplayKind::Pause => 1.0,
+            ReplayKind::Outage | ReplayKind::Pause => TOTAL_LOSS,
             ReplayKind::Loss | ReplayKind::Latency => event.loss.unwrap_or_default(),
         };
         let length = LatencyDistribution::constant(event.r#for);

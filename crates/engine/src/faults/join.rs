@@ -27,9 +27,9 @@ hbsim_base::table! {
 
 impl Join {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        context.check_membership(&mut self.nodes, table);
+        context.restrict_to_members(&mut self.nodes, table);
         self.timing.check(table, context);
-        self.timing.check_nodes(Some(&self.nodes), table, context);
+        self.timing.fit_to_nodes(Some(&self.nodes), table, context);
     }
 }
 
@@ -42,7 +42,8 @@ impl Fault for Join {
         // The fault is the absence from the start of the run until the join. A join at time zero is
         // moved to just after it, because otherwise the node would not announce that it joins.
         for absence in &mut absences {
-            absence.end = Some(absence.start.max(Time::ZERO.just_after()));
+            let joins_at = absence.start;
+            absence.end = Some(joins_at.max(Time::ZERO.just_after()));
             absence.start = Time::ZERO;
         }
         fault_events(absences, &FaultEffect::NotJoined, context)

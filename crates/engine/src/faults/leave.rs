@@ -24,12 +24,13 @@ hbsim_base::table! {
 
 impl Leave {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        context.check_membership(&mut self.schedule.nodes, table);
+        context.restrict_to_members(&mut self.schedule.nodes, table);
 
         let drain = self.drain;
         if drain > Span::ZERO
-            && let Some(length) = self.schedule.timing().duration()
-            && length.quantile(1.0) <= drain.seconds()
+            && let Some(absence) = self.schedule.timing().duration()
+            && let longest_absence_s = absence.quantile(1.0)
+            && longest_absence_s <= drain.seconds()
         {
             let reason = format!(
                 "`for` includes the drain of {drain}, so the node would be back before it stops"

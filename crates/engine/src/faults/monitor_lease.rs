@@ -23,12 +23,7 @@ pub fn apply_monitor_lease(
     cluster: Cluster,
 ) {
     let ends = FaultEvent::end_times(plan);
-    let mut silenced_at: BTreeMap<Time, BTreeSet<NodeId>> = BTreeMap::new();
-    for (start, event) in plan.iter() {
-        if let FaultEvent::Begin { target, effect, .. } = event {
-            silenced_at.entry(*start).or_default().extend(silenced_node(*target, effect));
-        }
-    }
+    let silenced_at = silenced_nodes_by_start(plan);
 
     let mut takeovers = BTreeMap::new();
     for (start, event) in plan.iter_mut() {
@@ -47,16 +42,13 @@ pub fn apply_monitor_lease(
         // long that it exits. Without a successor, the crash lasts as long as the fault.
         let exits =
             matches!(effect, FaultEffect::Partition(_)) && lease.exits_after.is_some_and(outlasts);
-        if has_successor
-            && let Some(limit) = lease.replaced_after
-            && outlasts(limit)
-        {
-            takeovers.insert(*fault_id, *start + limit);
-        } else if !exits {
-            continue;
+        let replaced_after = lease.replaced_after.filter(|limit| has_successor && outlasts(*limit));
+        if let Some(delay) = replaced_after {
+            takeovers.insert(*fault_id, *start + delay);
         }
 
-        if !matches!(effect, FaultEffect::Crash { .. }) {
+        let loses_role = exits || replaced_after.is_some();
+        if loses_role && !matches!(effect, FaultEffect::Crash { .. }) {
             *target = FaultTarget::Node(node);
             *effect = FaultEffect::Crash { refuses_connections: false };
         }
@@ -71,6 +63,17 @@ pub fn apply_monitor_lease(
         plan.push((time, FaultEvent::End { fault_id }));
     }
     plan.sort_by_key(|(time, _)| *time);
+}
+
+/// For each time at which faults begin, the nodes that these faults silence.
+fn silenced_nodes_by_start(plan: &[(Time, FaultEvent)]) -> BTreeMap<Time, BTreeSet<NodeId>> {
+    let mut silenced: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for (start, event) in plan {
+        if let FaultEvent::Begin { target, effect, .. } = event {
+            silenced.entry(*start).or_default().extend(silenced_node(*target, effect));
+        }
+    }
+    silenced
 }
 
 /// The node that nobody hears from during this fault.

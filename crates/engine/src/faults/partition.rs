@@ -57,7 +57,7 @@ impl Keyword for BlockedDirection {}
 
 impl Fault for Partition {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let (sides, nodes) = match &self.isolate {
+        let (sides, target) = match &self.isolate {
             // Without any side, the engine isolates the node that each occurrence names.
             Some(isolated) if !self.timing.hits_together(isolated) => (Vec::new(), Some(isolated)),
             // The side of the leader stays empty. The engine fills it when the fault starts.
@@ -69,13 +69,13 @@ impl Fault for Partition {
 
         let channel = self.channel.as_ref().map(|channel| channel.number);
         let partition = NetworkPartition { sides, direction: self.direction, channel };
-        self.timing.plan(nodes, &FaultEffect::Partition(Arc::new(partition)), context)
+        self.timing.plan(target, &FaultEffect::Partition(Arc::new(partition)), context)
     }
 
     /// An upper limit, which assumes that each node is isolated separately.
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
-        let nodes: f64 = self.sides().iter().map(|side| f64::from(side.size(cluster))).sum();
-        EVENTS_PER_OCCURRENCE * nodes * self.timing.expected_occurrences(duration)
+        let node_count: f64 = self.sides().iter().map(|side| f64::from(side.size(cluster))).sum();
+        EVENTS_PER_OCCURRENCE * node_count * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {
@@ -98,7 +98,7 @@ impl Partition {
             table.report("direction", reason, "name two groups, or write direction = \"both\"");
         }
 
-        self.timing.check_nodes(self.isolate.as_ref(), table, context);
+        self.timing.fit_to_nodes(self.isolate.as_ref(), table, context);
         let Some(isolated) = &self.isolate else { return };
         let are_one_side = self.timing.hits_together(isolated);
         if are_one_side && isolated.size(&context.cluster) == context.cluster.nodes() {
@@ -155,6 +155,7 @@ impl Partition {
         let mut others = members;
         for side in self.sides() {
             let ranges = side.fixed_set().iter();
+            // The members have the lowest numbers, so this does not count monitors.
             let size = ranges.map(|range| range.end.min(members).saturating_sub(range.start)).sum();
             largest = u32::max(largest, size);
             others -= size;
@@ -196,12 +197,12 @@ impl Partition {
     /// The value for `groups` with `others` added to the first group of named nodes.
     pub fn groups_with(&self, others: &[String]) -> String {
         // The leader must be alone in its group.
-        let first = self.sides().iter().position(|group| !group.is_leader());
+        let extended_group = self.sides().iter().position(|group| !group.is_leader());
 
         let mut groups = Vec::new();
         for (number, group) in self.sides().iter().enumerate() {
             let mut names = group.names.clone();
-            if Some(number) == first {
+            if Some(number) == extended_group {
                 names.extend_from_slice(others);
             }
             let quoted = format!("\"{}\"", names.join("\", \""));

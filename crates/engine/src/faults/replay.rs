@@ -1,5 +1,8 @@
 //! Outages, pauses and delays from a log, in the order and at the intervals at which they were
 //! measured.
+//!
+//! For example, a log with a `period` of 60 min has a pause at minute 10. A node that starts at an
+//! `offset` of 45 min into the log is paused at minutes 25, 85, 145 and so on of the run.
 
 use std::sync::Arc;
 
@@ -7,6 +10,7 @@ use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::{Span, Time};
 
+use super::degrade::LINKS_OF_TARGET;
 use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, Target};
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
@@ -81,10 +85,8 @@ impl ReplayEvent {
             ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
             ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
-                // The list of nodes is empty, because the target already names the node.
-                let links = DegradedLinks::ToAndFrom(Vec::new());
                 let loss = self.loss.unwrap_or_default();
-                (FaultTarget::Node(node), degradation(links, loss, Span::ZERO))
+                (FaultTarget::Node(node), degradation(LINKS_OF_TARGET, loss, Span::ZERO))
             }
             ReplayKind::Latency => {
                 let sender = node.0..node.0 + 1;
@@ -135,10 +137,13 @@ impl Replay {
 
 impl Fault for Replay {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        // The nodes and their offsets are drawn only once, not for each repetition of the log.
+        let round = 0;
         let mut planned = Vec::new();
-        for affected in self.nodes.affected_by(0, context) {
+        let mut occurrences = 0;
+        for affected in self.nodes.affected_by(round, context) {
             let FaultTarget::Node(node) = affected else { continue };
-            let phase = context.start_fraction(context.entity(affected), 0);
+            let phase = context.start_fraction(context.entity(affected), round);
             let offset = self.offset.unwrap_or(self.period.fraction(phase));
 
             for event in &self.events {
@@ -146,11 +151,11 @@ impl Fault for Replay {
                 let shifted = event.at + self.period - offset;
                 let mut start = Time::from_nanos(shifted.nanos() % self.period.nanos());
                 while start <= context.end {
-                    let earlier_occurrences = planned.len() / 2;
-                    let fault_id = context.fault_id(earlier_occurrences);
+                    let fault_id = context.fault_id(occurrences);
                     let (target, effect) = event.effect_on(node, context.cluster);
                     planned.push((start, FaultEvent::Begin { fault_id, target, effect }));
                     planned.push((start + event.r#for, FaultEvent::End { fault_id }));
+                    occurrences += 1;
                     start += self.period;
                 }
             }

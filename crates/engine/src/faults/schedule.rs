@@ -19,7 +19,7 @@ hbsim_base::table! {
 
 impl FaultSchedule {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        self.timing.check_nodes(Some(&self.nodes), table, context);
+        self.timing.fit_to_nodes(Some(&self.nodes), table, context);
     }
 
     /// All events of a fault that has this effect on each affected node.

@@ -134,14 +134,14 @@ impl Target {
         first.iter().any(|a| second.iter().any(|b| a.start < b.end && b.start < a.end))
     }
 
-    /// The nodes that the occurrence with this number affects.
-    pub(super) fn affected_by(&self, occurrence: u64, context: &FaultContext) -> Vec<FaultTarget> {
+    /// The nodes that a fault affects in this repetition, counted from 0.
+    pub(super) fn affected_by(&self, round: u64, context: &FaultContext) -> Vec<FaultTarget> {
         let cluster = context.cluster;
         match &self.selection {
             Selection::FixedSet(ranges) => {
                 ranges.iter().cloned().flatten().map(NodeId).map(FaultTarget::Node).collect()
             }
-            Selection::Random(count) => draw_members(*count, occurrence, context),
+            Selection::Random(count) => draw_members(*count, round, context),
             Selection::Each => cluster.all_members().map(FaultTarget::Node).collect(),
             Selection::Everybody | Selection::AllAtOnce => {
                 (0..cluster.nodes()).map(NodeId).map(FaultTarget::Node).collect()
@@ -209,9 +209,9 @@ fn role_named_by(selector: &str) -> NodeRole {
 
 /// The `count` members with the lowest random numbers. Each member has its own random stream, so a
 /// larger cluster changes the choice as little as possible.
-fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<FaultTarget> {
+fn draw_members(count: u32, round: u64, context: &FaultContext) -> Vec<FaultTarget> {
     let source = context.random_streams.of(RandomPurpose::FaultTarget);
-    let draw = |node| source.at(context.entity(FaultTarget::Node(node)), occurrence).bits();
+    let draw = |node| source.at(context.entity(FaultTarget::Node(node)), round).bits();
     let members = context.cluster.all_members();
     let mut candidates = Vec::from_iter(members.map(|node| (draw(node), node)));
 

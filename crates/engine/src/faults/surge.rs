@@ -19,7 +19,7 @@ hbsim_base::table! {
 
 impl Surge {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        self.timing.check_nodes(None, table, context);
+        self.timing.fit_to_nodes(None, table, context);
     }
 }
 

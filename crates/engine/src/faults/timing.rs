@@ -273,12 +273,12 @@ impl FaultTiming {
     }
 
     /// About how often each node is affected, for cost estimates.
-    pub(crate) fn expected_occurrences(&self, duration: Span) -> f64 {
+    pub(crate) fn expected_occurrences(&self, run_duration: Span) -> f64 {
         // A random fault that never ends cannot occur again.
         if self.is_random() && self.r#for.is_none() {
             return 1.0;
         }
-        self.period().map_or(1.0, |period| duration.seconds() / period.seconds() + 1.0)
+        self.period().map_or(1.0, |period| run_duration.seconds() / period.seconds() + 1.0)
     }
 
     pub(super) fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
@@ -294,9 +294,9 @@ impl FaultTiming {
         }
     }
 
-    /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups
-    /// or links. This also sets `spread`, which depends on the number of nodes.
-    pub(super) fn check_nodes(
+    /// Sets `spread`, which depends on the number of nodes, and reports an error unless the timing
+    /// suits these nodes. Without any, the fault affects groups, links or the clients.
+    pub(super) fn fit_to_nodes(
         &mut self,
         nodes: Option<&Target>,
         table: &TableReader<'_>,

@@ -45,7 +45,8 @@ impl SelectorParser<'_, '_> {
                 names.extend(set.names);
             }
         }
-        if names.len() < items.len() {
+        let has_wrong_item = names.len() < items.len();
+        if has_wrong_item {
             return None;
         }
         Some(Target { names, selection: Selection::FixedSet(merge_ranges(nodes)) })
@@ -61,16 +62,16 @@ impl SelectorParser<'_, '_> {
             }
         };
 
-        let nodes = |range| Selection::FixedSet(vec![range]);
+        let fixed_set = |range| Selection::FixedSet(vec![range]);
         let selection = match text.as_str() {
-            "all" => nodes(self.context.cluster.range(NodeRole::Member)),
+            "all" => fixed_set(self.context.cluster.range(NodeRole::Member)),
             "each" => Selection::Each,
             "hosts" if self.context.has_one_host => Selection::AllAtOnce,
             "everybody" | "hosts" => Selection::Everybody,
             "switch" => Selection::AllAtOnce,
-            "monitors" => nodes(self.observers(&text, NodeRole::Monitor)?),
-            "coordinators" => nodes(self.observers(&text, NodeRole::Coordinator)?),
-            "globals" => nodes(self.observers(&text, NodeRole::Global)?),
+            "monitors" => fixed_set(self.observers(&text, NodeRole::Monitor)?),
+            "coordinators" => fixed_set(self.observers(&text, NodeRole::Coordinator)?),
+            "globals" => fixed_set(self.observers(&text, NodeRole::Global)?),
             "leader" if self.context.has_leader => Selection::Leader,
             "leader" => {
                 let example = self.example();
@@ -78,15 +79,15 @@ impl SelectorParser<'_, '_> {
                 return self.conflict("this topology has no leader", help);
             }
             name => {
-                if let Some(share) = name.strip_prefix("random:") {
-                    Selection::Random(self.random_count(share.trim())?)
-                } else if let Some(name) = name.strip_prefix("region:") {
-                    Selection::FixedSet(self.region(name.trim())?)
+                if let Some(amount) = name.strip_prefix("random:") {
+                    Selection::Random(self.random_count(amount.trim())?)
+                } else if let Some(region) = name.strip_prefix("region:") {
+                    Selection::FixedSet(self.region(region.trim())?)
                 } else if let Some((first, last)) = name.split_once("..") {
-                    nodes(self.range(name, first.trim(), last.trim())?)
+                    fixed_set(self.range(name, first.trim(), last.trim())?)
                 } else {
                     let NodeId(node) = self.node(name)?;
-                    nodes(node..node + 1)
+                    fixed_set(node..node + 1)
                 }
             }
         };
@@ -116,28 +117,28 @@ impl SelectorParser<'_, '_> {
     }
 
     /// Parses what follows `random:`, a number or a percentage of the members.
-    fn random_count(&self, share: &str) -> Option<u32> {
+    fn random_count(&self, amount: &str) -> Option<u32> {
         let members = self.context.cluster.members;
-        let count = if let Some(percent) = share.strip_suffix('%')
+        let count = if let Some(percent) = amount.strip_suffix('%')
             && let Ok(percent) = percent.trim().parse::<f64>()
             && percent > 0.0
             && percent <= 100.0
         {
             let rounded = (percent / 100.0 * f64::from(members) + 0.5) as u32;
             rounded.max(1)
-        } else if let Ok(count) = share.parse::<u32>()
+        } else if let Ok(count) = amount.parse::<u32>()
             && count > 0
         {
             count
         } else {
-            let number = share.strip_suffix('%').unwrap_or(share).trim();
+            let number = amount.strip_suffix('%').unwrap_or(amount).trim();
             let reason = if number.parse().is_ok_and(f64::is_finite) {
                 format!(
-                    "`random:{share}` is out of range: expected a whole number from 1 to \
+                    "`random:{amount}` is out of range: expected a whole number from 1 to \
                     {members}, or a percentage above 0 and at most 100"
                 )
             } else {
-                format!("`random:{share}` is neither a number nor a percentage")
+                format!("`random:{amount}` is neither a number nor a percentage")
             };
             return self.error(reason, "write \"random:5\" or \"random:2%\"");
         };
