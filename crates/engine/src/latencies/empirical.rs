@@ -60,14 +60,14 @@ impl DurationDistribution for Empirical {
     }
 
     fn quantile(&self, level: f64) -> f64 {
-        // Count the fewest values whose share reaches the level. The share is computed as in `cdf`,
+        // Find the lowest rank whose share reaches the level. The share is computed as in `cdf`,
         // so that the two functions agree in spite of rounding.
         let count = self.durations.len();
-        let mut count_up_to = ((level * count as f64) as usize).clamp(1, count);
-        if (count_up_to as f64 / (count as f64)) < level {
-            count_up_to = (count_up_to + 1).min(count);
+        let mut rank = ((level * count as f64) as usize).clamp(1, count);
+        if (rank as f64 / (count as f64)) < level {
+            rank = (rank + 1).min(count);
         }
-        self.durations[count_up_to - 1].seconds()
+        self.durations[rank - 1].seconds()
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {

@@ -42,6 +42,7 @@ impl DurationDistribution for Exponential {
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
+        // This is the integral of the tail from 0 to the limit.
         self.mean_seconds * self.cdf(limit)
     }
 }

@@ -49,7 +49,8 @@ impl DurationDistribution for Gamma {
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
-        // Weighting each latency by itself gives a gamma distribution with shape + 1.
+        // The share of the mean that comes from latencies below the limit is the `cdf` of a gamma
+        // distribution with shape + 1.
         let below = self.mean.seconds() * regularised_gamma(self.shape + 1.0, limit / self.scale);
         below + mean_part_above(limit, 1.0 - self.cdf(limit))
     }

@@ -37,8 +37,8 @@ hbsim_base::table! {
         /// Mean and standard deviation of the logarithm of the latency in seconds.
         #[serde(skip)]
         logarithm: Logarithm => match (median, mean, deviation) {
-            (Some(median), ..) => with_median(median, p99, sigma),
-            (None, Some(mean), Some(deviation)) => with_moments(mean, deviation),
+            (Some(median), ..) => logarithm_from_median(median, p99, sigma),
+            (None, Some(mean), Some(deviation)) => logarithm_from_moments(mean, deviation),
             _ => return None,
         },
         /// The same for the logarithm to base 2: `exp2` is a third faster than `exp`.
@@ -62,15 +62,17 @@ const MIN_SIGMA: f64 = 1e-6;
 /// Above it, they are practically infinite.
 const MAX_SIGMA: f64 = 20.0;
 
-fn with_median(median: Span, p99: Option<Span>, sigma: Option<f64>) -> Logarithm {
+/// A valid table has either `p99` or `sigma`.
+fn logarithm_from_median(median: Span, p99: Option<Span>, sigma: Option<f64>) -> Logarithm {
     let mu = libm::log(median.seconds());
     let from_p99 = |p99: Span| (libm::log(p99.seconds()) - mu) / normal_quantile(0.99);
     Logarithm { mu, sigma: sigma.or(p99.map(from_p99)).unwrap_or_default() }
 }
 
-fn with_moments(mean: Span, deviation: Span) -> Logarithm {
-    let relative = deviation.seconds() / mean.seconds();
-    let variance = libm::log1p(relative * relative);
+/// Solves mean = e^(mu + sigma² / 2) and (deviation / mean)² = e^(sigma²) − 1.
+fn logarithm_from_moments(mean: Span, deviation: Span) -> Logarithm {
+    let relative_deviation = deviation.seconds() / mean.seconds();
+    let variance = libm::log1p(relative_deviation * relative_deviation);
     Logarithm { mu: libm::log(mean.seconds()) - 0.5 * variance, sigma: variance.sqrt() }
 }
 
@@ -127,7 +129,7 @@ impl DurationDistribution for LogNormal {
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
-        // Weighting each latency by itself shifts the normal distribution by sigma.
+        // The latencies below the limit contribute the share `normal_cdf(z - sigma)` of the mean.
         let Logarithm { mu, sigma } = self.logarithm;
         let z = (libm::log(limit) - mu) / sigma;
         let mean = libm::exp(mu + 0.5 * sigma * sigma);

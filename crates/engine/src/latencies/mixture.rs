@@ -39,6 +39,7 @@ hbsim_base::table! {
 const EXAMPLE: &str = "[{ weight = 9, kind = \"constant\", value = \"1ms\" }, { weight = 1, kind = \
     \"exponential\", mean = \"1s\" }]";
 
+/// Fills in the shares, which are only known once all weights have been read.
 fn with_shares(mut parts: Vec<Part>) -> Vec<Part> {
     let total: f64 = parts.iter().map(|part| part.weight).sum();
     let mut cumulative_weight = 0.0;
@@ -92,17 +93,17 @@ impl DurationDistribution for Mixture {
 
         // Positive floats are ordered like their bits. So bisecting the bits finds the smallest
         // float at which the level is reached.
-        let mut low = low.to_bits();
-        let mut high = high.to_bits();
-        while low < high {
-            let middle = low.midpoint(high);
-            if self.cdf(f64::from_bits(middle)) >= level {
-                high = middle;
+        let mut low_bits = low.to_bits();
+        let mut high_bits = high.to_bits();
+        while low_bits < high_bits {
+            let middle_bits = low_bits.midpoint(high_bits);
+            if self.cdf(f64::from_bits(middle_bits)) >= level {
+                high_bits = middle_bits;
             } else {
-                low = middle + 1;
+                low_bits = middle_bits + 1;
             }
         }
-        f64::from_bits(high)
+        f64::from_bits(high_bits)
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {

@@ -31,7 +31,7 @@ hbsim_base::table! {
 
 impl DurationDistribution for Pareto {
     fn draw(&self, stream: &mut Random) -> Span {
-        // The logarithm of a Pareto variable is exponential.
+        // A latency is scale × e^(wait / shape). It is computed in base 2, which is faster.
         let wait: f64 = Exp1.sample(stream);
         Span::from_seconds(self.scale_seconds * libm::exp2(wait * self.doublings))
     }
@@ -59,7 +59,8 @@ impl DurationDistribution for Pareto {
             return limit;
         }
 
-        // The mean is `scale` plus the integral of the tail from `scale` to the limit.
+        // The mean is `scale` plus the integral of the tail from `scale` to the limit. In units of
+        // `scale`, that integral is (1 − (scale / limit)^exponent) / exponent.
         let logarithm = libm::log(limit / self.scale_seconds);
         let exponent = self.shape - 1.0;
         let integral = if exponent == 0.0 {

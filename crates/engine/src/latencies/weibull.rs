@@ -3,6 +3,8 @@
 //! 63 % of the messages do not exceed `scale`. With `shape` 1 it is the exponential distribution.
 //! Above 1, slow messages are rarer; 3.6 is almost symmetric. Below 1 the tail is longer, as
 //! measured on congested wide-area paths.
+//!
+//! A latency is `scale` × wait^(1 / `shape`), where the *wait* is exponential with a mean of 1.
 
 use std::fmt;
 
@@ -56,9 +58,10 @@ impl DurationDistribution for Weibull {
 
     fn capped_mean(&self, limit: f64) -> f64 {
         // The part of the mean from latencies below the limit is an incomplete gamma function.
-        let power = 1.0 + self.power;
+        let gamma_shape = 1.0 + self.power;
         let wait = self.exponential_wait(limit);
-        let below = self.scale_seconds * libm::tgamma(power) * regularised_gamma(power, wait);
+        let below =
+            self.scale_seconds * libm::tgamma(gamma_shape) * regularised_gamma(gamma_shape, wait);
         below + mean_part_above(limit, libm::exp(-wait))
     }
 }

@@ -59,8 +59,9 @@ pub(super) fn read_column(
         match parse_cell(&row, position, unit) {
             Ok(value) => durations.push(value),
             Err(mut error) => {
-                let is_first_row = durations.is_empty() && matches!(column, Column::Numbered(_));
-                if is_first_row && position < row.len() {
+                let is_first_value = durations.is_empty();
+                let may_be_heading = is_first_value && matches!(column, Column::Numbered(_));
+                if may_be_heading && position < row.len() {
                     error.help =
                         "if this line is a heading, write the name of the column: column = \"…\""
                             .to_owned();
