@@ -141,12 +141,15 @@ impl NumberAxis {
         const NEARLY_ZERO: f64 = 1.0 / 30.0;
         /// The axis is logarithmic if more than this share of the points are nearly zero. A
         /// straight rise from zero has a few such points, too.
-        const MANY: f64 = 0.25;
+        const MAX_SHARE_NEAR_ZERO: f64 = 0.25;
 
         let positive = Vec::from_iter(values.filter(|value| *value > 0.0));
         let largest = positive.iter().copied().fold(0.0, f64::max);
         let near_zero = positive.iter().filter(|value| **value < NEARLY_ZERO * largest).count();
-        NumberAxis { logarithmic: near_zero as f64 > MANY * positive.len() as f64, ..self }
+        NumberAxis {
+            logarithmic: near_zero as f64 > MAX_SHARE_NEAR_ZERO * positive.len() as f64,
+            ..self
+        }
     }
 }
 

@@ -53,7 +53,7 @@ impl DataColumn {
 pub enum DataFormat {
     /// CSV.
     Csv {
-        /// Whether it has more than the main columns.
+        /// Whether it includes the columns with [`Presence::OnRequest`].
         all_columns: bool,
     },
     /// An array of objects with the column names as keys.
@@ -61,7 +61,7 @@ pub enum DataFormat {
 }
 
 impl DataTable {
-    /// A table in which all columns are main columns.
+    /// A table whose columns need no `--all-columns`. Without rows, CSV still has all headings.
     pub fn new(names: &[impl ToString], rows: Vec<Vec<String>>) -> DataTable {
         let column = |position: usize| DataColumn {
             name: names[position].to_string(),

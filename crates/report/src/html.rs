@@ -25,6 +25,8 @@ const MAX_ALIGNED_COLUMNS: usize = 20;
 const LONG_TABLE_ROWS: usize = 40;
 const NARROW_TABLE_COLUMNS: usize = 4;
 
+const NO_CLASS: &str = "";
+
 /// Formats a report as HTML.
 pub(crate) fn to_html(report: &Report) -> String {
     let mut out = String::from("<!doctype html>\n<html lang=\"en\">\n");
@@ -38,10 +40,11 @@ pub(crate) fn to_html(report: &Report) -> String {
     let first_chart =
         overview.iter().position(|block| block.as_chart().is_some_and(Chart::has_drawing));
     if let Some(position) = first_chart {
-        overview[..=position].rotate_right(1);
+        let chart = overview.remove(position);
+        overview.insert(0, chart);
     }
-    let mut numbers = 1..;
-    for (block, number) in overview.into_iter().zip(&mut numbers) {
+    let mut block_numbers = 1..;
+    for (block, number) in overview.into_iter().zip(&mut block_numbers) {
         write_block(&mut out, block, number);
     }
 
@@ -54,18 +57,18 @@ pub(crate) fn to_html(report: &Report) -> String {
         } else {
             out += &format!("<details class=\"section\">\n<summary><h2>{title}</h2></summary>\n");
         }
-        for (block, number) in section.blocks.iter().zip(&mut numbers) {
+        for (block, number) in section.blocks.iter().zip(&mut block_numbers) {
             write_block(&mut out, block, number);
         }
         out.push_str(if has_chart { "</section>\n" } else { "</details>\n" });
     }
 
     out.push_str("</main>\n<footer>\n");
-    write_paragraph(&mut out, "", &report.command);
+    write_paragraph(&mut out, NO_CLASS, &report.command);
     for line in &report.footer {
-        write_paragraph(&mut out, "", line);
+        write_paragraph(&mut out, NO_CLASS, line);
     }
-    write_paragraph(&mut out, "", concat!("hbsim ", env!("CARGO_PKG_VERSION")));
+    write_paragraph(&mut out, NO_CLASS, concat!("hbsim ", env!("CARGO_PKG_VERSION")));
     out + "</footer>\n</div>\n</body>\n</html>\n"
 }
 
@@ -76,18 +79,19 @@ fn write_head(out: &mut String, report: &Report) {
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
          <meta name=\"color-scheme\" content=\"light dark\">\n"
     ));
-    write_element(out, "title", "", &report.title);
+    write_element(out, "title", NO_CLASS, &report.title);
     out.push_str(&format!("<style>\n{STYLE_SHEET}</style>\n</head>\n"));
 }
 
 fn write_header(out: &mut String, report: &Report) {
     out.push_str("<header>\n");
     if report.question.is_empty() {
-        write_element(out, "h1", "", &report.title);
+        write_element(out, "h1", NO_CLASS, &report.title);
     } else {
         write_paragraph(out, "name", &report.title);
-        write_element(out, "h1", "", &report.question);
+        write_element(out, "h1", NO_CLASS, &report.question);
     }
+    // The grade has no charts, so its blocks can share a number.
     for block in &report.grade {
         write_block(out, block, 0);
     }
@@ -110,14 +114,14 @@ fn with_attached_units(text: &str) -> String {
 /// Writes a block. The ids in a chart are made from `number`, so it must differ for each chart.
 fn write_block(out: &mut String, block: &Block, number: usize) {
     match block {
-        Block::Paragraph(text) => write_paragraph(out, "", text),
+        Block::Paragraph(text) => write_paragraph(out, NO_CLASS, text),
         Block::Note(text) => write_paragraph(out, "note", text),
-        Block::Code(code) | Block::Lines(code) => write_element(out, "pre", "", code),
+        Block::Code(code) | Block::Lines(code) => write_element(out, "pre", NO_CLASS, code),
         Block::Facts(facts) => {
             out.push_str("<dl class=\"facts\">\n");
             for (name, value) in facts {
-                write_element(out, "dt", "", name);
-                write_element(out, "dd", "", value);
+                write_element(out, "dt", NO_CLASS, name);
+                write_element(out, "dd", NO_CLASS, value);
             }
             out.push_str("</dl>\n");
         }
@@ -131,7 +135,7 @@ fn write_chart(out: &mut String, chart: &Chart, number: usize) {
         return write_paragraph(out, "instead-of-chart", &chart.title);
     }
     out.push_str("<figure class=\"chart\">\n");
-    write_element(out, "figcaption", "", &with_attached_units(&chart.title));
+    write_element(out, "figcaption", NO_CLASS, &with_attached_units(&chart.title));
     for (class, width) in CHART_WIDTHS {
         let label = escaped(&chart.summary);
         let svg = chart.to_inline_svg(width, &format!("{class}-{number}"));
@@ -145,8 +149,8 @@ fn write_chart(out: &mut String, chart: &Chart, number: usize) {
 
 fn write_table(out: &mut String, table: &ReportTable) {
     if table.collapsed {
-        let rows = table.rows.len();
-        let rows = if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") };
+        let count = table.rows.len();
+        let rows = if count == 1 { "1 row".to_owned() } else { format!("{count} rows") };
         out.push_str(&format!("<details>\n<summary>Table with {rows}</summary>\n"));
     }
     let is_long = table.rows.len() > LONG_TABLE_ROWS && table.columns.len() <= NARROW_TABLE_COLUMNS;
@@ -179,16 +183,16 @@ fn write_rows(out: &mut String, table: &ReportTable) {
         Vec::from_iter((0..table.columns.len()).map(|position| fraction_width(table, position)));
     for row in &table.rows {
         // In a row without results, the note takes the place of the results.
-        let (keys, others) = row.split_at(table.key_columns);
+        let (keys, results) = row.split_at(table.key_columns);
         let note = table.note_of(row);
-        let has_only_note = !note.is_empty() && others.concat() == note;
+        let has_only_note = !note.is_empty() && results.concat() == note;
         let cells = if has_only_note { keys } else { row };
 
         out.push_str("<tr>");
         for (position, cell) in cells.iter().enumerate() {
             let width = fraction_widths[position];
             if width == 0 {
-                let class = if table.columns[position].is_numeric { "" } else { "text" };
+                let class = if table.columns[position].is_numeric { NO_CLASS } else { "text" };
                 write_element(out, "td", class, cell);
             } else {
                 // Decimal points align if all that follows them has the same width.
@@ -202,7 +206,7 @@ fn write_rows(out: &mut String, table: &ReportTable) {
         }
         if has_only_note {
             let note = escaped(note);
-            out.push_str(&format!("<td class=\"text\" colspan=\"{}\">{note}</td>", others.len()));
+            out.push_str(&format!("<td class=\"text\" colspan=\"{}\">{note}</td>", results.len()));
         }
         out.push_str("</tr>\n");
     }
@@ -226,6 +230,6 @@ fn write_paragraph(out: &mut String, class: &str, text: &str) {
 
 /// Writes an element with a text. `name` and `class` must be constants of this file.
 fn write_element(out: &mut String, name: &str, class: &str, content: &str) {
-    let attribute = if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") };
+    let attribute = if class == NO_CLASS { String::new() } else { format!(" class=\"{class}\"") };
     out.push_str(&format!("<{name}{attribute}>{}</{name}>", escaped(content)));
 }

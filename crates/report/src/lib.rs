@@ -92,24 +92,23 @@ pub struct Report {
 }
 
 impl Report {
-    /// The answer and the main figures as text, and with `all` also the details.
-    pub fn to_text(&self, all: bool) -> String {
-        text::to_text(self, all, Screen::FILE)
+    /// The answer and the main figures as text, and optionally the details.
+    pub fn to_text(&self, with_details: bool) -> String {
+        text::to_text(self, with_details, Screen::FILE)
     }
 
-    /// What the command line prints: the text, and without `all` a line on how to see more.
-    pub fn on_screen(&self, screen: Screen, all: bool) -> String {
-        let text = text::to_text(self, all, screen);
-        if all || self.command.is_empty() {
+    /// What the command line prints: the text, and the details or a line on how to see them.
+    pub fn on_screen(&self, screen: Screen, with_details: bool) -> String {
+        let text = text::to_text(self, with_details, screen);
+        if with_details || self.command.is_empty() {
             return text;
         }
         text + &screen.paint(screen::FAINT, "More with --all, charts with --report FILE.html.\n")
     }
 
-    /// The answer and the main tables for a pull request or a wiki, and with `all` also the
-    /// details.
-    pub fn to_markdown(&self, all: bool) -> String {
-        markdown::to_markdown(self, all)
+    /// The answer and the main tables for a pull request or a wiki, and optionally the details.
+    pub fn to_markdown(&self, with_details: bool) -> String {
+        markdown::to_markdown(self, with_details)
     }
 
     /// A page with all details and charts that works offline.
@@ -126,12 +125,14 @@ impl Report {
     /// A picture of the chart with this name, or without a name as in [`Report::to_svg`]. `title`
     /// replaces its own title. `None` if no chart has that name.
     pub fn picture(&self, name: Option<&str>, title: Option<&str>) -> Option<String> {
-        let mut all = self.charts().cloned();
+        let mut available = self.charts().cloned();
         let mut charts = match name {
-            Some(name) => vec![all.find(|chart| chart.name == name)?],
-            None if self.chosen_charts > 0 => all.take(self.chosen_charts).collect(),
+            Some(name) => vec![available.find(|chart| chart.name == name)?],
+            None if self.chosen_charts > 0 => available.take(self.chosen_charts).collect(),
             None => vec![
-                all.find(Chart::has_drawing).unwrap_or(Chart::sentence("", self.answer.clone())),
+                available
+                    .find(Chart::has_drawing)
+                    .unwrap_or(Chart::sentence("", self.answer.clone())),
             ],
         };
 

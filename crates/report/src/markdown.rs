@@ -2,13 +2,13 @@
 
 use super::{Block, Report, ReportTable};
 
-pub(crate) fn to_markdown(report: &Report, all: bool) -> String {
+pub(crate) fn to_markdown(report: &Report, with_details: bool) -> String {
     let mut parts = Vec::from_iter(report.grade.iter().filter_map(block_text));
     parts.extend(report.answer.lines().map(|line| format!("**{}**", escaped(line))));
     parts.push(escaped(&report.setup));
     parts.extend(report.overview.iter().filter_map(block_text));
 
-    if all {
+    if with_details {
         for section in &report.details {
             let blocks = Vec::from_iter(section.blocks.iter().filter_map(block_text));
             if !blocks.is_empty() {
@@ -31,7 +31,8 @@ fn block_text(block: &Block) -> Option<String> {
         Block::Code(lines) | Block::Lines(lines) => fenced(lines),
         Block::Facts(facts) => {
             let rows = facts.iter().map(|(name, value)| vec![name.clone(), value.clone()]);
-            table_text(&ReportTable::new(&["", ""], rows.collect()))
+            let blank_headings = ["", ""];
+            table_text(&ReportTable::new(&blank_headings, rows.collect()))
         }
         Block::Table(table) => table_text(table),
         Block::Chart(_) => return None,

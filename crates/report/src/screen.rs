@@ -38,6 +38,7 @@ impl Screen {
 
     /// Styles each line by itself, so that a pager can begin anywhere.
     pub fn paint(self, style: Style, text: &str) -> String {
+        // `{style}` switches the style on, and `{style:#}` off, before the spaces that end a line.
         let paint_line = |line: &str| match line.trim_end() {
             "" => line.to_owned(),
             words => format!("{style}{words}{style:#}{}", &line[words.len()..]),

@@ -180,14 +180,14 @@ impl ReportTable {
         let fits = |count: &usize| width_of(&columns[..*count]).saturating_sub(GAP.len()) <= room;
         // Without keys, the rows of a second part could not be told apart.
         let can_continue = self.key_columns > 0 || self.rows.len() == 1;
-        let all = columns.len();
-        if fits(&all) || all == 1 || !can_continue {
-            return all;
+        let all_columns = columns.len();
+        if fits(&all_columns) || all_columns == 1 || !can_continue {
+            return all_columns;
         }
 
         // Take as many columns as fit, but at least one. Then go back to the last column before
         // which the table prefers to be divided, if there is one.
-        let most = (1..all).rfind(fits).unwrap_or(1);
+        let most = (1..all_columns).rfind(fits).unwrap_or(1);
         (1..=most).rfind(|count| self.columns[columns[*count].position].starts_part).unwrap_or(most)
     }
 
@@ -213,7 +213,9 @@ impl ReportTable {
         let mut written_once = Vec::new();
         if keys.len() > 1 {
             for &TextColumn { position, .. } in part {
-                if self.columns[position].omits_repeats && follows_first_key(&rows, position) {
+                if self.columns[position].omits_repeats
+                    && depends_only_on_first_key(&rows, position)
+                {
                     written_once.push(position);
                 }
             }
@@ -345,16 +347,16 @@ impl TextColumn {
         };
 
         let value = &padded(value, self.fraction_width);
-        let before = if self.is_numeric { self.value_end - length(value) } else { 0 };
-        let after = self.width - before - length(value) - length(interval);
+        let spaces_before = if self.is_numeric { self.value_end - length(value) } else { 0 };
+        let spaces_after = self.width - spaces_before - length(value) - length(interval);
         let value = screen.paint(style, value);
         let interval = screen.paint(FAINT, interval);
-        format!("{:before$}{value}{interval}{:after$}", "", "")
+        format!("{:spaces_before$}{value}{interval}{:spaces_after$}", "", "")
     }
 }
 
 /// Whether neighbouring rows with the same first key always agree in this column.
-fn follows_first_key(rows: &[&Vec<String>], position: usize) -> bool {
+fn depends_only_on_first_key(rows: &[&Vec<String>], position: usize) -> bool {
     let mut neighbours = rows.iter().zip(rows.iter().skip(1));
     neighbours.all(|(row, next)| row[0] != next[0] || row[position] == next[position])
 }
@@ -376,7 +378,8 @@ fn heading_text(columns: &[&TextColumn]) -> String {
             let name = heading.iter().nth_back(from_below).map_or("", String::as_str);
             // Headings of numbers are aligned to the right. If intervals follow the numbers, the
             // heading would then stand above the intervals, so it is aligned to the left.
-            if *is_numeric && value_end == width {
+            let has_intervals = value_end != width;
+            if *is_numeric && !has_intervals {
                 line += &format!("{name:>width$}{GAP}");
             } else {
                 line += &format!("{name:<width$}{GAP}");

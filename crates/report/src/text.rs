@@ -4,14 +4,14 @@ use super::screen::{FAINT, FIGURE, GOOD, NAME, STRONG, Screen, WIDTH};
 use super::text_chart::chart_text;
 use super::{Block, Report};
 
-/// Formats the answer and the overview of a report, and with `all` also its details.
-pub(crate) fn to_text(report: &Report, all: bool, screen: Screen) -> String {
+/// Formats the answer and the overview of a report, and optionally its details.
+pub(crate) fn to_text(report: &Report, with_details: bool, screen: Screen) -> String {
     let answer: String = report.answer.lines().map(sentence_lines).collect();
     let mut parts = Vec::from_iter(report.grade.iter().map(|block| block_text(block, screen)));
     parts.push(answer_text(&answer, screen) + &sentence_lines(&report.setup));
     parts.extend(report.overview.iter().map(|block| block_text(block, screen)));
 
-    if all {
+    if with_details {
         for section in &report.details {
             let blocks =
                 Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
@@ -57,17 +57,17 @@ fn block_text(block: &Block, screen: Screen) -> String {
 /// Names and values in two columns. A very long name has a line of its own.
 fn facts_text(facts: &[(String, String)], screen: Screen) -> String {
     let lengths = facts.iter().map(|(name, _)| length(name));
-    let width = lengths.filter(|length| *length <= WIDTH / 2).max().unwrap_or(0);
+    let name_width = lengths.filter(|length| *length <= WIDTH / 2).max().unwrap_or(0);
     let mut text = String::new();
     for (name, value) in facts {
         let mut name = name.as_str();
-        if length(name) > width {
+        if length(name) > name_width {
             text += &screen.paint(NAME, &wrapped(name));
             name = "";
         }
         // The name is painted last, because its escape codes must not count as indentation.
         let mut lines = String::new();
-        push_wrapped(&mut lines, &format!("{name:<width$}   "), value);
+        push_wrapped(&mut lines, &format!("{name:<name_width$}   "), value);
         text += &lines.replacen(name, &screen.paint(NAME, name), 1);
     }
     text

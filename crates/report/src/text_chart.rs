@@ -12,8 +12,8 @@ use super::chart::{AxisUnit, Chart, Drawing, ErrorBar, Lane, NodeCondition, Stac
 use super::screen::{STRONG, Screen};
 use super::text::{length, wrapped};
 
-/// Bars from empty to full.
-const BARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
+/// Blocks from empty to full, by their height in eighths of a line.
+const BLOCKS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 /// The number of characters along a time axis.
 const STEPS: usize = 56;
 /// The length of a bar of 100 %. It leaves room for a long label.
@@ -26,11 +26,11 @@ const HISTOGRAM_LINES: usize = 4;
 pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
     let picture = match &chart.drawing {
         Drawing::StackedBars { x, categories, bars, .. } => {
-            stacked_bars(&x.label, categories, bars)
+            stacked_bars_text(&x.label, categories, bars)
         }
-        Drawing::ErrorBars { x, bars } if x.unit == AxisUnit::Share => Some(labelled_bars(bars)),
-        Drawing::Lanes { x, lanes: all, from, until } => {
-            Some(lanes(&x.label, all, TimeRange { from: *from, until: *until }))
+        Drawing::ErrorBars { x, bars } if x.unit == AxisUnit::Share => Some(shares_text(bars)),
+        Drawing::Lanes { x, lanes, from, until } => {
+            Some(lanes_text(&x.label, lanes, TimeRange { from: *from, until: *until }))
         }
         _ => None,
     };
@@ -38,26 +38,26 @@ pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
     screen.paint(STRONG, &wrapped(&chart.title)) + &picture
 }
 
-/// The bar for a share of the height of a line. Only a share of zero or less looks empty, and only
-/// one of 1 or more looks full.
-fn bar(share: f64) -> char {
+/// The block for a share of the height of a line. Only a share of zero or less looks empty, and
+/// only one of 1 or more looks full.
+fn block(share: f64) -> char {
     let eighths = (share.max(0.0) * 8.0).ceil() as usize;
-    let highest = if share < 1.0 { 7 } else { 8 };
-    BARS[eighths.min(highest)]
+    let max_eighths = if share < 1.0 { 7 } else { 8 };
+    BLOCKS[eighths.min(max_eighths)]
 }
 
 /// Lines with a name each, above a time axis.
 fn above_axis(mut lines: Vec<(String, String)>, label: &str, range: TimeRange) -> String {
-    let margin = lines.iter().map(|(name, _)| length(name)).max().unwrap_or(0);
+    let name_width = lines.iter().map(|(name, _)| length(name)).max().unwrap_or(0);
     let width = lines.first().map_or(0, |(_, line)| length(line));
     let from = short_duration(range.from);
     let until = short_duration(range.until);
-    let between = width.saturating_sub(from.len() + until.len() + 2);
-    lines.push((String::new(), format!("{from} {label:^between$} {until}")));
+    let label_width = width.saturating_sub(from.len() + until.len() + 2);
+    lines.push((String::new(), format!("{from} {label:^label_width$} {until}")));
 
     let mut text = String::new();
     for (name, line) in lines {
-        text += format!("  {name:>margin$} {line}").trim_end();
+        text += format!("  {name:>name_width$} {line}").trim_end();
         text += "\n";
     }
     text
@@ -70,23 +70,24 @@ fn steps(TimeRange { from, until }: TimeRange) -> impl Iterator<Item = TimeRange
 }
 
 /// A histogram, or a line for each of several categories.
-fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Option<String> {
+fn stacked_bars_text(label: &str, categories: &[String], bars: &[StackedBar]) -> Option<String> {
     let range = TimeRange { from: bars.first()?.from, until: bars.last()?.until };
     let highest = bars.iter().flat_map(|bar| bar.heights.iter().copied()).reduce(f64::max)?;
     let bar_width = (STEPS / bars.len()).max(1);
     let is_histogram = categories.len() == 1;
-    let height = if is_histogram { HISTOGRAM_LINES } else { 1 };
+    let lines_per_category = if is_histogram { HISTOGRAM_LINES } else { 1 };
 
     let mut lines = Vec::new();
     for (category, name) in categories.iter().enumerate() {
         let mut name = if is_histogram { short_number(highest) } else { name.clone() };
-        for lines_below in (0..height).rev() {
+        for lines_below in (0..lines_per_category).rev() {
             let mut line = String::new();
             for StackedBar { heights, .. } in bars {
                 // How much of this line the bar fills: negative if the bar ends below this line,
                 // and 1 or more if it reaches the next line.
-                let share = heights[category] / highest * height as f64 - lines_below as f64;
-                line.extend(std::iter::repeat_n(bar(share), bar_width));
+                let share =
+                    heights[category] / highest * lines_per_category as f64 - lines_below as f64;
+                line.extend(std::iter::repeat_n(block(share), bar_width));
             }
             // Only the top line has the name.
             lines.push((std::mem::take(&mut name), line));
@@ -96,20 +97,20 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
 }
 
 /// A line for each share, with its name and its percentage.
-fn labelled_bars(bars: &[ErrorBar]) -> String {
-    let margin = bars.iter().map(|bar| length(&bar.name)).max().unwrap_or(0);
+fn shares_text(bars: &[ErrorBar]) -> String {
+    let name_width = bars.iter().map(|bar| length(&bar.name)).max().unwrap_or(0);
     let mut text = String::new();
     for ErrorBar { name, value, .. } in bars {
         let bar = "█".repeat((value * FULL_BAR as f64).ceil() as usize);
         let percent = format!("{:.1}", 100.0 * value);
         let percent = if percent == "0.0" { "<0.1" } else { &percent };
-        text += &format!("  {name:margin$}  {percent:>5} %  {bar}\n");
+        text += &format!("  {name:name_width$}  {percent:>5} %  {bar}\n");
     }
     text
 }
 
 /// A line for each node, and a legend.
-fn lanes(label: &str, lanes: &[Lane], range: TimeRange) -> String {
+fn lanes_text(label: &str, lanes: &[Lane], range: TimeRange) -> String {
     let mut lines = Vec::new();
     let mut legend = Vec::new();
     for lane in lanes {

@@ -53,12 +53,12 @@ pub(super) fn legend_entries(lanes: &[Lane]) -> Vec<(Sample<'static>, &'static s
 /// Draws all messages, then the labels that have room. `lane_middles` has the `y` of each lane.
 pub(super) fn draw(canvas: &mut Canvas, scale: Scale, lanes: &[Lane], lane_middles: &[f64]) {
     let mut placed = Vec::new();
-    for (lane, &from) in lanes.iter().zip(lane_middles) {
+    for (lane, &sender_y) in lanes.iter().zip(lane_middles) {
         for message in &lane.messages {
-            if let Some(&to) = lane_middles.get(message.to)
-                && to != from
+            if let Some(&receiver_y) = lane_middles.get(message.to)
+                && receiver_y != sender_y
             {
-                placed.push(PlacedArrow::new(message, scale, from, to));
+                placed.push(PlacedArrow::new(message, scale, sender_y, receiver_y));
             }
         }
     }
@@ -73,10 +73,14 @@ pub(super) fn draw(canvas: &mut Canvas, scale: Scale, lanes: &[Lane], lane_middl
         }
         arrow.draw(canvas);
     }
+    draw_labels(canvas, scale, placed);
+}
 
+/// Gives each arrow a tooltip, and a label if that has room.
+fn draw_labels(canvas: &mut Canvas, scale: Scale, mut placed: Vec<PlacedArrow<'_>>) {
     // Where labels would overlap, the later message wins, because it is closer to the incident.
     placed.sort_by(|one, other| other.message.until.total_cmp(&one.message.until));
-    let mut labels: Vec<Point> = Vec::new();
+    let mut label_positions: Vec<Point> = Vec::new();
     for arrow in &placed {
         let [x, y] = arrow.label_position();
         let [across, down] = arrow.direction;
@@ -85,8 +89,8 @@ pub(super) fn draw(canvas: &mut Canvas, scale: Scale, lanes: &[Lane], lane_middl
         let overlaps = |&[other_x, other_y]: &Point| {
             (other_x - x).abs() < min_distance && (other_y - y).abs() < LANE_DISTANCE
         };
-        if x > scale.from && !labels.iter().any(overlaps) {
-            labels.push([x, y]);
+        if x > scale.from && !label_positions.iter().any(overlaps) {
+            label_positions.push([x, y]);
             let label = shorten(&arrow.message.label, LANE_DISTANCE, LABEL);
             canvas.turned_text([x, y], libm::atan2(down, across).to_degrees(), &label, LABEL);
         }
@@ -111,13 +115,13 @@ impl<'a> PlacedArrow<'a> {
     /// `from` and `to` are the `y` of the lanes of the sender and the receiver.
     fn new(message: &'a Arrow, scale: Scale, from: f64, to: f64) -> Self {
         // 1 for an arrow that points down, and -1 for one that points up.
-        let down = (to - from).signum();
+        let y_sign = (to - from).signum();
         let gap = if message.fate == Fate::Received { CLEARANCE } else { SHORTFALL };
-        let mut start = [scale.pixel(message.sent), from + down * CLEARANCE];
-        let end = [scale.pixel(message.until), to - down * gap];
+        let mut start = [scale.pixel(message.sent), from + y_sign * CLEARANCE];
+        let end = [scale.pixel(message.until), to - y_sign * gap];
         // A message that was sent before the chart begins comes in from the side.
         if message.sent < scale.low {
-            start[1] += down * SHORTFALL;
+            start[1] += y_sign * SHORTFALL;
         }
 
         let dx = end[0] - start[0];

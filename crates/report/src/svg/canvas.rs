@@ -35,9 +35,12 @@ pub(super) struct Rect {
 
 impl Rect {
     pub(super) fn around([x, y]: Point, width: f64, height: f64) -> Rect {
-        let across = width / 2.0;
-        let down = height / 2.0;
-        Rect { left: x - across, top: y - down, right: x + across, bottom: y + down }
+        Rect::bar(x - width / 2.0, x + width / 2.0, y, height)
+    }
+
+    /// A horizontal bar whose middle is at the height `y`.
+    pub(super) fn bar(left: f64, right: f64, y: f64, height: f64) -> Rect {
+        Rect { left, top: y - height / 2.0, right, bottom: y + height / 2.0 }
     }
 
     pub(super) fn width(self) -> f64 {
@@ -124,8 +127,8 @@ impl Canvas {
     /// Writes one line of text, whose middle is at the height of the point.
     pub(super) fn text(&mut self, [x, y]: Point, text: &str, style: Text) {
         // Not every program supports `dominant-baseline`, so the baseline is calculated.
-        let baseline = pixels(y + BASELINE_OFFSET * style.size);
-        let x = pixels(x);
+        let baseline = rounded(y + BASELINE_OFFSET * style.size);
+        let x = rounded(x);
         let mut tag =
             format!(r#"<text x="{x}" y="{baseline}" fill="{}""#, self.colour_value(style.colour));
         tag += match style.anchor {
@@ -134,7 +137,7 @@ impl Canvas {
             Anchor::End => r#" text-anchor="end""#,
         };
         if style.size != Text::PLAIN.size {
-            tag += &format!(r#" font-size="{}""#, pixels(style.size));
+            tag += &format!(r#" font-size="{}""#, rounded(style.size));
         }
         if style.is_bold {
             tag += r#" font-weight="600""#;
@@ -147,7 +150,7 @@ impl Canvas {
 
     /// Writes a text that is turned clockwise around its point.
     pub(super) fn turned_text(&mut self, at: Point, degrees: f64, text: &str, style: Text) {
-        let [x, y] = at.map(pixels);
+        let [x, y] = at.map(rounded);
         self.elements += &format!(r#"<g transform="rotate({degrees:.0} {x} {y})">"#);
         self.text(at, text, style);
         self.elements += "</g>";
@@ -168,7 +171,7 @@ impl Canvas {
             return;
         }
         let colour = self.colour_value(colour);
-        let width = pixels(width);
+        let width = rounded(width);
         let kind = match kind {
             LineKind::Solid => "",
             LineKind::Dashed => r#" stroke-dasharray="3 4""#,
@@ -251,7 +254,7 @@ impl Canvas {
         let (margin, zoom) = if self.is_file { (FILE_MARGIN, FILE_ZOOM) } else { (0.0, 1.0) };
         let width = (self.width + 2.0 * margin).ceil();
         let height = (self.top + 2.0 * margin).ceil();
-        let corner = pixels(-margin);
+        let corner = rounded(-margin);
         format!(
             "{start} width=\"{}\" height=\"{}\" viewBox=\"{corner} {corner} {width} \
              {height}\" font-family=\"{FONTS}\" font-size=\"{}\" fill=\"none\" \
@@ -293,7 +296,7 @@ impl Canvas {
 }
 
 /// A length, rounded to a tenth of a pixel. More cannot be seen.
-fn pixels(length: f64) -> f64 {
+fn rounded(length: f64) -> f64 {
     // Adding zero turns -0 into 0.
     (length * 10.0).round() / 10.0 + 0.0
 }
@@ -302,27 +305,27 @@ fn path_through(points: &[Point]) -> String {
     let mut path = String::new();
     for [x, y] in points {
         let separator = if path.is_empty() { 'M' } else { ' ' };
-        path += &format!("{separator}{} {}", pixels(*x), pixels(*y));
+        path += &format!("{separator}{} {}", rounded(*x), rounded(*y));
     }
     path
 }
 
 fn path_around(Rect { left, top, right, bottom }: Rect) -> String {
-    let [left, top, right, bottom] = [left, top, right, bottom].map(pixels);
+    let [left, top, right, bottom] = [left, top, right, bottom].map(rounded);
     format!("M{left} {top}H{right}V{bottom}H{left}Z")
 }
 
 /// The name and the attributes of an element for a circle, without its angle brackets.
 fn circle([x, y]: Point, radius: f64) -> String {
-    format!(r#"circle cx="{}" cy="{}" r="{}""#, pixels(x), pixels(y), pixels(radius))
+    format!(r#"circle cx="{}" cy="{}" r="{}""#, rounded(x), rounded(y), rounded(radius))
 }
 
 /// Like [`circle`], for a polygon or a star. The corners have the distances `radii` from the
-/// centre, repeated `count` times. `turn` rotates the shape by this share of one repetition.
-fn polygon([x, y]: Point, count: u8, turn: f64, radii: &[f64]) -> String {
-    let corners = usize::from(count) * radii.len();
+/// centre, in each of the `repetitions`. `turn` rotates the shape by this share of one.
+fn polygon([x, y]: Point, repetitions: u8, turn: f64, radii: &[f64]) -> String {
+    let corners = usize::from(repetitions) * radii.len();
     let corner = |number: usize| {
-        let angle = TAU * (number as f64 / corners as f64 + turn / f64::from(count));
+        let angle = TAU * (number as f64 / corners as f64 + turn / f64::from(repetitions));
         let radius = radii[number % radii.len()];
         [x + radius * libm::sin(angle), y - radius * libm::cos(angle)]
     };

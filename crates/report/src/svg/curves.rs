@@ -40,39 +40,40 @@ pub(super) fn draw(
     x_axis: &NumberAxis,
     y_axis: &NumberAxis,
     curves: &[Curve],
-    lines: &[VerticalLine],
+    vertical_lines: &[VerticalLine],
 ) -> Option<()> {
     let groups = Group::all(curves.iter().map(|curve| curve.name.as_str()));
     let x = Scale::of(x_axis);
     let y = Scale::of(y_axis);
     let curves = Vec::from_iter(curves.iter().map(|curve| StyledCurve::new(curve, &groups, x, y)));
-    let [x, y] = fit_scales(&curves, x, y, lines)?;
+    let [x, y] = fit_scales(&curves, x, y, vertical_lines)?;
 
     draw_legend(canvas, &curves, &groups);
     canvas.paragraph(&y_axis.label, Text::MUTED);
-    panels(canvas, curves.iter().map(|one| one.curve.panel.as_str()), |canvas, panel, title| {
-        let frame = &Frame::draw(canvas, panel, x, y, lines);
-        let in_panel = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == title));
-        let mark_count: usize = in_panel.iter().map(|one| one.marks.len()).sum();
+    let titles = curves.iter().map(|styled| styled.curve.panel.as_str());
+    panels(canvas, titles, |canvas, panel, title| {
+        let frame = &Frame::draw(canvas, panel, x, y, vertical_lines);
+        let in_panel = Vec::from_iter(curves.iter().filter(|styled| styled.curve.panel == title));
+        let mark_count: usize = in_panel.iter().map(|styled| styled.marks.len()).sum();
 
         // Bands add up where they overlap, and all lines must lie on top of them.
         let opacity = (TOTAL_BAND_OPACITY / groups.len() as f64).min(MAX_BAND_OPACITY);
-        for one in &in_panel {
-            one.draw_band(canvas, frame, opacity);
+        for styled in &in_panel {
+            styled.draw_band(canvas, frame, opacity);
         }
-        frame.draw_lines(canvas, lines);
-        for one in &in_panel {
+        frame.draw_lines(canvas, vertical_lines);
+        for styled in &in_panel {
             if mark_count <= MAX_INTERVALS {
-                one.draw_intervals(canvas, frame);
+                styled.draw_intervals(canvas, frame);
             }
-            one.draw_line(canvas, frame);
+            styled.draw_line(canvas, frame);
         }
-        for one in &in_panel {
-            one.draw_points(canvas, frame, groups.len());
+        for styled in &in_panel {
+            styled.draw_points(canvas, frame, groups.len());
         }
         draw_labels(canvas, frame, &in_panel);
-        for one in &in_panel {
-            one.add_tooltips(canvas, frame);
+        for styled in &in_panel {
+            styled.add_tooltips(canvas, frame);
         }
     });
     name_below(canvas, &x_axis.label);
@@ -84,7 +85,7 @@ fn fit_scales(
     curves: &[StyledCurve<'_>],
     x: Scale,
     y: Scale,
-    lines: &[VerticalLine],
+    vertical_lines: &[VerticalLine],
 ) -> Option<[Scale; 2]> {
     /// The horizontal axis begins at zero if its lowest value is below this share of the highest.
     const NEAR_ZERO: f64 = 0.3;
@@ -92,12 +93,12 @@ fn fit_scales(
     const X_PADDING: f64 = 0.03;
     const Y_PADDING: f64 = 0.08;
 
-    let points = curves.iter().flat_map(|one| &one.points);
-    let marks = curves.iter().flat_map(|one| &one.marks);
-    let bands = curves.iter().flat_map(|one| &one.curve.band);
+    let points = curves.iter().flat_map(|styled| &styled.points);
+    let marks = curves.iter().flat_map(|styled| &styled.marks);
+    let bands = curves.iter().flat_map(|styled| &styled.curve.band);
 
     let mut x = x.covering(points.clone().map(|[x, _]| *x))?;
-    for line in lines {
+    for line in vertical_lines {
         x = x.including(line.at);
     }
     let x_interval_ends = marks.clone().filter_map(|mark| mark.x_range).flatten();
@@ -116,15 +117,15 @@ fn draw_legend(canvas: &mut Canvas, curves: &[StyledCurve<'_>], groups: &[Group<
     let mut entries = Vec::new();
     if groups.len() > 1 {
         for &Group { name, .. } in groups {
-            let in_group = Vec::from_iter(curves.iter().filter(|one| one.group.name == name));
-            let has_line = in_group.iter().any(|one| one.points.len() > 1);
+            let in_group = Vec::from_iter(curves.iter().filter(|styled| styled.group.name == name));
+            let has_line = in_group.iter().any(|styled| styled.points.len() > 1);
             // A curve can choose another colour than its group would have.
             let look = in_group[0].group;
             entries.push((if has_line { Sample::Line(look) } else { Sample::Point(look) }, name));
         }
     }
 
-    let marks = curves.iter().flat_map(|one| &one.marks);
+    let marks = curves.iter().flat_map(|styled| &styled.marks);
     let findings = distinct(marks.filter_map(|mark| mark.finding.as_deref())).join(" or ");
     if !findings.is_empty() {
         entries.push((Sample::Ring, &findings));
@@ -141,11 +142,11 @@ impl<'a> StyledCurve<'a> {
 
         let position = Group::position(groups, &curve.name);
         let mut group = groups[position];
-        let chosen = Colour::named(&curve.colour);
-        group.colour = chosen.unwrap_or(group.colour);
+        let chosen_colour = Colour::named(&curve.colour);
+        group.colour = chosen_colour.unwrap_or(group.colour);
 
         // Lines often coincide. Each is thinner than the one below it, so that all stay visible.
-        let width = if groups.len() >= 3 && !curve.stepped && chosen.is_none() {
+        let width = if groups.len() >= 3 && !curve.stepped && chosen_colour.is_none() {
             THICKEST_LINE
                 - (THICKEST_LINE - THINNEST_LINE) * position as f64 / (groups.len() - 1) as f64
         } else {
@@ -295,12 +296,8 @@ fn draw_labels(canvas: &mut Canvas, frame: &Frame, curves: &[&StyledCurve<'_>]) 
     /// A curve with more marks only labels every second or third.
     const MAX_LABELS: usize = 12;
     const MAX_LABEL_WIDTH: f64 = 200.0;
-    /// A line gets its name only where all others are this far away.
-    const MIN_ROOM_FOR_NAME: f64 = 24.0;
-    /// So many places along a line are tried for its name. More would only take longer.
-    const PLACES_FOR_NAME: usize = 40;
 
-    let samples = Vec::from_iter(curves.iter().map(|one| one.samples(frame)));
+    let samples = Vec::from_iter(curves.iter().map(|styled| styled.samples(frame)));
     let all_samples = samples.concat();
     let area = Rect {
         left: frame.x.from,
@@ -309,55 +306,65 @@ fn draw_labels(canvas: &mut Canvas, frame: &Frame, curves: &[&StyledCurve<'_>]) 
         bottom: frame.y.from,
     };
     let mut space = FreeSpace { area, occupied: Vec::new() };
-    for mark in curves.iter().flat_map(|one| &one.marks) {
+    for mark in curves.iter().flat_map(|styled| &styled.marks) {
         space.occupied.push(Rect::around(frame.pixel([mark.x, mark.y]), GAP, GAP));
     }
 
     // First, the labels of single points.
     let mut has_labels = false;
-    for one in curves {
-        let style = Text { colour: one.group.colour, ..Text::LABEL };
-        for mark in thinned(&one.marks, MAX_LABELS) {
+    for styled in curves {
+        let style = Text { colour: styled.group.colour, ..Text::LABEL };
+        for mark in thinned(&styled.marks, MAX_LABELS) {
             if mark.label.is_empty() {
                 continue;
             }
             has_labels = true;
             let text = shorten(&mark.label, MAX_LABEL_WIDTH, style);
             let at = frame.pixel([mark.x, mark.y]);
-            if !space.place(canvas, at, text.trim(), style, &all_samples) {
+            if !space.try_place(canvas, at, text.trim(), style, &all_samples) {
                 // A label across a line is better than none.
-                space.place(canvas, at, text.trim(), style, &[]);
+                space.try_place(canvas, at, text.trim(), style, &[]);
             }
         }
     }
 
     // Then the names of the lines, but only for several plain lines without other labels.
-    if has_labels || curves.len() < 2 || curves.iter().any(|one| one.curve.stepped) {
+    if has_labels || curves.len() < 2 || curves.iter().any(|styled| styled.curve.stepped) {
         return;
     }
 
-    for (number, one) in curves.iter().enumerate() {
-        // A name beside two lines would mislead, so it goes where the others are farthest away.
-        let mut others = samples.clone();
-        let own = others.remove(number);
-        let others = others.concat();
-        let mut places = Vec::new();
-        for &at in thinned(&own, PLACES_FOR_NAME) {
-            let room = others.iter().map(|other| distance(at, *other)).fold(f64::MAX, f64::min);
-            if room >= MIN_ROOM_FOR_NAME {
-                places.push((at, room));
-            }
-        }
-        sort_by_number(&mut places, |(_, room)| -room);
-
-        let style = Text { colour: one.group.colour, ..Text::LABEL };
-        let name = shorten(one.group.name, MAX_LABEL_WIDTH, style);
-        for (at, _) in places {
-            if space.place(canvas, at, &name, style, &all_samples) {
+    for (number, styled) in curves.iter().enumerate() {
+        let style = Text { colour: styled.group.colour, ..Text::LABEL };
+        let name = shorten(styled.group.name, MAX_LABEL_WIDTH, style);
+        for at in places_for_name(&samples, number) {
+            if space.try_place(canvas, at, &name, style, &all_samples) {
                 break;
             }
         }
     }
+}
+
+/// The places for the name of the line with this `number`, the best one first. A name beside two
+/// lines would mislead, so it goes where the others are farthest away.
+fn places_for_name(samples_by_line: &[Vec<Point>], number: usize) -> Vec<Point> {
+    /// A line gets its name only where all others are this far away.
+    const MIN_ROOM: f64 = 24.0;
+    /// So many places along a line are tried. More would only take longer.
+    const MAX_PLACES: usize = 40;
+
+    let mut other_lines = samples_by_line.to_vec();
+    let own_samples = other_lines.remove(number);
+    let others = other_lines.concat();
+
+    let mut places = Vec::new();
+    for &at in thinned(&own_samples, MAX_PLACES) {
+        let room = others.iter().map(|other| distance(at, *other)).fold(f64::MAX, f64::min);
+        if room >= MIN_ROOM {
+            places.push((at, room));
+        }
+    }
+    sort_by_number(&mut places, |(_, room)| -room);
+    places.into_iter().map(|(at, _)| at).collect()
 }
 
 /// At most `limit` of the items, at equal distances.

@@ -1,4 +1,13 @@
 //! Values with their 95 % intervals, one below the other.
+//!
+//! ```text
+//! gossip ░░░░░░░──●──     6.25 s      a name, a faint bar, the interval, and the value
+//!   swim ░░░─■─           3.1 s
+//!        0     5 s
+//! ```
+//!
+//! Bars of the same *group* have the same colour and symbol. A *panel* is one of several small
+//! charts with the same axis. Lengths are in pixels.
 
 use hbsim_base::units::round_with;
 
@@ -11,11 +20,12 @@ use super::style::{Fill, Group, Stroke};
 use crate::chart::{ErrorBar, NumberAxis};
 
 /// The distance between two bars, and the thickness of one.
-const STEP: f64 = 26.0;
+const BAR_DISTANCE: f64 = 26.0;
 const THICKNESS: f64 = 16.0;
 /// Names that need more of the width stand above their bars.
 const MAX_SHARE_OF_NAMES: f64 = 0.35;
 
+/// Draws the legend and all panels. `None` if the axis can show none of the values.
 pub(super) fn draw(canvas: &mut Canvas, axis: &NumberAxis, bars: &[ErrorBar]) -> Option<()> {
     let values = bars.iter().map(|bar| bar.value);
     let ends = bars.iter().flat_map(|bar| [bar.low, bar.high]).flatten();
@@ -53,14 +63,14 @@ fn draw_panel(
     let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
     let has_names_above = names_width > MAX_SHARE_OF_NAMES * (right - left);
     let indent = if has_names_above { GAP } else { names_width };
-    let step = if has_names_above { STEP + ROW_HEIGHT } else { STEP };
+    let height_per_bar = if has_names_above { BAR_DISTANCE + ROW_HEIGHT } else { BAR_DISTANCE };
     let scale = scale.between(left + indent, right - widest(&value_texts, Text::MUTED) - 2.0 * GAP);
 
-    let top = canvas.advance(bars.len() as f64 * step);
+    let top = canvas.advance(bars.len() as f64 * height_per_bar);
     horizontal_axis(canvas, scale, panel, top);
     for (number, (bar, value)) in bars.iter().zip(value_texts).enumerate() {
-        let bottom = top + (number + 1) as f64 * step;
-        let y = bottom - STEP / 2.0;
+        let bottom = top + (number + 1) as f64 * height_per_bar;
+        let y = bottom - BAR_DISTANCE / 2.0;
         if has_names_above {
             let name = shorten(&bar.name, right - left - 2.0 * GAP, Text::LABEL);
             canvas.text([scale.from, y - ROW_HEIGHT], &name, Text::LABEL);
@@ -76,7 +86,7 @@ fn draw_panel(
         {
             tooltip += &format!("\n95 %: {} to {}", scale.format(low), scale.format(high));
         }
-        canvas.tooltip(Rect { left, top: bottom - step, right, bottom }, &tooltip);
+        canvas.tooltip(Rect { left, top: bottom - height_per_bar, right, bottom }, &tooltip);
     }
 }
 
@@ -86,9 +96,7 @@ fn draw_bar(canvas: &mut Canvas, scale: Scale, y: f64, bar: &ErrorBar, group: Gr
 
     // A logarithmic axis has no zero at which a bar could start.
     if !scale.logarithmic {
-        let left = scale.pixel(0.0);
-        let right = scale.pixel(bar.value);
-        let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, THICKNESS) };
+        let rect = Rect::bar(scale.pixel(0.0), scale.pixel(bar.value), y, THICKNESS);
         canvas.rect(rect, Fill::faint(colour, 0.4));
     }
     if let Some(low) = bar.low

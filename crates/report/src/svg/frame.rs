@@ -102,11 +102,11 @@ pub(super) fn horizontal_axis(canvas: &mut Canvas, scale: Scale, panel: Panel, t
     let mut used_until = f64::MIN;
     for Tick { pixel, text } in ticks {
         // A text at an end of the axis moves inwards, rather than be cut off.
-        let half = width_of(&text, Text::MUTED) / 2.0;
-        let x = pixel.max(panel.left + half).min(panel.right - half);
-        if x - half >= used_until {
+        let half_width = width_of(&text, Text::MUTED) / 2.0;
+        let x = pixel.max(panel.left + half_width).min(panel.right - half_width);
+        if x - half_width >= used_until {
             canvas.text([x, bottom + ROW_HEIGHT / 2.0], &text, Text::MUTED.at(Anchor::Middle));
-            used_until = x + half + GAP / 2.0;
+            used_until = x + half_width + GAP / 2.0;
         }
     }
 }
@@ -141,11 +141,12 @@ impl Frame {
 
         // The ticks of the vertical axis decide where the frame begins on the left. Its top is
         // only known later, because it depends on the labels above the frame.
-        let ticks = y.between(height, 0.0).ticks(Y_TICK_DISTANCE);
-        let left = panel.left + widest(ticks.iter().map(|tick| &tick.text), Text::MUTED) + GAP;
+        let unplaced_ticks = y.between(height, 0.0).ticks(Y_TICK_DISTANCE);
+        let left =
+            panel.left + widest(unplaced_ticks.iter().map(|tick| &tick.text), Text::MUTED) + GAP;
         let x = x.between(left, panel.right - 2.0 * GAP);
 
-        label_lines(canvas, x, lines);
+        label_vertical_lines(canvas, x, lines);
         let top = canvas.advance(height + GAP) + GAP;
         let y = y.between(top + height, top);
 
@@ -180,7 +181,7 @@ impl Frame {
 }
 
 /// Writes the labels of vertical lines in as many rows as they need.
-fn label_lines(canvas: &mut Canvas, x: Scale, lines: &[VerticalLine]) {
+fn label_vertical_lines(canvas: &mut Canvas, x: Scale, lines: &[VerticalLine]) {
     let mut lines = Vec::from_iter(lines);
     lines.retain(|line| x.can_show(line.at) && !line.label.is_empty());
     sort_by_number(&mut lines, |line| line.at);
@@ -222,7 +223,10 @@ fn label_lines(canvas: &mut Canvas, x: Scale, lines: &[VerticalLine]) {
     // The labels are drawn last, because a line can pass behind those of lower rows.
     canvas.advance(row_ends.len() as f64 * ROW_HEIGHT);
     let bottom = canvas.top + GAP;
-    canvas.lines(line_tops.into_iter().map(|[x, top]| [[x, top], [x, bottom]]), VERTICAL_LINE);
+    canvas.lines(
+        line_tops.into_iter().map(|[pixel, top]| [[pixel, top], [pixel, bottom]]),
+        VERTICAL_LINE,
+    );
     for (at, text, anchor) in labels {
         canvas.text(at, &text, Text::LABEL.at(anchor));
     }

@@ -9,7 +9,9 @@ use super::style::{Colour, Fill, INK, RISING};
 use crate::chart::{CategoryAxis, HeatmapCell, NumberAxis};
 
 /// The colours of the lowest, the middle and the highest value.
-const HEAT: [Colour; 3] = [Colour("heat-0"), Colour("heat-1"), Colour("heat-2")];
+const COLD: Colour = Colour("heat-0");
+const WARM: Colour = Colour("heat-1");
+const HOT: Colour = Colour("heat-2");
 /// A cell that is zero, which a logarithmic scale has no colour for.
 const HATCHED: Fill = Fill::patterned(Colour("line"), RISING);
 const MAX_CELL_HEIGHT: f64 = 36.0;
@@ -21,32 +23,34 @@ const SMALLEST_TEXT: f64 = 9.0;
 const LEGEND_WIDTH: f64 = 360.0;
 const LEGEND_STEPS: u32 = 18;
 
+/// Draws the scale of colours, the cells and their names. `None` if there is nothing to draw.
 pub(super) fn draw(
     canvas: &mut Canvas,
-    x: &CategoryAxis,
-    y: &CategoryAxis,
-    colour: &NumberAxis,
+    columns: &CategoryAxis,
+    rows: &CategoryAxis,
+    colour_axis: &NumberAxis,
     cells: &[HeatmapCell],
 ) -> Option<()> {
     if cells.is_empty() {
         return None;
     }
 
+    // A logarithmic axis has no scale if all cells are zero.
     let values = cells.iter().map(|cell| cell.value);
-    let scale = Scale::of(colour).covering(values).map(|scale| scale.padded(0.0));
+    let scale = Scale::of(colour_axis).covering(values).map(|scale| scale.with_some_length());
     if let Some(scale) = scale {
-        canvas.paragraph(&colour.label, Text::PLAIN);
+        canvas.paragraph(&colour_axis.label, Text::PLAIN);
         draw_scale(canvas, scale);
     }
     if cells.iter().any(|cell| cell.value == 0.0) {
         legend::draw(canvas, &[(Sample::area(HATCHED), "none observed")]);
     }
-    canvas.paragraph(&y.label, Text::MUTED);
+    canvas.paragraph(&rows.label, Text::MUTED);
 
-    let left = widest(&y.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
-    let cell_width = (canvas.width - left) / x.categories.len() as f64;
+    let left = widest(&rows.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
+    let cell_width = (canvas.width - left) / columns.categories.len() as f64;
     let cell_height = (0.6 * cell_width).clamp(ROW_HEIGHT, MAX_CELL_HEIGHT);
-    let top = canvas.advance(cell_height * y.categories.len() as f64);
+    let top = canvas.advance(cell_height * rows.categories.len() as f64);
     let centre = |column: usize, row: usize| {
         [left + (column as f64 + 0.5) * cell_width, top + (row as f64 + 0.5) * cell_height]
     };
@@ -69,24 +73,25 @@ pub(super) fn draw(
         canvas.tooltip(rect, &cell.tooltip);
     }
 
-    for (row, name) in y.categories.iter().enumerate() {
+    for (row, name) in rows.categories.iter().enumerate() {
         let name = shorten(name, left - GAP, Text::MUTED);
         canvas.text([left - GAP, centre(0, row)[1]], &name, Text::MUTED.at(Anchor::End));
     }
 
     // Where the names of the columns do not fit, only every second or third is shown.
-    let needed = widest(&x.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width);
-    let step = ((needed + GAP) / cell_width).ceil();
+    let name_width =
+        widest(&columns.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width);
+    let columns_per_name = ((name_width + GAP) / cell_width).ceil();
     let middle = canvas.advance(ROW_HEIGHT + GAP / 2.0) + GAP / 2.0 + ROW_HEIGHT / 2.0;
-    for (column, name) in x.categories.iter().enumerate().step_by(step as usize) {
-        let name = shorten(name, step * cell_width - GAP, Text::MUTED);
+    for (column, name) in columns.categories.iter().enumerate().step_by(columns_per_name as usize) {
+        let name = shorten(name, columns_per_name * cell_width - GAP, Text::MUTED);
         let [x, _] = centre(column, 0);
-        let half = width_of(&name, Text::MUTED) / 2.0;
-        if x >= half && x + half <= canvas.width {
+        let half_width = width_of(&name, Text::MUTED) / 2.0;
+        if x >= half_width && x + half_width <= canvas.width {
             canvas.text([x, middle], &name, Text::MUTED.at(Anchor::Middle));
         }
     }
-    name_below(canvas, &x.label);
+    name_below(canvas, &columns.label);
     Some(())
 }
 
@@ -94,10 +99,10 @@ pub(super) fn draw(
 fn draw_heat(canvas: &mut Canvas, rect: Rect, share: f64) -> Colour {
     // Two neighbouring colours are mixed by painting the second one partly transparent over the
     // first. A calculated mixture could not follow the page between its light and dark styles.
-    let lower = if share < 0.5 { 0 } else { 1 };
-    let mix = 2.0 * share - lower as f64;
-    canvas.rect(rect, Fill::solid(HEAT[lower]));
-    canvas.rect(rect, Fill::faint(HEAT[lower + 1], mix));
+    let (below, above, opacity) =
+        if share < 0.5 { (COLD, WARM, 2.0 * share) } else { (WARM, HOT, 2.0 * share - 1.0) };
+    canvas.rect(rect, Fill::solid(below));
+    canvas.rect(rect, Fill::faint(above, opacity));
 
     // Text on the middle colour is dark in both styles. Dark text is only readable close to that
     // colour, so the low and the high end have text colours of their own.
@@ -111,10 +116,14 @@ fn draw_heat(canvas: &mut Canvas, rect: Rect, share: f64) -> Colour {
 fn draw_scale(canvas: &mut Canvas, scale: Scale) {
     let width = LEGEND_WIDTH.min(canvas.width);
     let top = canvas.advance(Text::PLAIN.size);
-    let step = width / f64::from(LEGEND_STEPS);
+    let step_width = width / f64::from(LEGEND_STEPS);
     for number in (0..LEGEND_STEPS).map(f64::from) {
-        let rect =
-            Rect { left: number * step, top, right: (number + 1.0) * step, bottom: canvas.top };
+        let rect = Rect {
+            left: number * step_width,
+            top,
+            right: (number + 1.0) * step_width,
+            bottom: canvas.top,
+        };
         draw_heat(canvas, rect, (number + 0.5) / f64::from(LEGEND_STEPS));
     }
     horizontal_axis(canvas, scale.between(0.0, width), Panel::whole(canvas), canvas.top);

@@ -6,7 +6,8 @@ use crate::text::words;
 /// The width of a text in pixels. The font is up to the viewer, so this is an estimate for a wide
 /// one, DejaVu Sans.
 pub(super) fn width_of(text: &str, style: Text) -> f64 {
-    let width = |c: char| match c {
+    // In units of the font's size. From U+2000 on, there are dashes, symbols and Asian scripts.
+    let relative_width = |c: char| match c {
         ' ' | '.' | ',' | ':' | ';' | '\'' | 'i' | 'j' | 'l' | 'I' => 0.32,
         'f' | 'r' | 't' | '-' | '/' | '(' | ')' => 0.41,
         'c' | 's' | 'z' | '_' => 0.55,
@@ -14,8 +15,8 @@ pub(super) fn width_of(text: &str, style: Text) -> f64 {
         'a'..='z' | '0'..='9' => 0.64,
         _ => 0.84,
     };
-    let weight = if style.is_bold { 1.15 } else { 1.0 };
-    text.chars().map(width).sum::<f64>() * style.size * weight
+    let bold_factor = if style.is_bold { 1.15 } else { 1.0 };
+    text.chars().map(relative_width).sum::<f64>() * style.size * bold_factor
 }
 
 /// The widest of these texts.
@@ -76,7 +77,7 @@ pub(super) struct FreeSpace {
 impl FreeSpace {
     /// Writes a label beside a point, where it covers nothing: no symbol, no other label, and none
     /// of the points along the lines. Returns false if there is no such place.
-    pub(super) fn place(
+    pub(super) fn try_place(
         &mut self,
         canvas: &mut Canvas,
         at: Point,

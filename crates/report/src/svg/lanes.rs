@@ -60,25 +60,27 @@ const FALSE_POSITIVE: Look = Look {
 
 impl Look {
     fn of_condition(condition: NodeCondition) -> Look {
-        let fault = |fill| Look { name: condition.name(), fill, height: 16.0 };
+        let bar = |fill| Look { name: condition.name(), fill, height: 16.0 };
         match condition {
-            NodeCondition::Crashed => fault(Fill::solid(Colour("crashed"))),
+            NodeCondition::Crashed => bar(Fill::solid(Colour("crashed"))),
             NodeCondition::Away => Look {
                 name: "away as planned",
-                ..fault(Fill::patterned(Colour("colour-6"), HORIZONTAL))
+                ..bar(Fill::patterned(Colour("colour-6"), HORIZONTAL))
             },
-            NodeCondition::Paused => fault(Fill::patterned(Colour("colour-3"), VERTICAL)),
-            NodeCondition::Partitioned => fault(Fill::patterned(Colour("colour-0"), RISING)),
-            NodeCondition::Degraded => fault(Fill::patterned(Colour("colour-5"), DOTS)),
-            NodeCondition::Leader => Look { height: 8.0, ..fault(Fill::solid(Colour("colour-2"))) },
+            NodeCondition::Paused => bar(Fill::patterned(Colour("colour-3"), VERTICAL)),
+            NodeCondition::Partitioned => bar(Fill::patterned(Colour("colour-0"), RISING)),
+            NodeCondition::Degraded => bar(Fill::patterned(Colour("colour-5"), DOTS)),
+            NodeCondition::Leader => Look { height: 8.0, ..bar(Fill::solid(Colour("colour-2"))) },
         }
     }
 
     fn of_opinion(opinion: &OpinionPeriod) -> Look {
-        match (opinion.dead, opinion.wrong) {
-            (false, _) => SUSPECTED,
-            (true, false) => DEAD,
-            (true, true) => FALSE_POSITIVE,
+        if !opinion.dead {
+            SUSPECTED
+        } else if opinion.wrong {
+            FALSE_POSITIVE
+        } else {
+            DEAD
         }
     }
 
@@ -86,7 +88,7 @@ impl Look {
     fn draw(self, canvas: &mut Canvas, scale: Scale, period: [f64; 2], y: f64) -> Rect {
         let [left, right] = period.map(|end| scale.pixel(end));
         let right = right.max(left + MIN_BAR_WIDTH);
-        let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, self.height) };
+        let rect = Rect::bar(left, right, y, self.height);
         canvas.rect(rect, self.fill);
         rect
     }

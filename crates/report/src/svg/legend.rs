@@ -44,21 +44,21 @@ impl Sample<'_> {
 
 /// Draws the entries from left to right, in as many rows as they need.
 pub(super) fn draw(canvas: &mut Canvas, entries: &[(Sample<'_>, &str)]) {
-    // Starting beyond the right edge makes the first entry open a row.
-    let mut left = f64::INFINITY;
-    let mut middle = 0.0;
-    for (sample, name) in entries.iter().take(MAX_ENTRIES) {
-        let short = shorten(name, canvas.width - SAMPLE_WIDTH - GAP, Text::PLAIN);
-        let width = SAMPLE_WIDTH + GAP + width_of(&short, Text::PLAIN);
-        if left + width > canvas.width {
+    let mut left = 0.0;
+    let mut y = 0.0;
+    for (number, (sample, name)) in entries.iter().take(MAX_ENTRIES).enumerate() {
+        let shown_name = shorten(name, canvas.width - SAMPLE_WIDTH - GAP, Text::PLAIN);
+        let width = SAMPLE_WIDTH + GAP + width_of(&shown_name, Text::PLAIN);
+        let starts_row = number == 0 || left + width > canvas.width;
+        if starts_row {
             left = 0.0;
-            middle = canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0;
+            y = canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0;
         }
 
-        sample.draw(canvas, [left + SAMPLE_WIDTH / 2.0, middle]);
-        canvas.text([left + SAMPLE_WIDTH + GAP, middle], &short, Text::PLAIN);
-        if short != *name {
-            canvas.tooltip(Rect::around([left + width / 2.0, middle], width, ROW_HEIGHT), name);
+        sample.draw(canvas, [left + SAMPLE_WIDTH / 2.0, y]);
+        canvas.text([left + SAMPLE_WIDTH + GAP, y], &shown_name, Text::PLAIN);
+        if shown_name != *name {
+            canvas.tooltip(Rect::around([left + width / 2.0, y], width, ROW_HEIGHT), name);
         }
         left += width + ENTRY_DISTANCE;
     }

@@ -148,6 +148,11 @@ impl Scale {
         Scale { low: (low - padding).max(floor), high: (high + padding).min(ceiling), ..self }
     }
 
+    /// Widens the scale only if its two ends are equal.
+    pub(super) fn with_some_length(self) -> Self {
+        self.padded(0.0)
+    }
+
     /// Whether a value can have a place on this kind of axis.
     pub(super) fn can_show(self, value: f64) -> bool {
         value.is_finite() && (value > 0.0 || !self.logarithmic)
@@ -283,6 +288,7 @@ pub(super) fn format_duration(seconds: f64) -> String {
         _ => return format_seconds(seconds).replace("us", "µs"),
     };
     let whole = (seconds / unit).floor();
+    // The rest is rounded to milliseconds, which removes the errors of the subtraction.
     let rest = ((seconds - whole * unit) * 1000.0).round() / 1000.0;
     let start = format!("{} {name}", format_number(whole));
     if rest > 0.0 { format!("{start} {}", format_duration(rest)) } else { start }

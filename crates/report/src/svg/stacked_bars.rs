@@ -9,36 +9,41 @@ use crate::chart::{NumberAxis, StackedBar, VerticalLine};
 
 /// Bars of this width and more get a gap between them.
 const MIN_WIDTH_FOR_GAP: f64 = 6.0;
+const HALF_GAP: f64 = 0.75;
+/// A histogram begins at zero if its lowest value is below this share of the highest.
+const NEAR_ZERO: f64 = 0.7;
 
+/// Draws the legend, the axes and the bars. `None` if there is nothing to draw.
 pub(super) fn draw(
     canvas: &mut Canvas,
-    x: &NumberAxis,
-    y: &NumberAxis,
+    x_axis: &NumberAxis,
+    y_axis: &NumberAxis,
     categories: &[String],
     bars: &[StackedBar],
     lines: &[VerticalLine],
 ) -> Option<()> {
     // Bars start at zero, which a logarithmic axis cannot show.
-    let linear = Scale { logarithmic: false, ..Scale::of(y) };
+    let linear = Scale { logarithmic: false, ..Scale::of(y_axis) };
     let y_scale = linear.covering(bars.iter().map(|bar| bar.heights.iter().sum()))?.including(0.0);
     let ends = bars.iter().flat_map(|bar| [bar.from, bar.until]);
-    let x_scale = Scale::of(x).covering(ends.chain(lines.iter().map(|line| line.at)))?;
+    let x_scale = Scale::of(x_axis).covering(ends.chain(lines.iter().map(|line| line.at)))?;
     // If all vertical lines mark periods, the axis ends with the data. A line at a single value,
     // such as a timeout beside a histogram, needs room around it.
     let x_scale = if lines.iter().all(|line| line.until.is_some()) {
-        x_scale.padded(0.0)
+        x_scale.with_some_length()
     } else {
-        x_scale.with_zero_within(0.7).padded(0.1)
+        x_scale.with_zero_within(NEAR_ZERO).padded(0.1)
     };
 
     let mut entries = Vec::new();
-    for (number, name) in categories.iter().enumerate() {
-        if *name != y.label && bars.iter().any(|bar| bar.heights[number] > 0.0) {
-            entries.push((Sample::area(Fill::at(number)), name.as_str()));
+    for (category, name) in categories.iter().enumerate() {
+        let is_named_by_axis = *name == y_axis.label;
+        if !is_named_by_axis && bars.iter().any(|bar| bar.heights[category] > 0.0) {
+            entries.push((Sample::area(Fill::of_category(category)), name.as_str()));
         }
     }
     legend::draw(canvas, &entries);
-    canvas.paragraph(&y.label, Text::MUTED);
+    canvas.paragraph(&y_axis.label, Text::MUTED);
 
     let frame = Frame::draw(canvas, Panel::whole(canvas), x_scale, y_scale.padded(0.04), lines);
     for bar in bars {
@@ -49,7 +54,7 @@ pub(super) fn draw(
         Stroke::solid(MUTED, 1.0),
     );
     frame.draw_lines(canvas, lines);
-    name_below(canvas, &x.label);
+    name_below(canvas, &x_axis.label);
     Some(())
 }
 
@@ -57,16 +62,19 @@ fn draw_bar(canvas: &mut Canvas, frame: &Frame, bar: &StackedBar, categories: &[
     let Frame { x, y } = frame;
     let left = x.pixel(bar.from);
     let right = x.pixel(bar.until);
-    let gap = if right - left >= MIN_WIDTH_FOR_GAP { 0.75 } else { 0.0 };
+    let gap = if right - left >= MIN_WIDTH_FOR_GAP { HALF_GAP } else { 0.0 };
 
     let mut sum = 0.0;
     let mut tooltip_lines = Vec::new();
-    for (number, (height, name)) in bar.heights.iter().zip(categories).enumerate() {
+    for (category, (height, name)) in bar.heights.iter().zip(categories).enumerate() {
         if *height > 0.0 {
             let bottom = y.pixel(sum);
             let top = y.pixel(sum + height);
-            canvas
-                .rect(Rect { left: left + gap, top, right: right - gap, bottom }, Fill::at(number));
+            canvas.rect(
+                Rect { left: left + gap, top, right: right - gap, bottom },
+                Fill::of_category(category),
+            );
+            // The tooltip lists the categories as they are stacked, the last one on top.
             tooltip_lines.insert(0, format!("{} {name}", y.format(*height)));
             sum += height;
         }

@@ -1,6 +1,5 @@
 //! Colours, patterns and symbols. Symbols on lines and patterns on areas help to tell marks apart
-//! without their colours. But there are fewer of them than colours, so two series can share a
-//! symbol and differ only in colour, as `centralized` and `lease` do.
+//! without their colours.
 
 use crate::STYLE_SHEET;
 
@@ -38,10 +37,46 @@ impl Colour {
     pub(super) fn light_value(self) -> &'static str {
         definitions().find(|(name, _)| *name == self.0).expect("the style sheet defines it").1
     }
+}
 
-    fn at(position: usize) -> Colour {
-        GROUP_COLOURS[position % GROUP_COLOURS.len()].0
+/// A position in both [`GROUP_COLOURS`] and [`SYMBOLS`].
+///
+/// Each list starts again after its end. They have different lengths, so that the combinations
+/// still differ: slot 8 has the symbol of slot 0 in another colour, and slot 10 has the colour of
+/// slot 0 with another symbol.
+#[derive(Clone, Copy, PartialEq)]
+struct Slot(usize);
+
+impl Slot {
+    /// The slot of the topology with which a name begins, as in `gossip, 1s`.
+    fn of_topology(name: &str) -> Option<Slot> {
+        let first_word = name.split([' ', ',']).next()?;
+        GROUP_COLOURS.iter().position(|(_, topology)| *topology == first_word).map(Slot)
     }
+
+    fn colour(self) -> Colour {
+        GROUP_COLOURS[self.0 % GROUP_COLOURS.len()].0
+    }
+
+    /// Groups that share a slot each take the next symbol.
+    fn symbol(self, earlier_groups: usize) -> Symbol {
+        SYMBOLS[(self.0 + earlier_groups) % SYMBOLS.len()]
+    }
+}
+
+/// A slot for each name: that of its topology, or else the first free one.
+fn assign_slots(names: &[&str]) -> Vec<Slot> {
+    let mut reserved = Vec::from_iter(names.iter().copied().map(Slot::of_topology));
+    // If all groups are variants of one topology, only the first keeps its slot, so that colours
+    // tell them apart.
+    if let [first, others @ ..] = &mut reserved[..]
+        && others.iter().all(|other| other == first)
+    {
+        others.fill(None);
+    }
+
+    let mut free = (0..).map(Slot).filter(|slot| !reserved.contains(&Some(*slot)));
+    reserved.iter().map(|slot| slot.or_else(|| free.next()).expect("numbers never end")).collect()
 }
 
 /// The name and the light value in each line such as `--ink: light-dark(#1c2430, #e7eaef);`.
@@ -68,28 +103,13 @@ impl<'a> Group<'a> {
     /// instead.
     pub(super) fn all(names: impl Iterator<Item = &'a str>) -> Vec<Group<'a>> {
         let names = distinct(names);
+        let slots = assign_slots(&names);
 
-        // A style is an index into the colours and the symbols. Each topology has its own, and
-        // other groups get the styles that are left.
-        let style_of_topology = |name: &&str| {
-            let first_word = name.split([' ', ',']).next();
-            GROUP_COLOURS.iter().position(|(_, kind)| first_word == Some(kind))
-        };
-        let mut reserved = Vec::from_iter(names.iter().map(style_of_topology));
-        // If all groups are variants of one topology, only the first keeps its style, so that
-        // colours tell them apart.
-        if reserved.len() > 1 && reserved.iter().all(|style| *style == reserved[0]) {
-            reserved[1..].fill(None);
-        }
-
-        let mut free = (0..).filter(|style| !reserved.contains(&Some(*style)));
         let mut groups = Vec::new();
         for (position, name) in names.into_iter().enumerate() {
-            let style = reserved[position].or_else(|| free.next()).expect("numbers never end");
-            // Further variants of a topology have its colour, and other symbols.
-            let variant = reserved[..position].iter().filter(|one| **one == Some(style)).count();
-            let symbol = SYMBOLS[(style + variant) % SYMBOLS.len()];
-            groups.push(Group { name, colour: Colour::at(style), symbol });
+            let slot = slots[position];
+            let earlier_groups = slots[..position].iter().filter(|other| **other == slot).count();
+            groups.push(Group { name, colour: slot.colour(), symbol: slot.symbol(earlier_groups) });
         }
         groups
     }
@@ -128,8 +148,6 @@ pub(super) enum Symbol {
 pub(super) const DIAMOND: Symbol = Symbol::Polygon { corners: 4, turn: 0.0 };
 pub(super) const CROSS: Symbol = Symbol::Star { rays: 4, turn: 0.5 };
 
-/// There are fewer symbols than colours, so that groups with the same colour differ in their
-/// symbols.
 const SYMBOLS: [Symbol; 8] = [
     Symbol::Circle,
     Symbol::Polygon { corners: 4, turn: 0.5 },
@@ -174,10 +192,10 @@ impl Fill {
     }
 
     /// The fill of one of several categories. The first has no pattern.
-    pub(super) fn at(position: usize) -> Fill {
+    pub(super) fn of_category(position: usize) -> Fill {
         let patterns = [RISING, DOTS, FALLING, HORIZONTAL, VERTICAL, CHEQUERED, CROSSED];
         let pattern = position.checked_sub(1).map(|number| patterns[number % patterns.len()]);
-        Fill { pattern, ..Fill::solid(Colour::at(position)) }
+        Fill { pattern, ..Fill::solid(Slot(position).colour()) }
     }
 }
 
