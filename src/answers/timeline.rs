@@ -5,9 +5,9 @@
 //! fault, under a title such as "n2 takes over 1.4 s after n0 crashes".
 //!
 //! [`Timeline::choose_nodes`] says which events to record, [`Timeline::new`] reads them, and
-//! [`Timeline::blocks`] draws the charts. Times of type `f64` are in seconds.
+//! [`Timeline::blocks`] draws the charts. An `f64` time and a plain `TimeRange` are in seconds.
 
-pub(super) mod node_histories;
+pub(super) mod node_periods;
 mod replay;
 mod shown_nodes;
 #[cfg(test)]
@@ -25,7 +25,7 @@ use hbsim_sim::scenario::Scenario;
 
 use super::charts::time_axis;
 use super::setup::list_text;
-use node_histories::{DeadFor, NodeHistories, NodeState, in_seconds};
+use node_periods::{DeadFor, NodePeriods, NodeState, in_seconds};
 pub(crate) use replay::Replay;
 
 /// The maximum number of observers per lane.
@@ -34,13 +34,15 @@ const MAX_OBSERVERS: usize = 4;
 const MAX_PER_LANE: usize = 100;
 /// A title counts nodes instead of naming them if there are more than this.
 const MAX_NAMES: usize = 4;
+/// The origin of a time axis that does not count from a fault.
+const START_OF_RUN: f64 = 0.0;
 
 /// What happened to some nodes in one run.
 pub(crate) struct Timeline<'a> {
     scenario: &'a Scenario,
     run: u32,
     nodes: Vec<NodeId>,
-    histories: NodeHistories<'a>,
+    periods: NodePeriods<'a>,
     /// The end of the recorded events, in seconds.
     end: f64,
     /// The node whose crash is shown close up, and the times of its last heartbeats.
@@ -68,9 +70,10 @@ impl<'a> Timeline<'a> {
     ) -> Timeline<'a> {
         let whole_run = TimeRange { from: Time::ZERO, until: Time::ZERO + scenario.duration };
         let shown = BTreeSet::from_iter(nodes.clone());
-        let histories = NodeHistories::new(scenario, log, history, &shown, whole_run);
-        let end = histories.end.seconds();
-        Timeline { scenario, run, nodes, histories, end, last_heartbeats: last_heartbeats(log) }
+        let periods =
+            NodePeriods::new(scenario, log, &shown, whole_run).with_majority_verdicts(history);
+        let end = periods.end.seconds();
+        Timeline { scenario, run, nodes, periods, end, last_heartbeats: last_heartbeats(log) }
     }
 
     /// The main chart, which is about the leaders or the first partition. If the run has more
@@ -111,30 +114,31 @@ impl<'a> Timeline<'a> {
         let wrong = lanes_with(|opinion| opinion.dead && opinion.wrong);
         let title =
             format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
-        self.chart("timeline", title, lanes, self.whole_run(), 0.0)
+        self.chart("timeline", title, lanes, self.whole_run(), START_OF_RUN)
     }
 
     /// The first crash: the last heartbeats of the node, its silence, and the verdict. `None` if
     /// one of these was not recorded.
     fn crash_close_up(&self) -> Option<Chart> {
         let (node, heartbeats) = self.last_heartbeats.as_ref()?;
-        let first = *heartbeats.first()?;
-        let last = *heartbeats.last()?;
+        let first_heartbeat = *heartbeats.first()?;
+        let last_heartbeat = *heartbeats.last()?;
 
-        let later = TimeRange { from: last, until: self.end };
-        let states = self.histories.states(*node, later);
+        let later = TimeRange { from: last_heartbeat, until: self.end };
+        let states = self.periods.states(*node, later);
         let crash = states.iter().find(|state| state.condition == NodeCondition::Crashed)?.from;
         let starts = self.verdicts(*node, later).map(|verdict| verdict.from);
         let verdict = starts.filter(|start| *start >= crash).reduce(f64::min)?;
 
-        let margin = (verdict - first) / 10.0;
-        let window = TimeRange { from: first - margin, until: (verdict + margin).min(self.end) };
+        let margin = (verdict - first_heartbeat) / 10.0;
+        let window =
+            TimeRange { from: first_heartbeat - margin, until: (verdict + margin).min(self.end) };
         let lane = Lane { heartbeats: heartbeats.clone(), ..self.lane(*node, window) };
         let title = format!(
             "One crash close up: {} is declared dead {} later, after {} of silence",
             lane.name,
             short_duration(verdict - crash),
-            short_duration(verdict - last)
+            short_duration(verdict - last_heartbeat)
         );
         Some(self.chart("crash", title, vec![lane], window, crash))
     }
@@ -162,27 +166,30 @@ impl<'a> Timeline<'a> {
     /// Says who declares whom dead in a period: `m0 declares n3 and n4 dead`.
     fn verdicts_title(&self, period: TimeRange) -> String {
         // Nodes that the same observers declare dead share a clause of the title.
-        let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
+        let mut nodes_by_observers: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
             let verdicts = self.verdicts(*node, period);
             let observers = BTreeSet::from_iter(verdicts.map(|one| one.observer));
             if !observers.is_empty() {
-                subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
+                nodes_by_observers
+                    .entry(observers)
+                    .or_default()
+                    .push(self.scenario.node_name(*node));
             }
         }
 
-        if subjects.is_empty() {
+        if nodes_by_observers.is_empty() {
             return "None of these nodes is declared dead".to_owned();
         }
         // A title only has room for two clauses.
-        if subjects.len() > 2 {
-            let count = subjects.values().flatten().count();
+        if nodes_by_observers.len() > 2 {
+            let count = nodes_by_observers.values().flatten().count();
             return format!("{count} of these nodes are declared dead");
         }
 
-        let article = if self.histories.majority.is_some() { "The " } else { "" };
+        let article = if self.periods.has_majority_verdicts() { "The " } else { "" };
         let mut clauses = Vec::new();
-        for (observers, subjects) in subjects {
+        for (observers, subjects) in nodes_by_observers {
             let verb = if observers.len() == 1 { "declares" } else { "declare" };
             let observers = names_or_count(&Vec::from_iter(observers), "observers");
             let subjects = names_or_count(&subjects, "of these nodes");
@@ -197,9 +204,9 @@ impl<'a> Timeline<'a> {
         if let Some(chart) = self.takeover_chart() {
             return chart;
         }
-        let elections = counted(self.histories.terms.len() as f64, "election");
+        let elections = counted(self.periods.terms.len() as f64, "election");
         let title = format!("These nodes win {elections} in one run");
-        self.chart_without_opinions(title, self.whole_run(), 0.0)
+        self.chart_without_opinions(title, self.whole_run(), START_OF_RUN)
     }
 
     /// The time around the first crash or partition, or else the first other fault, if that hits
@@ -213,7 +220,7 @@ impl<'a> Timeline<'a> {
             .find(is_crash_or_partition)
             .or(self.faults_after_warmup().next())?;
 
-        let terms = &self.histories.terms;
+        let terms = &self.periods.terms;
         let leader = terms.iter().rfind(|term| term.from <= fault.from)?.node;
         if leader != fault.node {
             return None;
@@ -225,7 +232,7 @@ impl<'a> Timeline<'a> {
         let old_term =
             terms.iter().rfind(|term| term.node == leader && term.from < new_term.from)?;
 
-        let start = fault.from.seconds();
+        let fault_start = fault.from.seconds();
         let old_end = old_term.until.seconds();
         let new_start = new_term.from.seconds();
 
@@ -235,15 +242,17 @@ impl<'a> Timeline<'a> {
             NodeCondition::Crashed => "crashes".to_owned(),
             other => format!("is {}", other.name()),
         };
-        let mut title =
-            format!("{new} takes over {} after {old} {happens}", short_duration(new_start - start));
+        let mut title = format!(
+            "{new} takes over {} after {old} {happens}",
+            short_duration(new_start - fault_start)
+        );
         if old_end > new_start {
             title +=
                 &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
         }
 
-        let window = self.around(TimeRange { from: start, until: old_end.max(new_start) });
-        Some(self.chart_without_opinions(title, window, start))
+        let window = self.around(TimeRange { from: fault_start, until: old_end.max(new_start) });
+        Some(self.chart_without_opinions(title, window, fault_start))
     }
 
     fn chart_without_opinions(&self, title: String, window: TimeRange, origin: f64) -> Chart {
@@ -255,7 +264,7 @@ impl<'a> Timeline<'a> {
     }
 
     fn faults_after_warmup(&self) -> impl Iterator<Item = &NodeState> {
-        self.histories.faults.iter().filter(|fault| fault.until > Time::ZERO + self.scenario.warmup)
+        self.periods.faults.iter().filter(|fault| fault.until > Time::ZERO + self.scenario.warmup)
     }
 
     /// A period with some time before and after it.
@@ -290,7 +299,7 @@ impl<'a> Timeline<'a> {
             lane.opinions.truncate(MAX_PER_LANE);
         }
 
-        let since = if origin > 0.0 { " since the fault" } else { "" };
+        let since = if origin > START_OF_RUN { " since the fault" } else { "" };
         let mut label = format!("time{since} in run {}", self.run);
         let all = self.scenario.cluster().nodes();
         if lanes.len() < all as usize {
@@ -310,7 +319,7 @@ impl<'a> Timeline<'a> {
 
     /// A lane with the opinions of the first few observers, sorted by their start.
     fn lane(&self, node: NodeId, window: TimeRange) -> Lane {
-        let mut opinions = self.histories.opinions(node, window, DeadFor::Cluster);
+        let mut opinions = self.periods.opinions(node, window, DeadFor::Cluster);
         let mut observers = BTreeSet::new();
         for opinion in &opinions {
             if observers.len() < MAX_OBSERVERS {
@@ -320,12 +329,12 @@ impl<'a> Timeline<'a> {
         opinions.retain(|opinion| observers.contains(&opinion.observer));
         sort_by_number(&mut opinions, |opinion| opinion.from);
 
-        let states = self.histories.states(node, window);
+        let states = self.periods.states(node, window);
         Lane { name: self.scenario.node_name(node), states, opinions, ..Lane::default() }
     }
 
     fn verdicts(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
-        self.histories.opinions(node, window, DeadFor::Cluster).into_iter().filter(|one| one.dead)
+        self.periods.opinions(node, window, DeadFor::Cluster).into_iter().filter(|one| one.dead)
     }
 }
 

@@ -105,15 +105,16 @@ impl<'a> Incident<'a> {
             return None;
         }
         let others = (1..).zip(&self.outcome.wrong_opinions);
-        let origins = others.filter(|(_, other)| {
+        let originals = others.filter(|(_, other)| {
             other.pair.subject == wrong_opinion.pair.subject
                 && other.cause != Cause::ReportedByOther
                 && other.start <= wrong_opinion.start
         });
-        origins.max_by_key(|(_, other)| other.start)
+        originals.max_by_key(|(_, other)| other.start)
     }
 
-    /// Whether the wrong opinion did not happen in another run with this outcome.
+    /// Whether the wrong opinion did not happen in another run with this outcome. For a crash,
+    /// there is nothing to prevent, so any outcome will do.
     pub(crate) fn is_prevented_in(&self, outcome: &Outcome) -> bool {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return true };
 
@@ -141,10 +142,10 @@ impl<'a> Incident<'a> {
     /// shows that it helps.
     pub(crate) fn explain(
         &self,
-        all_events: &RecordedEvents,
+        event_log: &RecordedEvents,
         try_setting: TrySetting<'_>,
     ) -> IncidentReport {
-        let context = IncidentContext::new(self, all_events.clone());
+        let context = IncidentContext::new(self, event_log.clone());
         let report = match self.kind {
             IncidentKind::WrongOpinion(opinion) => {
                 wrong_opinion::explain_wrong_opinion(self, opinion, &context, try_setting)
@@ -153,7 +154,7 @@ impl<'a> Incident<'a> {
         };
         IncidentReport {
             events: repetitions::collapse(&event_lines::event_lines(&context), MAX_EVENT_LINES),
-            diagram: Some(self.diagram(&context, all_events, &report.answer)),
+            diagram: Some(self.diagram(&context, event_log, &report.answer)),
             ..report
         }
     }
@@ -182,13 +183,13 @@ impl<'a> Incident<'a> {
             }
         }
 
-        // Where heartbeats are relayed, any message of the subject can bring one to the observer.
-        let are_relayed = self.scenario.topology_properties().heartbeats.are_relayed;
+        // Where nodes forward heartbeats, any message of the subject can bring one to the observer.
+        let heartbeats_are_forwarded = self.scenario.topology_properties().heartbeats.are_relayed;
         let mut packets = packets_in(events);
         packets.retain(|packet| {
             let ends = [packet.message.from, packet.message.to];
             let is_among_nodes = ends.iter().all(|node| nodes.contains(node));
-            is_among_nodes || are_relayed && packet.message.from == context.subject
+            is_among_nodes || (heartbeats_are_forwarded && packet.message.from == context.subject)
         });
 
         let diagram = Diagram {
@@ -205,7 +206,7 @@ impl<'a> Incident<'a> {
             },
         };
         let mut chart = diagram.chart(title);
-        if are_relayed {
+        if heartbeats_are_forwarded {
             chart.subtitle = format!(
                 "News about {} also travels between other nodes. Those messages are not drawn.",
                 context.subject_name()

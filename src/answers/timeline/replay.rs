@@ -6,6 +6,9 @@
 //!
 //! The recording has the faults and verdicts of all *listed* nodes. For a few *detailed* nodes, it
 //! also has the heartbeats and the opinions of single observers.
+//!
+//! It has two sources: the recorded events, from which [`NodePeriods`] takes faults and opinions,
+//! and the [`History`] of the run, which has the verdicts about all nodes.
 
 mod selection;
 
@@ -20,7 +23,7 @@ use hbsim_sim::results::{History, Load, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 
-use super::node_histories::{DeadFor, NodeHistories, in_seconds, is_gone_at};
+use super::node_periods::{DeadFor, NodePeriods, Seconds, in_seconds, is_gone_at};
 use crate::answers::Summary;
 use crate::answers::setup::capitalised;
 use selection::{Fate, Selection, fate};
@@ -93,7 +96,8 @@ struct Verdict {
     until: f64,
     /// Whether it is a false positive.
     wrong: bool,
-    /// Whether it continues the last one, so that it is no further false positive.
+    /// Whether the majority against the node was only lost for a moment, so that this verdict
+    /// continues the last one and is no further false positive.
     is_flicker: bool,
 }
 
@@ -139,13 +143,13 @@ impl<'a> Replay<'a> {
     pub(crate) fn new(
         scenario: &'a Scenario,
         record: RunRecord,
-        window: Option<TimeRange>,
+        requested: Option<TimeRange<Seconds>>,
     ) -> Replay<'a> {
         let TimeRange { from, until } =
-            window.unwrap_or_else(|| around_first_incident(scenario, &record));
-        let [from, until] =
-            [from, until].map(|seconds| Time::from_nanos((seconds * 1e9).round() as u64));
-        let selection = Selection::of(scenario, &record, TimeRange { from, until });
+            requested.unwrap_or_else(|| around_first_incident(scenario, &record));
+        let to_time = |seconds: Seconds| Time::from_nanos((seconds * 1e9).round() as u64);
+        let window = TimeRange { from: to_time(from), until: to_time(until) };
+        let selection = Selection::of(scenario, &record, window);
         Replay { scenario, record, selection }
     }
 
@@ -160,9 +164,9 @@ impl<'a> Replay<'a> {
         let summary = Summary::of(scenario, std::slice::from_ref(&self.record));
 
         let mut window = self.selection.window;
-        let histories = NodeHistories::new(scenario, log, None, &self.selection.listed, window);
+        let periods = NodePeriods::new(scenario, log, &self.selection.listed, window);
         // If the log was full, the recording ends early.
-        window.until = histories.end;
+        window.until = periods.end;
 
         let mut metrics = BTreeMap::new();
         for &metric in Metric::ALL {
@@ -188,7 +192,7 @@ impl<'a> Replay<'a> {
             ),
             clients: scenario.clients.map(|clients| clients.routing()),
             members: scenario.cluster().members,
-            nodes: self.nodes(&histories, history, window),
+            nodes: self.nodes(&periods, history, window),
             message_share: self.selection.message_share,
             messages: Vec::new(),
             heartbeats: Vec::new(),
@@ -205,26 +209,19 @@ impl<'a> Replay<'a> {
 
     fn nodes(
         &self,
-        histories: &NodeHistories<'_>,
+        periods: &NodePeriods<'_>,
         history: &History,
         window: TimeRange<Time>,
     ) -> Vec<Node> {
         let scenario = self.scenario;
         let Selection { listed, detailed, .. } = &self.selection;
-        let seconds = in_seconds(window.from, window.until);
+        let window_s = in_seconds(window.from, window.until);
         let mut waits = self.waits(history, window);
-
-        // A large cluster may only follow a sample of its nodes, each of which stands for a group.
-        // As in the metrics, all nodes of the group get the verdicts of the followed node.
-        let mut stand_ins = BTreeMap::new();
-        for (followed, _) in history.nodes() {
-            let others = history.followed.group_of(followed).skip(1);
-            stand_ins.extend(others.map(|member| (member, followed)));
-        }
+        let stand_ins = stand_ins(history);
 
         let mut nodes = Vec::new();
         for &node in listed {
-            let states = histories.states(node, seconds);
+            let states = periods.states(node, window_s);
             let is_detailed = detailed.contains(&node);
             let followed = *stand_ins.get(&node).unwrap_or(&node);
             nodes.push(Node {
@@ -232,10 +229,10 @@ impl<'a> Replay<'a> {
                 role: scenario.cluster().role(node),
                 region: scenario.group_of(node).map(str::to_owned),
                 is_detailed,
-                verdicts: verdicts(history, followed, &states, seconds),
+                verdicts: verdicts(history, followed, &states, window_s),
                 states,
                 opinions: if is_detailed {
-                    histories.opinions(node, seconds, DeadFor::Cluster)
+                    periods.opinions(node, window_s, DeadFor::Cluster)
                 } else {
                     Vec::new()
                 },
@@ -282,17 +279,28 @@ impl<'a> Replay<'a> {
     }
 }
 
+/// A large cluster may only follow a sample of its nodes, each of which stands in for a group. This
+/// maps the other nodes of each group to that node. As in the metrics, they get its verdicts.
+fn stand_ins(history: &History) -> BTreeMap<NodeId, NodeId> {
+    let mut stand_ins = BTreeMap::new();
+    for (followed, _) in history.nodes() {
+        let others = history.followed.group_of(followed).filter(|member| *member != followed);
+        stand_ins.extend(others.map(|member| (member, followed)));
+    }
+    stand_ins
+}
+
 /// When a node is marked down within a window.
 fn verdicts(
     history: &History,
     node: NodeId,
     states: &[ConditionPeriod],
-    window: TimeRange,
+    window_s: TimeRange<Seconds>,
 ) -> Vec<Verdict> {
     let mut verdicts = Vec::new();
     for period in history.marked_down(node) {
-        let from = period.start.seconds().max(window.from);
-        let until = period.end.seconds().min(window.until);
+        let from = period.start.seconds().max(window_s.from);
+        let until = period.end.seconds().min(window_s.until);
         if from < until {
             let is_flicker = history.flickers.contains(&(node, period.start));
             verdicts.push(Verdict { from, until, wrong: !is_gone_at(states, from), is_flicker });
@@ -342,7 +350,10 @@ impl Recording {
 
 /// A short run as a whole. Otherwise, the time around the first crash, or else the first wrong
 /// opinion.
-fn around_first_incident(scenario: &Scenario, RunRecord { outcome, .. }: &RunRecord) -> TimeRange {
+fn around_first_incident(
+    scenario: &Scenario,
+    RunRecord { outcome, .. }: &RunRecord,
+) -> TimeRange<Seconds> {
     let duration = scenario.duration.seconds();
     let interval = scenario.heartbeat_timing().interval.seconds();
     if duration <= MAX_WHOLE_S.min(MAX_WHOLE_INTERVALS * interval) {
@@ -369,13 +380,13 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
         (total > 0.0).then(|| counted(total.round(), noun))
     };
     // `is_normal` leaves out times that are zero or infinite.
-    let time =
+    let time_text =
         |metric| estimates.value(metric).filter(|seconds| seconds.is_normal()).map(short_duration);
 
     let average = if estimates.total(Metric::Detected) > 1.0 { " on average" } else { "" };
-    let detection = time(Metric::DetectedMean);
+    let detection = time_text(Metric::DetectedMean);
     // The time until all observers know is only named if it reads differently.
-    let by_all = time(Metric::DetectionAllMean);
+    let by_all = time_text(Metric::DetectionAllMean);
     let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());
     let parts = [
         detection.map(|time| format!("detection after {time}{average}")),
@@ -383,8 +394,8 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
         count(Metric::Undetected, "crash").map(|crashes| format!("{crashes} not detected")),
         count(Metric::Unnoticed, "crash").map(|crashes| format!("{crashes} too short to notice")),
         count(Metric::FalsePositives, "false positive").or(Some("no false positives".to_owned())),
-        time(Metric::SplitBrain).map(|time| format!("split brain for {time}")),
-        time(Metric::TwoLeaders).map(|time| format!("two leaders for {time}")),
+        time_text(Metric::SplitBrain).map(|time| format!("split brain for {time}")),
+        time_text(Metric::TwoLeaders).map(|time| format!("two leaders for {time}")),
         count(Metric::FailedRequests, "failed request"),
         count(Metric::ConflictingWrites, "conflicting write"),
     ];

@@ -1,4 +1,8 @@
 //! Chooses the nodes that a timeline shows.
+//!
+//! Each node needs a *lane*, which is a horizontal strip of the chart, so only a few nodes fit. In
+//! a cluster of 200, these could be the monitor, the two nodes that crashed, and the seven that
+//! were most often wrongly considered dead.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,20 +21,21 @@ const MAX_OBSERVERS: usize = 3;
 /// The maximum number of recorded events.
 const MAX_EVENTS: usize = 200_000;
 /// Heartbeats are recorded from this many intervals before the first crash.
-const LAST_HEARTBEATS: u64 = 4;
+const INTERVALS_BEFORE_CRASH: u64 = 4;
 
 /// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were
 /// wrongly considered dead. Other nodes fill the remaining lanes.
 pub(super) fn choose(scenario: &Scenario, outcome: &Outcome, at_most: usize) -> Vec<NodeId> {
     let cluster = scenario.cluster();
     let observers = (cluster.members..cluster.nodes()).map(NodeId).take(MAX_OBSERVERS);
-    // If only a sample was followed, it is unknown whether the other nodes were marked down.
-    let others = match outcome.sample {
+    // A large run may only follow a sample of its nodes. It is then unknown whether the other nodes
+    // were marked down.
+    let fillers = match outcome.sample {
         Some(_) => outcome.first_followed.clone(),
-        None => distinct((0..cluster.nodes()).map(NodeId)),
+        None => first_distinct((0..cluster.nodes()).map(NodeId)),
     };
-    let lists = [
-        distinct(outcome.crashes.iter().map(|crash| crash.node)),
+    let notable_lists = [
+        first_distinct(outcome.crashes.iter().map(|crash| crash.node)),
         outcome.first_disturbed.clone(),
         most_often_wrongly_suspected(outcome),
     ];
@@ -38,13 +43,14 @@ pub(super) fn choose(scenario: &Scenario, outcome: &Outcome, at_most: usize) -> 
     // Take the first node of each list, then the second of each, and so on.
     let mut candidates = Vec::from_iter(observers);
     for position in 0..MAX_LANES {
-        for list in &lists {
+        for list in &notable_lists {
             candidates.extend(list.get(position));
         }
     }
 
-    let mut nodes = distinct(candidates.into_iter().chain(others));
+    let mut nodes = first_distinct(candidates.into_iter().chain(fillers));
     nodes.truncate(at_most);
+    // Monitors and coordinators come before the members.
     nodes.sort_by_key(|node| (cluster.is_member(*node), *node));
     nodes
 }
@@ -57,13 +63,14 @@ pub(super) fn event_filter(
     outcome: &Outcome,
 ) -> EventFilter {
     let nodes = nodes.to_vec();
-    let crash = outcome.crashes.first().copied();
-    let before = scenario.heartbeat_timing().interval.times(LAST_HEARTBEATS);
+    let first_crash = outcome.crashes.first().copied();
+    let time_before_crash = scenario.heartbeat_timing().interval.times(INTERVALS_BEFORE_CRASH);
 
     let selects = move |event: &Event| match event {
-        Event::DeadlineSet { pair, silence } => crash.is_some_and(|crash| {
+        // An observer sets a deadline for each heartbeat, which arrived at `silence.since`.
+        Event::DeadlineSet { pair, silence } => first_crash.is_some_and(|crash| {
             pair.subject == crash.node
-                && silence.since + before > crash.at
+                && silence.since + time_before_crash > crash.at
                 && crash.declared.is_some_and(|declared| silence.since < declared)
         }),
         Event::FaultStarted(_)
@@ -88,7 +95,7 @@ pub(super) fn event_filter(
 }
 
 /// The first [`MAX_LANES`] different nodes, in their order.
-fn distinct(nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
+fn first_distinct(nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
     let mut known = BTreeSet::new();
     nodes.filter(|node| known.insert(*node)).take(MAX_LANES).collect()
 }

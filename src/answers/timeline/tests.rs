@@ -178,9 +178,9 @@ fn filtered_log_has_the_same_opinions() {
             .expect("an outcome")
             .event_log;
         let window = TimeRange { from, until };
-        let histories = NodeHistories::new(&scenario, &event_log, None, &BTreeSet::new(), window);
+        let periods = NodePeriods::new(&scenario, &event_log, &BTreeSet::new(), window);
         let mut opinions = Vec::new();
-        for period in histories.periods {
+        for period in periods.all {
             if let Event::OpinionChanged(change) = period.event
                 && change.pair.subject == NodeId(1)
             {

@@ -21,7 +21,7 @@ use hbsim_sim::results::{Cause, CrashRecord};
 use hbsim_sim::scenario::Scenario;
 
 use super::{Incident, IncidentKind, window};
-use crate::answers::timeline::node_histories::is_among;
+use crate::answers::timeline::node_periods::is_among;
 
 /// Selects the events that the text or the diagram needs.
 pub(super) fn event_filter(incident: &Incident<'_>) -> EventFilter {
@@ -192,31 +192,36 @@ impl<'a> IncidentContext<'a> {
     /// Whether the subject hangs at this time.
     pub(super) fn subject_hangs(&self, time: Time) -> bool {
         let hang =
-            self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Hang));
+            self.last_fault(self.subject, time, |effect| matches!(effect, FaultEffect::Hang));
         hang.is_some_and(|hang| time <= hang.until)
     }
 
     /// Whether an action kills the subject at this time.
     pub(super) fn subject_is_killed(&self, time: Time) -> bool {
-        self.last_fault(Some(self.subject), time, is_crash).is_some_and(|crash| {
+        self.last_fault(self.subject, time, is_crash).is_some_and(|crash| {
             crash.from == time
                 && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
         })
     }
 
-    /// The last fault that began before `time`, with this effect on `node`. Without a node, any
-    /// fault with the effect counts, such as a partition.
+    /// The last fault with this effect on `node` that began up to `time`.
     pub(super) fn last_fault(
         &self,
-        node: Option<NodeId>,
+        node: NodeId,
         time: Time,
         has_effect: fn(&FaultEffect) -> bool,
     ) -> Option<&Period> {
+        self.last_fault_where(time, |fault| has_effect(&fault.effect) && fault.node == Some(node))
+    }
+
+    pub(super) fn last_fault_where(
+        &self,
+        time: Time,
+        is_wanted: impl Fn(&ActiveFault) -> bool,
+    ) -> Option<&Period> {
         self.periods.iter().rfind(|period| {
             let Event::FaultStarted(fault) = &period.event else { return false };
-            period.from <= time
-                && has_effect(&fault.effect)
-                && (node.is_none() || fault.node == node)
+            period.from <= time && is_wanted(fault)
         })
     }
 }
@@ -285,6 +290,7 @@ pub(super) fn concerns_pair(
             // Ask the model of the network whether this partition alone separates the two.
             let mut partitions = Partitions::default();
             partitions.start(fault.id, partition, scenario.cluster(), fault.node);
+            // A partition without a channel blocks all of them, so it is enough to test the first.
             let blocks =
                 |from, to| partitions.blocks_channel(partition.channel.unwrap_or(0), from, to);
             observer.is_some_and(|node| blocks(node, subject) || blocks(subject, node))

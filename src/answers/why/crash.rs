@@ -29,16 +29,16 @@ pub(super) fn explain_crash(
     crash: &CrashRecord,
     context: &IncidentContext<'_>,
 ) -> IncidentReport {
-    let total = incident.outcome.crashes.len();
+    let crash_count = incident.outcome.crashes.len();
     let hangs = context.subject_hangs(crash.at);
     IncidentReport {
         answer: crash_text(crash, &context.subject_name(), hangs, incident.outcome.end),
-        title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
+        title: format!("{}: crash {} of {crash_count}", incident.run_label(), incident.number),
         explanation: match crash.declared {
             Some(declared) if declared > crash.at => detection_paragraphs(crash, declared, context),
             _ => vec![undetected_text(crash, context)],
         },
-        reference: Some(("crash", crash.at)),
+        time_origin: Some(("crash", crash.at)),
         ..IncidentReport::default()
     }
 }
@@ -155,7 +155,7 @@ impl Detection<'_> {
     /// Adds every possible step in order, given when the first observer detected the crash, and
     /// when the cluster declared the node dead. Usually, only a few of the steps take any time.
     fn add_all_steps(&mut self, first_detected: Time, declared: Time) {
-        let CrashRecord { at, majority_detected, all_detected, .. } = *self.crash;
+        let CrashRecord { at: crashed, majority_detected, all_detected, .. } = *self.crash;
         let context = self.context;
 
         // A detection may have to wait until the node counts as alive, and is watched.
@@ -177,7 +177,7 @@ impl Detection<'_> {
         // measured, the steps follow its timeout. Otherwise, only the opinions are known.
         if let Some(suspected) = context.suspected
             && let Some(silence) = context.silence
-            && suspected >= at
+            && suspected >= crashed
         {
             self.add_detector_steps(suspected, silence, first_detected);
         } else {
@@ -189,7 +189,7 @@ impl Detection<'_> {
             more nodes, would help.";
         let advice = match context.scenario.topology_properties().authority {
             Authority::Majority => dissemination,
-            _ if first_detected > at => {
+            _ if first_detected > crashed => {
                 "Most of it was the agreement between observers. A smaller quorum, or fewer steps \
                  between the observers and the node that decides, would help."
             }
@@ -335,7 +335,7 @@ impl Detection<'_> {
     }
 }
 
-/// Says why the crash has no detection time. The reason is the one that the scorer has
+/// Says why the crash has no detection time. The reason is the one that the run has
 /// recorded, so it is the same as in `hbsim run`.
 fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String {
     let subject = context.subject_name();
@@ -374,7 +374,7 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
 /// before the subject crashed.
 fn crashed_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> Option<String> {
     let observer = context.observer?;
-    let down = context.last_fault(Some(observer), Time::NEVER, is_crash)?;
+    let down = context.last_fault(observer, Time::NEVER, is_crash)?;
     if down.until <= crash.at {
         return None;
     }

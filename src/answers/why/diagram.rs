@@ -18,7 +18,7 @@ use hbsim_sim::scenario::Scenario;
 use super::format_time;
 use super::packets::Packet;
 use crate::answers::charts::time_axis;
-use crate::answers::timeline::node_histories::{DeadFor, MAJORITY, NodeHistories, in_seconds};
+use crate::answers::timeline::node_periods::{DeadFor, MAJORITY, NodePeriods, Seconds, in_seconds};
 
 /// If there would be more lanes, the nodes that are not involved share one lane.
 const MAX_LANES: usize = 5;
@@ -32,6 +32,7 @@ pub(super) struct Diagram<'a> {
     pub nodes: &'a [NodeId],
     pub packets: &'a [Packet],
     pub event_log: &'a RecordedEvents,
+    /// The source of the verdicts, if the majority decides.
     pub history: Option<&'a History>,
     pub window: TimeRange<Time>,
     /// The time 0 of the axis.
@@ -41,11 +42,11 @@ pub(super) struct Diagram<'a> {
 impl Diagram<'_> {
     pub(super) fn chart(&self, title: &str) -> Chart {
         // If there are too many packets, the diagram begins after those that are left out.
-        let mut window = in_seconds(self.window.from, self.window.until);
+        let mut drawn_s = in_seconds(self.window.from, self.window.until);
         let (omitted, packets) =
             self.packets.split_at(self.packets.len().saturating_sub(MAX_ARROWS));
         if let Some(last) = omitted.last() {
-            window.from = last.at.seconds();
+            drawn_s.from = last.at.seconds();
         }
 
         // The nodes that are not involved go between the subject and its observer.
@@ -56,9 +57,9 @@ impl Diagram<'_> {
         let mut lanes;
         if nodes.len() + others.len() <= MAX_LANES {
             nodes.splice(place_of_others..place_of_others, others);
-            lanes = self.lanes(nodes, window);
+            lanes = self.lanes(nodes, drawn_s);
         } else {
-            lanes = self.lanes(nodes, window);
+            lanes = self.lanes(nodes, drawn_s);
             let name = format!("{} others", others.len());
             lanes.insert(place_of_others, Lane { name, ..Lane::default() });
         }
@@ -80,27 +81,27 @@ impl Diagram<'_> {
         let summary =
             format!("A sequence diagram of {}.", counted(packets.len() as f64, "message"));
         let drawing =
-            Drawing::Lanes { x, lanes, from: window.from - origin, until: window.until - origin };
+            Drawing::Lanes { x, lanes, from: drawn_s.from - origin, until: drawn_s.until - origin };
         Chart::new("sequence", title, summary, drawing)
     }
 
     /// The faults and roles of the nodes, and their opinions of the subject.
-    fn lanes(&self, nodes: Vec<NodeId>, window: TimeRange) -> Vec<Lane> {
+    fn lanes(&self, nodes: Vec<NodeId>, drawn_s: TimeRange<Seconds>) -> Vec<Lane> {
         let scenario = self.scenario;
         let whole_run = TimeRange { from: Time::ZERO, until: Time::ZERO + scenario.duration };
         let shown = BTreeSet::from_iter(nodes.clone());
-        let histories =
-            NodeHistories::new(scenario, self.event_log, self.history.cloned(), &shown, whole_run);
+        let periods = NodePeriods::new(scenario, self.event_log, &shown, whole_run)
+            .with_majority_verdicts(self.history.cloned());
         let has_lane = |name: &str| nodes.iter().any(|node| scenario.node_name(*node) == name);
 
         let subject = nodes[nodes.len() - 1];
         let mut lanes = Vec::new();
         for &node in &nodes {
-            let states = histories.states(node, window);
+            let states = periods.states(node, drawn_s);
             let mut lane = Lane { name: scenario.node_name(node), states, ..Lane::default() };
             if node == subject {
                 // The text says "declares dead" even of a single observer, so the diagram does too.
-                lane.opinions = histories.opinions(node, window, DeadFor::AnyObserver);
+                lane.opinions = periods.opinions(node, drawn_s, DeadFor::AnyObserver);
                 lane.opinions.retain(|one| one.observer == MAJORITY || has_lane(&one.observer));
                 // What is drawn as dead comes last, so that it covers the suspicions.
                 lane.opinions.sort_by_key(|one| one.dead);

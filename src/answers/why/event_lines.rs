@@ -17,7 +17,7 @@ use hbsim_sim::scenario::Scenario;
 use super::context::is_between;
 use super::repetitions::{EventLine, IMPORTANT};
 use super::{IncidentContext, format_duration, format_time};
-use crate::answers::timeline::node_histories::{degradation_text, drift_text};
+use crate::answers::timeline::node_periods::{degradation_text, drift_text};
 
 /// The lines for all events.
 pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {
@@ -130,7 +130,7 @@ impl EventDescriber<'_> {
         }
 
         let channels = &context.scenario.network.channels;
-        let over = match channels.get(usize::from(message.channel)) {
+        let over_channel = match channels.get(usize::from(message.channel)) {
             Some(channel) if channels.len() > 1 => format!(" over {}", channel.name),
             _ => String::new(),
         };
@@ -145,7 +145,7 @@ impl EventDescriber<'_> {
         let mut text;
         if step == MessageStep::Sent {
             let article = if kind.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
-            text = format!("{from} sends {article} {kind} to {to}{over}");
+            text = format!("{from} sends {article} {kind} to {to}{over_channel}");
             if let Some((later, result)) = self.take_result_of_sending(position, message) {
                 last_step = result;
                 if result == MessageStep::Received {
@@ -156,13 +156,13 @@ impl EventDescriber<'_> {
             }
         } else {
             let sent = format_time(message.sent);
-            text = format!("the {kind} of {sent} from {from}{over} {}", fate(step));
+            text = format!("the {kind} of {sent} from {from}{over_channel} {}", fate(step));
         }
 
         // Messages from or to third nodes count as repetitions, whoever these nodes are.
         let mut key = format!("{last_step:?} {kind}");
         if is_between(message, context.subject, context.observer) {
-            key += &format!(" {from} {to}{over}");
+            key += &format!(" {from} {to}{over_channel}");
         }
         EventLine { at, group: group_of(last_step), key, text }
     }
@@ -197,7 +197,7 @@ impl EventDescriber<'_> {
         let context = self.context;
         let at = context.events[position].at;
         let observer = change.pair.observer;
-        let who = context.name(observer);
+        let observer_name = context.name(observer);
         let subject = context.subject_name();
 
         // An observer can suspect the subject, consider it dead and declare that for the cluster,
@@ -233,16 +233,17 @@ impl EventDescriber<'_> {
         };
         let text = match (change.silence, change.reported_by) {
             (Some(silence), _) => {
-                format!("{who} {action}, because {}", self.silence_text(silence, at))
+                format!("{observer_name} {action}, because {}", self.silence_text(silence, at))
             }
             (None, Some(node)) => {
-                format!("{who} {action}, because {} reported it", context.name(node))
+                format!("{observer_name} {action}, because {} reported it", context.name(node))
             }
-            (None, None) => format!("{who} {action}"),
+            (None, None) => format!("{observer_name} {action}"),
         };
         let group =
             if context.is_observer(observer) { IMPORTANT } else { "opinion of another observer" };
-        EventLine { at, group, key: format!("{opinion:?} {}", change.reported_by.is_some()), text }
+        let is_relayed = change.reported_by.is_some();
+        EventLine { at, group, key: format!("{opinion:?} {is_relayed}"), text }
     }
 
     /// Why a detector suspects the subject. Its timeout ran from `since` to `deadline`, and has no
@@ -250,13 +251,14 @@ impl EventDescriber<'_> {
     fn silence_text(&self, Silence { since, deadline }: Silence, now: Time) -> String {
         let detector = &self.context.scenario.detector;
         let counts_probes = detector.kind.implementation().counts_probes();
-        if counts_probes && detector.counts_late_replies() && since < deadline {
+        let has_timeout = since < deadline;
+        if counts_probes && detector.counts_late_replies() && has_timeout {
             return format!(
                 "a probe was unanswered for {}",
                 format_duration(now.max(since) - since)
             );
         }
-        if counts_probes || since >= deadline {
+        if counts_probes || !has_timeout {
             return "it missed too many replies".to_owned();
         }
 
@@ -282,9 +284,10 @@ pub(super) fn fault_text(
     }
 
     let starts = matches!(event, Event::FaultStarted(_));
-    let either = |start, end| if starts { start } else { end };
-    let of_node = |start, end| format!("{node} {}", either(start, end));
-    let of_application = |start, end| format!("the application of {node} {}", either(start, end));
+    let start_or_end = |start, end| if starts { start } else { end };
+    let of_node = |start, end| format!("{node} {}", start_or_end(start, end));
+    let of_application =
+        |start, end| format!("the application of {node} {}", start_or_end(start, end));
     match &fault.effect {
         FaultEffect::Crash { .. } if fault.by_action && starts => format!("an action kills {node}"),
         FaultEffect::Crash { .. } if fault.as_planned => of_node("stops", "starts"),

@@ -99,14 +99,14 @@ impl<'a> Evidence<'a> {
 
         let interval = scenario.heartbeat_timing().interval;
         let timeout = Span::from_seconds(scenario.time_scale().longest_timeout).max(interval);
-        let length = timeout.scaled(TIMEOUTS_BEFORE);
+        let window_length = timeout.scaled(TIMEOUTS_BEFORE);
         let end_of_run = Time::ZERO + scenario.duration;
         let (from, until) = match case {
             // What matters about a crash happens afterwards.
             Case::Crash(crash) => {
-                (earlier(at, timeout), crash.declared.unwrap_or(at + length).min(end_of_run))
+                (earlier(at, timeout), crash.declared.unwrap_or(at + window_length).min(end_of_run))
             }
-            _ => (earlier(at, length), at),
+            _ => (earlier(at, window_length), at),
         };
         let end_of_diagram = match case {
             Case::Exception(_) => until,
@@ -369,7 +369,8 @@ fn limit_printed_lines(lines: Vec<Line>) -> Vec<Line> {
 
     // The lines of the nodes involved move to the end, from which lines are taken. The sort is
     // stable, so later lines are taken before earlier ones. A printed line has exactly one node.
-    printed.sort_by_key(|line| line.nodes[0].is_some());
+    let is_by_involved_node = |line: &Line| line.nodes[0].is_some();
+    printed.sort_by_key(is_by_involved_node);
     kept.extend(printed.into_iter().rev().take(room));
     kept.sort_by_key(|line| line.position);
     kept
@@ -383,7 +384,8 @@ fn last_of_each_kind(lines: Vec<Line>) -> Vec<Line> {
     let mut counts = BTreeMap::new();
     let mut ranked = Vec::new();
     for line in lines.into_iter().rev() {
-        let kind = (line.nodes.clone(), line.text.replace(|c: char| !c.is_alphabetic(), ""));
+        let letters = line.text.replace(|c: char| !c.is_alphabetic(), "");
+        let kind = (line.nodes.clone(), letters);
         let later_of_same_kind: &mut usize = counts.entry(kind).or_default();
 
         // Binary packets are all different, so each is the last of its kind. Then faults and roles

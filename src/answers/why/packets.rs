@@ -1,4 +1,7 @@
 //! Joins the events of each message to one account of what became of it.
+//!
+//! Each *step* of a message is an event: for example, it is sent, waits in a queue, and is
+//! received. A [`Packet`] only keeps the last step.
 
 use std::collections::BTreeMap;
 
@@ -14,6 +17,7 @@ use super::format_duration;
 pub(super) const SHOWN_CHARS: usize = 120;
 /// This much fits beside an arrow.
 const LABEL_CHARS: usize = 13;
+const END_OF_JSON_KEY: &str = "\":";
 
 /// A message, and the last that is known of it.
 pub(super) struct Packet {
@@ -28,23 +32,23 @@ pub(super) struct Packet {
 
 /// The messages of these events, in the order of their last steps.
 pub(super) fn packets_in<'a>(events: impl Iterator<Item = &'a TimedEvent>) -> Vec<Packet> {
-    let mut packets = BTreeMap::new();
+    let mut by_message = BTreeMap::new();
     for (position, logged) in events.enumerate() {
-        let Event::Message { message, step, ref packet } = logged.event else { continue };
+        let Event::Message { message, step, packet: ref payload } = logged.event else { continue };
         // A refusal only tells the sender of a loss that is already known.
         if step == MessageStep::ConnectionRefused {
             continue;
         }
-        let contents = match packet.as_deref() {
+        let contents = match payload.as_deref() {
             Some("") => "(empty)".to_owned(),
             Some(text) => text.to_owned(),
             None => kind_text(message.kind),
         };
         // A later step of the same message replaces the earlier one.
-        packets.insert(message, Packet { message, contents, step, at: logged.at, position });
+        by_message.insert(message, Packet { message, contents, step, at: logged.at, position });
     }
 
-    let mut packets = Vec::from_iter(packets.into_values());
+    let mut packets = Vec::from_iter(by_message.into_values());
     packets.sort_by_key(|packet| packet.position);
     packets
 }
@@ -71,8 +75,9 @@ impl Packet {
     /// The contents without the keys and the punctuation of JSON. For example,
     /// `{"type":"grant","term":7}` becomes `grant 7`.
     pub(super) fn label(&self) -> String {
-        let fields = self.contents.split(',').filter_map(|field| field.rsplit("\":").next());
-        let values = Vec::from_iter(fields).join(" ").replace(['"', '{', '}'], "");
-        truncated(&values, LABEL_CHARS)
+        let values =
+            self.contents.split(',').filter_map(|field| field.rsplit(END_OF_JSON_KEY).next());
+        let label = Vec::from_iter(values).join(" ").replace(['"', '{', '}'], "");
+        truncated(&label, LABEL_CHARS)
     }
 }

@@ -38,22 +38,25 @@ pub(super) fn quorum(incident: &Incident<'_>, try_setting: TrySetting<'_>) -> Op
                 This would have shortened the time with two leaders."
                 .to_owned();
             let setting = "topology.check_quorum=true".to_owned();
-            let two_leaders = |run: &Outcome| run.leadership.unwrap_or_default().two_leaders_nanos;
+            let two_leaders_nanos =
+                |run: &Outcome| run.leadership.unwrap_or_default().two_leaders_nanos;
             let Outcomes { before, after } = try_setting(&setting)?;
-            let helps = two_leaders(&after) < two_leaders(&before);
+            let helps = two_leaders_nanos(&after) < two_leaders_nanos(&before);
             helps.then_some(Remedy { text, setting })
         }
         _ => None,
     }
 }
 
-/// A guard of half the length of the observer's pause.
+/// With a pause guard, an observer that notices its own pause does not blame others for the
+/// silence. A guard only notices pauses that are longer than itself, so it gets half of this one.
 pub(super) fn pause_guard(
     incident: &Incident<'_>,
     pause: &Period,
     try_setting: TrySetting<'_>,
 ) -> Option<Remedy> {
-    if pause.until == Time::NEVER || incident.scenario.detector.is_disabled() {
+    let is_length_unknown = pause.until == Time::NEVER;
+    if is_length_unknown || incident.scenario.detector.is_disabled() {
         return None;
     }
 
@@ -89,21 +92,23 @@ pub(super) fn separate_thread(
 pub(super) fn capacity(incident: &Incident<'_>, try_setting: TrySetting<'_>) -> Option<Remedy> {
     const TARGET_UTILISATION: f64 = 0.8;
     let scenario = incident.scenario;
-    let current = scenario.topology_properties().process.capacity?.per_message;
-    let received =
+    let current_per_message = scenario.topology_properties().process.capacity?.per_message;
+    let messages_per_interval =
         scenario.topology_model().traffic.and_then(|traffic| traffic.received_per_observer);
     let interval = scenario.heartbeat_timing().interval;
     // The time per message at which the observer is busy for 80 % of an interval. With 1,000
     // messages in an interval of 1 s, that is 0.8 ms.
-    let sufficient = received
-        .map_or(current, |messages| interval.fraction(TARGET_UTILISATION / messages).min(current));
+    let sufficient = messages_per_interval.map_or(current_per_message, |messages| {
+        interval.fraction(TARGET_UTILISATION / messages).min(current_per_message)
+    });
 
     for share in [1.0, 0.5, 0.25, 0.125] {
         let time = rounded_up(sufficient.fraction(share));
         let setting = format!("cluster.capacity.per_message={time}");
-        if time < current && incident.is_prevented_by(&setting, try_setting) {
+        if time < current_per_message && incident.is_prevented_by(&setting, try_setting) {
             let text = format!(
-                "More capacity would have prevented it: {time} per message instead of {current}."
+                "More capacity would have prevented it: {time} per message instead of \
+                 {current_per_message}."
             );
             return Some(Remedy { text, setting });
         }

@@ -36,8 +36,9 @@ pub(super) fn collapse(lines: &[EventLine], max_lines: usize) -> Vec<IncidentEve
     if collapsed.len() > max_lines {
         // The summary needs one of the lines itself.
         let omitted = collapsed.len() - max_lines + 1;
-        let summary = IncidentEvent { at: None, text: format!("{omitted} lines are left out") };
-        collapsed.splice(max_lines / 2..max_lines / 2 + omitted, [summary]);
+        let middle = max_lines / 2;
+        collapsed
+            .splice(middle..middle + omitted, [summary(format!("{omitted} lines are left out"))]);
     }
     collapsed
 }
@@ -50,29 +51,38 @@ fn event(line: &EventLine) -> IncidentEvent {
     IncidentEvent { at: Some(line.at), text: line.text.clone() }
 }
 
+/// A line that stands for several events, and so has no time.
+fn summary(text: String) -> IncidentEvent {
+    IncidentEvent { at: None, text }
+}
+
 fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
     let mut collapsed = Vec::new();
     let mut rest = lines;
     while !rest.is_empty() {
-        let pattern = (1..=MAX_PATTERN_LENGTH)
-            .map(|length| (length, repetitions(rest, length)))
-            .find(|(_, repetitions)| *repetitions >= MIN_REPETITIONS);
-        // If no pattern begins here, take a single line.
-        let (length, repetitions) = pattern.unwrap_or((1, 1));
-        let (repeated, after) = rest.split_at(length * repetitions);
+        let Some((length, count)) = repeated_pattern_at_start(rest) else {
+            collapsed.push(event(&rest[0]));
+            rest = &rest[1..];
+            continue;
+        };
+        let (repeated, after) = rest.split_at(length * count);
 
         collapsed.extend(repeated[..length].iter().map(event));
-        if repetitions > 1 {
-            let until = format_time(repeated[repeated.len() - 1].at);
-            let text = match length {
-                1 => format!("and {} more like this, until {until}", repetitions - 1),
-                _ => format!("and the same {} more times, until {until}", repetitions - 1),
-            };
-            collapsed.push(IncidentEvent { at: None, text });
-        }
+        let until = format_time(repeated[repeated.len() - 1].at);
+        collapsed.push(summary(match length {
+            1 => format!("and {} more like this, until {until}", count - 1),
+            _ => format!("and the same {} more times, until {until}", count - 1),
+        }));
         rest = after;
     }
     collapsed
+}
+
+/// The length of the shortest pattern that repeats often enough, and how often it occurs.
+fn repeated_pattern_at_start(lines: &[EventLine]) -> Option<(usize, usize)> {
+    (1..=MAX_PATTERN_LENGTH)
+        .map(|length| (length, repetitions(lines, length)))
+        .find(|(_, count)| *count >= MIN_REPETITIONS)
 }
 
 /// How often the first `length` lines follow each other.
@@ -106,7 +116,7 @@ fn collapse_unimportant(lines: &[EventLine]) -> Vec<IncidentEvent> {
             counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
         let text =
             format!("{}, until {}", counts.join(", "), format_time(chunk[chunk.len() - 1].at));
-        collapsed.push(IncidentEvent { at: None, text });
+        collapsed.push(summary(text));
     }
     collapsed
 }

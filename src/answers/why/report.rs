@@ -15,7 +15,7 @@ use crate::answers::setup::list_text;
 pub(crate) struct IncidentReport {
     /// What happened and why, in one or two sentences.
     pub answer: String,
-    /// Why a protocol has failed.
+    /// Why the user's own protocol has failed; empty for any other incident.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub error: String,
     /// Paragraphs with the details, and with what would have helped.
@@ -27,7 +27,7 @@ pub(crate) struct IncidentReport {
     pub lines_to_paste: Vec<String>,
     /// Names the run and the incident.
     pub title: String,
-    /// The events.
+    /// What happened around the incident, in the order of time.
     pub events: Vec<IncidentEvent>,
     /// The command that writes all events of that time.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -36,7 +36,7 @@ pub(crate) struct IncidentReport {
     pub diagram: Option<Chart>,
     /// The name and the time of the moment from which the table counts, such as the `crash`.
     #[serde(skip)]
-    pub reference: Option<(&'static str, Time)>,
+    pub time_origin: Option<(&'static str, Time)>,
 }
 
 impl IncidentReport {
@@ -44,21 +44,23 @@ impl IncidentReport {
     pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
         let Some(Setting { scenario_without_conditions: changed, assignments, .. }) = remedy else {
             if self.settings.is_empty() {
-                let none = "No single longer timeout that was tried would have prevented it.";
-                self.explanation.push(none.to_owned());
+                let no_remedy = "No single longer timeout that was tried would have prevented it.";
+                self.explanation.push(no_remedy.to_owned());
             }
             return;
         };
 
         // Name the parameters of the real system if any have changed, and otherwise hbsim's keys.
-        let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
-        let mut values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
+        let changed_parameters =
+            || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
+        let mut values: Vec<String> =
+            changed_parameters().filter_map(Parameter::assignment).collect();
         if values.is_empty() {
             values.clone_from(assignments);
         }
-        let names = list_text(&values);
+        let changes = list_text(&values);
         self.explanation.push(format!(
-            "{names} would have prevented it in this run. For other runs, ask hbsim tune."
+            "{changes} would have prevented it in this run. For other runs, ask hbsim tune."
         ));
 
         if scenario.has_slow_nodes() {
@@ -74,7 +76,7 @@ impl IncidentReport {
         };
         self.settings.push(Suggestion(values.iter().map(quoted_for_shell).collect()));
         self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
-        self.lines_to_paste = changed.lines_of(parameters());
+        self.lines_to_paste = changed.lines_of(changed_parameters());
     }
 
     /// Names the parameters that the explanation of a crash calls the interval and the timeout.
@@ -91,7 +93,7 @@ impl IncidentReport {
         self.explanation.push(format!("In this system, {}.", texts.join(", and ")));
     }
 
-    /// The report.
+    /// The answer, the explanation, the settings to try, and then the events under their `title`.
     pub(crate) fn to_report(&self) -> Report {
         let mut blocks: Vec<Block> =
             self.explanation.iter().cloned().map(Block::Paragraph).collect();
@@ -121,19 +123,19 @@ impl IncidentReport {
             .with_object(self)
     }
 
-    /// The events with their times. The column of relative times only exists with a `reference`.
+    /// The events with their times. The column of relative times only exists with a `time_origin`.
     fn events_table(&self) -> ReportTable {
         // A `#` marks a column of numbers.
         let mut headings = vec!["#time".to_owned(), String::new()];
-        if let Some((name, _)) = self.reference {
+        if let Some((name, _)) = self.time_origin {
             headings.insert(1, format!("#{name}"));
         }
 
         let mut rows = Vec::new();
         for IncidentEvent { at, text } in &self.events {
             let mut row = vec![at.map_or("…".to_owned(), format_time), text.clone()];
-            if let Some((_, reference)) = self.reference {
-                row.insert(1, at.map_or(String::new(), |at| relative_time(at, reference)));
+            if let Some((_, time_origin)) = self.time_origin {
+                row.insert(1, at.map_or(String::new(), |at| relative_time(at, time_origin)));
             }
             rows.push(row);
         }
@@ -142,9 +144,9 @@ impl IncidentReport {
 }
 
 /// `+1.250 s`
-fn relative_time(at: Time, reference: Time) -> String {
+fn relative_time(at: Time, time_origin: Time) -> String {
     // Adding zero turns -0.000 into +0.000.
-    let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
+    let milliseconds = ((at.seconds() - time_origin.seconds()) * 1e3).round() + 0.0;
     format!("{:+.3} s", milliseconds / 1e3)
 }
 

@@ -1,4 +1,4 @@
-//! The time that the text lists, and the time that the diagram draws.
+//! Which part of a run `hbsim why` shows of an incident: in its text, and in its diagram.
 //!
 //! This is the usual case of a wrong opinion:
 //!
@@ -11,6 +11,8 @@
 //!
 //! For a crash, the text begins [`INTERVALS_BEFORE_CRASH`] before it, and ends with its last
 //! detection. The diagram begins later, because it only needs the last few heartbeats.
+//!
+//! A wrong opinion is *relayed* if its observer only took it over from the *original* observer.
 
 use hbsim_base::units::{Time, TimeRange};
 use hbsim_sim::results::{Cause, CrashRecord, WrongOpinion, WrongOpinionEnd};
@@ -68,12 +70,14 @@ fn around_wrong_opinion(incident: &Incident<'_>, opinion: &WrongOpinion) -> Time
     let mut from = match last_heartbeat {
         Some(heartbeat) => earlier(heartbeat.min(opinion.start), margin),
         None if is_relayed => earlier(original.start, incident.intervals(INTERVALS_BEFORE_RELAYED)),
+        // No heartbeat is known, so the silence may be as old as the run.
         None => Time::ZERO,
     };
 
     // In gossip, a fault can end before its silence reaches the observer.
     let is_after_fault = [Cause::Pause, Cause::Partition].contains(&original.cause);
-    if is_after_fault && incident.scenario.topology_properties().has_tables() {
+    let is_gossip = incident.scenario.topology_properties().has_tables();
+    if is_after_fault && is_gossip {
         let rounds = incident.scenario.cluster().rounds_to_spread();
         from = from.min(earlier(original.start, incident.intervals(rounds.into())));
     }

@@ -69,7 +69,7 @@ pub(super) fn explain_wrong_opinion(
             if let Some(remedy) = &remedy {
                 settings.push(Suggestion(vec![remedy.setting.clone()]));
             }
-            (summary, investigation.with_advice(details, remedy))
+            (summary, investigation.paragraphs(details, remedy))
         }
     };
 
@@ -105,8 +105,15 @@ pub(super) fn explain_wrong_opinion(
         format_time(end),
     );
 
-    let reference = investigation.silent_since.map(|since| ("silence", since));
-    IncidentReport { answer, explanation, settings, title, reference, ..IncidentReport::default() }
+    let time_origin = investigation.silent_since.map(|since| ("silence", since));
+    IncidentReport {
+        answer,
+        explanation,
+        settings,
+        title,
+        time_origin,
+        ..IncidentReport::default()
+    }
 }
 
 /// The cause of a wrong opinion in words.
@@ -171,27 +178,27 @@ impl Investigation<'_> {
     }
 
     /// The paragraphs of the explanation: the details of the cause, and what would have helped.
-    fn with_advice(&self, mut details: String, remedy: Option<Remedy>) -> Vec<String> {
+    fn paragraphs(&self, mut details: String, remedy: Option<Remedy>) -> Vec<String> {
         let advice = match (self.opinion.cause, remedy) {
             (Cause::ObserverPause, Some(remedy)) => {
                 details += &format!(" {}", remedy.text);
-                self.end_of_silence()
+                self.silence_advice()
             }
             (_, Some(remedy)) => remedy.text,
             (Cause::Partition, None) if self.is_false_positive() => format!(
                 "A partition looks like a crash. A quorum helps only if most observers can still \
                  reach the node. {} A timeout that outlasts the partition also delays the \
                  detection of every crash.",
-                self.end_of_silence()
+                self.silence_advice()
             ),
             (Cause::Partition | Cause::ReportedByOther, None) => return vec![details],
-            (_, None) => self.end_of_silence(),
+            (_, None) => self.silence_advice(),
         };
         vec![details, advice]
     }
 
     /// The usual advice: how long the subject was silent, which a timeout would have to outlast.
-    fn end_of_silence(&self) -> String {
+    fn silence_advice(&self) -> String {
         let Self { context, observer, subject, .. } = self;
         let silent_since = self.silent_since.unwrap_or(Time::ZERO);
 
@@ -299,8 +306,10 @@ impl Investigation<'_> {
 
     fn partition_details(&self) -> String {
         let Self { context, opinion, observer, subject, .. } = self;
-        let is_partition = |effect: &FaultEffect| matches!(effect, FaultEffect::Partition(_));
-        let duration = duration_text(context.last_fault(None, opinion.start, is_partition));
+        let partition = context.last_fault_where(opinion.start, |fault| {
+            matches!(fault.effect, FaultEffect::Partition(_))
+        });
+        let duration = duration_text(partition);
         let blocked =
             self.messages_with(&[MessageStep::Blocked, MessageStep::AttemptBlocked], Time::ZERO);
         let count = count_text(opinion.missing.blocked, &common_kind(&blocked));
@@ -323,8 +332,7 @@ impl Investigation<'_> {
     fn diagnose_stall(&self) -> Option<Diagnosis> {
         let Self { context, opinion, subject, .. } = self;
         let start = opinion.start;
-        let stall =
-            context.last_fault(Some(context.subject), start, FaultEffect::stalls_application)?;
+        let stall = context.last_fault(context.subject, start, FaultEffect::stalls_application)?;
         if stall.until < start {
             return None;
         }
@@ -367,7 +375,7 @@ impl Investigation<'_> {
 
         let is_slow = |effect: &FaultEffect| matches!(effect, FaultEffect::SlowProcessing(_));
         for node in [self.opinion.pair.observer, context.subject] {
-            let slow = context.last_fault(Some(node), self.opinion.start, is_slow);
+            let slow = context.last_fault(node, self.opinion.start, is_slow);
             if slow.is_some_and(|slow| slow.until > self.last_heartbeat_sent) {
                 return format!("{text} {} was slow{}.", context.name(node), duration_text(slow));
             }
@@ -420,7 +428,8 @@ impl Investigation<'_> {
         let number = self.opinion.missing.lost;
         let verb = if number == 1 { "was" } else { "were" };
         let count = count_text(number, &common_kind(&lost));
-        if context.scenario.topology_properties().has_tables() || !lost.iter().all(is_direct) {
+        let is_gossip = context.scenario.topology_properties().has_tables();
+        if is_gossip || !lost.iter().all(is_direct) {
             format!(
                 "{count} from or to {observer} or {subject} {verb} lost. Heartbeats may also \
                  arrive through other nodes."
@@ -441,7 +450,7 @@ impl Investigation<'_> {
         });
         let watched_since = watching.map_or(Time::ZERO, |logged| logged.at);
 
-        match context.last_fault(Some(context.subject), self.opinion.start, is_crash) {
+        match context.last_fault(context.subject, self.opinion.start, is_crash) {
             Some(crash) if watched_since <= crash.until => format!(
                 "{subject} had restarted at {}, and {observer} had not received a heartbeat since \
                  then.",
@@ -458,7 +467,8 @@ impl Investigation<'_> {
     /// Says why no heartbeat arrived in time, although none was lost.
     fn latency_details(&self) -> String {
         let Self { context, observer, subject, .. } = self;
-        if context.scenario.topology_properties().has_tables() {
+        let is_gossip = context.scenario.topology_properties().has_tables();
+        if is_gossip {
             return format!(
                 "No pause, partition, overload or heavy loss explains it. Heartbeats spread on \
                  random paths, and slow links or bad luck kept all newer ones of {subject} from \
@@ -568,7 +578,7 @@ impl Investigation<'_> {
 
     fn last_pause(&self, node: NodeId) -> Option<&Period> {
         let is_pause = |effect: &FaultEffect| matches!(effect, FaultEffect::Pause(_));
-        self.context.last_fault(Some(node), self.opinion.start, is_pause)
+        self.context.last_fault(node, self.opinion.start, is_pause)
     }
 }
 

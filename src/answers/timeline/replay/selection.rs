@@ -17,7 +17,7 @@ use hbsim_sim::scenario::Scenario;
 use crate::answers::timeline::shown_nodes;
 
 /// Up to this number of nodes, all are recorded in detail.
-const MAX_DETAILED: u32 = 13;
+const MAX_NODES_FOR_FULL_DETAIL: u32 = 13;
 /// Without monitors, each member can have an opinion about each detailed node. This limits their
 /// product, so 2,000 members have at most 5 detailed nodes.
 const MAX_OPINIONS: u32 = 10_000;
@@ -27,7 +27,7 @@ const MIN_DETAILED: u32 = 2;
 const MAX_LISTED: u32 = 5000;
 /// Up to this number of monitors and coordinators, all their messages to each other are recorded. A
 /// sample would hardly contain any.
-const MAX_OBSERVERS: u32 = 64;
+const FEW_NON_MEMBERS: u32 = 64;
 /// If a node has at most this many observers, the heartbeats of all of them are recorded.
 const FEW_OBSERVERS: f64 = 10.0;
 /// More messages in one interval would hide the nodes.
@@ -59,27 +59,24 @@ impl Selection {
     ) -> Selection {
         let cluster = scenario.cluster();
         let interval = scenario.heartbeat_timing().interval;
-        let all = cluster.nodes();
-        let detailed = if all <= MAX_DETAILED {
-            (0..all).map(NodeId).collect()
-        } else {
-            // With monitors, a node has few observers, so only the limit of `choose` applies.
-            let count = if cluster.non_members() > 0 { all } else { MAX_OPINIONS / all };
-            shown_nodes::choose(scenario, &record.outcome, count.max(MIN_DETAILED) as usize)
-        };
+        let detailed = detailed_nodes(scenario, record);
 
         // Of a very large cluster, only every n-th member is listed.
-        let step = cluster.members.div_ceil(MAX_LISTED);
-        let others = (cluster.members..all).map(NodeId);
-        let listed =
-            cluster.all_members().step_by(step as usize).chain(others).chain(detailed.clone());
+        let stride = cluster.members.div_ceil(MAX_LISTED);
+        let non_members = (cluster.members..cluster.nodes()).map(NodeId);
+        let listed = cluster
+            .all_members()
+            .step_by(stride as usize)
+            .chain(non_members)
+            .chain(detailed.clone());
 
         // Thin out the messages of the listed nodes to the rate that can be shown.
-        let sent_per_s = record.sent() as f64 / record.counted_s / f64::from(step);
+        let sent_per_s = record.sent() as f64 / record.counted_s / f64::from(stride);
         let wanted_per_s = (MESSAGES_PER_INTERVAL / interval.seconds())
             .min(MAX_MESSAGES / (window.until - window.from).seconds());
+        let are_all_detailed = detailed.len() == cluster.nodes() as usize;
         let message_share =
-            if detailed.len() == all as usize { 1.0 } else { (wanted_per_s / sent_per_s).min(1.0) };
+            if are_all_detailed { 1.0 } else { (wanted_per_s / sent_per_s).min(1.0) };
 
         Selection {
             window,
@@ -119,19 +116,32 @@ impl Selection {
         let ends = [message.from, message.to];
         let is_always_recorded = |node: &NodeId| {
             self.detailed.contains(node)
-                || !self.cluster.is_member(*node) && self.cluster.non_members() <= MAX_OBSERVERS
+                || (!self.cluster.is_member(*node) && self.cluster.non_members() <= FEW_NON_MEMBERS)
         };
         ends.iter().all(is_always_recorded)
-            || self.is_in_sample(message) && ends.iter().all(|node| self.listed.contains(node))
+            || (self.is_in_sample(message) && ends.iter().all(|node| self.listed.contains(node)))
     }
 
     /// Chooses `message_share` of the messages by a hash. The hash only depends on the two nodes
     /// and the number of the interval, so a request comes with its reply.
     fn is_in_sample(&self, &MessageInfo { from, to, sent, .. }: &MessageInfo) -> bool {
-        let pair = u64::from(from.min(to).0) << u32::BITS | u64::from(from.max(to).0);
-        let hash = mix(mix(pair).wrapping_add(sent.nanos() / self.interval.nanos()));
+        let unordered_pair = u64::from(from.min(to).0) << u32::BITS | u64::from(from.max(to).0);
+        let hash = mix(mix(unordered_pair).wrapping_add(sent.nanos() / self.interval.nanos()));
         hash as f64 <= self.message_share * u64::MAX as f64
     }
+}
+
+/// All nodes of a small cluster, or else the few whose events say most about the run.
+fn detailed_nodes(scenario: &Scenario, record: &RunRecord) -> Vec<NodeId> {
+    let nodes = scenario.cluster().nodes();
+    if nodes <= MAX_NODES_FOR_FULL_DETAIL {
+        return (0..nodes).map(NodeId).collect();
+    }
+
+    // With monitors, a node has few observers, so only the limit of `choose` itself applies.
+    let has_monitors = scenario.cluster().non_members() > 0;
+    let at_most = if has_monitors { nodes } else { MAX_OPINIONS / nodes };
+    shown_nodes::choose(scenario, &record.outcome, at_most.max(MIN_DETAILED) as usize)
 }
 
 #[derive(PartialEq)]

@@ -2,7 +2,7 @@
 //!
 //! There are two kinds of periods: the *states* of a node, such as crashed, paused or leader, and
 //! the *opinions* that others have of it. For example, n1 is crashed from 20 s to 30 s, and m0
-//! considers it dead from 23 s to 31 s. Times of type `f64` are in seconds.
+//! considers it dead from 23 s to 31 s. A *verdict* is an opinion on which the cluster acts.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -19,16 +19,19 @@ use hbsim_sim::scenario::Scenario;
 /// The name that stands in for an observer where most nodes must agree.
 pub(crate) const MAJORITY: &str = "majority";
 
+/// A time as charts need it. Events have an exact [`Time`] instead.
+pub(crate) type Seconds = f64;
+
 /// What happened to some nodes in one run. All lists are ordered by their start.
-pub(crate) struct NodeHistories<'a> {
+pub(crate) struct NodePeriods<'a> {
     scenario: &'a Scenario,
     /// Everything that lasted for a while, including opinions and verdicts.
-    pub periods: Vec<Period>,
+    pub all: Vec<Period>,
     pub faults: Vec<NodeState>,
     /// The periods in which a node was the leader.
     pub terms: Vec<NodeState>,
-    /// Set if the majority decides. No node knows its verdicts, so they are not among the events.
-    pub majority: Option<History>,
+    /// Where the verdicts are looked up if the majority decides.
+    majority_history: Option<History>,
     /// The end of the recorded events.
     pub end: Time,
 }
@@ -46,6 +49,13 @@ pub(crate) struct NodeState {
     by_action: bool,
 }
 
+/// A period in which an observer suspected a node, or considered it dead.
+struct Distrust {
+    observer: String,
+    time: TimeRange<Seconds>,
+    is_dead: bool,
+}
+
 /// Who must consider a node dead for it to be drawn as dead, and not only as suspected.
 #[derive(PartialEq)]
 pub(crate) enum DeadFor {
@@ -53,12 +63,11 @@ pub(crate) enum DeadFor {
     AnyObserver,
 }
 
-impl<'a> NodeHistories<'a> {
+impl<'a> NodePeriods<'a> {
     /// Finds the periods in a window of time. `nodes` are those whose faults are wanted.
     pub(crate) fn new(
         scenario: &'a Scenario,
         log: &RecordedEvents,
-        history: Option<History>,
         nodes: &BTreeSet<NodeId>,
         window: TimeRange<Time>,
     ) -> Self {
@@ -98,17 +107,28 @@ impl<'a> NodeHistories<'a> {
             }
         }
 
-        let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
-        let majority = if is_by_majority { history } else { None };
-        NodeHistories { scenario, periods, faults, terms, majority, end }
+        NodePeriods { scenario, all: periods, faults, terms, majority_history: None, end }
+    }
+
+    /// If the majority decides, takes its verdicts from the history of the run. No single node
+    /// knows these verdicts, so they are not among the events.
+    pub(crate) fn with_majority_verdicts(mut self, history: Option<History>) -> Self {
+        if self.scenario.topology_properties().authority == Authority::Majority {
+            self.majority_history = history;
+        }
+        self
+    }
+
+    pub(super) fn has_majority_verdicts(&self) -> bool {
+        self.majority_history.is_some()
     }
 
     /// The faults and terms of a node that overlap the window, ordered by their start.
-    pub(crate) fn states(&self, node: NodeId, window: TimeRange) -> Vec<ConditionPeriod> {
+    pub(crate) fn states(&self, node: NodeId, window: TimeRange<Seconds>) -> Vec<ConditionPeriod> {
         let mut states = Vec::new();
         for state in self.faults.iter().chain(&self.terms).filter(|state| state.node == node) {
-            let NodeState { from, until, condition, note, by_action, .. } = state.clone();
-            let TimeRange { from, until } = in_seconds(from, until);
+            let NodeState { condition, note, by_action, .. } = state.clone();
+            let TimeRange { from, until } = in_seconds(state.from, state.until);
             if from < window.until && until > window.from {
                 states.push(ConditionPeriod { from, until, condition, by_action, note });
             }
@@ -122,54 +142,79 @@ impl<'a> NodeHistories<'a> {
     pub(crate) fn opinions(
         &self,
         node: NodeId,
-        window: TimeRange,
+        window: TimeRange<Seconds>,
         dead_for: DeadFor,
     ) -> Vec<OpinionPeriod> {
         // An opinion can begin before the window, so earlier faults matter, too.
         let mut absences = self.states(node, TimeRange { from: 0.0, ..window });
         absences.retain(is_absence);
 
+        let mut distrusts = self.verdicts(node);
+        distrusts.extend(self.opinions_of_observers(node, dead_for));
+
         let mut opinions = Vec::new();
-        let mut add = |observer, from, until, dead| {
-            let TimeRange { from, until } = in_seconds(from, until);
+        for Distrust { observer, time: TimeRange { from, until }, is_dead } in distrusts {
             if from < window.until && until > window.from {
                 let wrong = !is_gone_at(&absences, from);
-                opinions.push(OpinionPeriod { observer, from, until, dead, wrong });
-            }
-        };
-
-        if let Some(history) = &self.majority {
-            for period in history.marked_down(node) {
-                add(MAJORITY.to_owned(), period.start, period.end.min(self.end), true);
-            }
-        }
-
-        // Where the first observer decides, a verdict would only repeat its opinion.
-        let opinions_are_verdicts = self.scenario.topology_properties().authority.counts_opinions()
-            && self.majority.is_none();
-        for period in &self.periods {
-            if let Event::DeclaredDead(pair) = period.event
-                && pair.subject == node
-                && !opinions_are_verdicts
-            {
-                add(self.scenario.node_name(pair.observer), period.from, period.until, true);
-            }
-        }
-
-        let is_one_observer_enough = opinions_are_verdicts || dead_for == DeadFor::AnyObserver;
-        for period in &self.periods {
-            if let Event::OpinionChanged(change) = period.event
-                && change.pair.subject == node
-            {
-                let dead = change.opinion == Opinion::Dead && is_one_observer_enough;
-                add(self.scenario.node_name(change.pair.observer), period.from, period.until, dead);
+                opinions.push(OpinionPeriod { observer, from, until, dead: is_dead, wrong });
             }
         }
         opinions
     }
+
+    /// The verdicts about a node, unless they would only repeat the opinions of its observers.
+    fn verdicts(&self, node: NodeId) -> Vec<Distrust> {
+        let mut verdicts = Vec::new();
+        if self.opinions_are_verdicts() {
+            return verdicts;
+        }
+
+        if let Some(history) = &self.majority_history {
+            for period in history.marked_down(node) {
+                let time = in_seconds(period.start, period.end.min(self.end));
+                verdicts.push(Distrust { observer: MAJORITY.to_owned(), time, is_dead: true });
+            }
+        }
+        for period in &self.all {
+            if let Event::DeclaredDead(pair) = period.event
+                && pair.subject == node
+            {
+                verdicts.push(Distrust {
+                    observer: self.scenario.node_name(pair.observer),
+                    time: in_seconds(period.from, period.until),
+                    is_dead: true,
+                });
+            }
+        }
+        verdicts
+    }
+
+    fn opinions_of_observers(&self, node: NodeId, dead_for: DeadFor) -> Vec<Distrust> {
+        let is_one_observer_enough =
+            self.opinions_are_verdicts() || dead_for == DeadFor::AnyObserver;
+        let mut opinions = Vec::new();
+        for period in &self.all {
+            if let Event::OpinionChanged(change) = period.event
+                && change.pair.subject == node
+            {
+                opinions.push(Distrust {
+                    observer: self.scenario.node_name(change.pair.observer),
+                    time: in_seconds(period.from, period.until),
+                    is_dead: change.opinion == Opinion::Dead && is_one_observer_enough,
+                });
+            }
+        }
+        opinions
+    }
+
+    /// Whether the opinion of one observer counts as a verdict, as where the first one decides.
+    fn opinions_are_verdicts(&self) -> bool {
+        self.scenario.topology_properties().authority.counts_opinions()
+            && !self.has_majority_verdicts()
+    }
 }
 
-pub(crate) fn in_seconds(from: Time, until: Time) -> TimeRange {
+pub(crate) fn in_seconds(from: Time, until: Time) -> TimeRange<Seconds> {
     TimeRange { from: from.seconds(), until: until.seconds() }
 }
 
@@ -179,10 +224,12 @@ fn is_absence(state: &ConditionPeriod) -> bool {
 
 /// Whether a node with these states is gone at the time of a verdict, so that the verdict is right.
 /// A restart that the verdict itself has caused does not count.
-pub(super) fn is_gone_at(states: &[ConditionPeriod], verdict: f64) -> bool {
+pub(super) fn is_gone_at(states: &[ConditionPeriod], verdict_at: Seconds) -> bool {
     states.iter().any(|state| {
-        let is_caused_by_verdict = state.by_action && state.from == verdict;
-        is_absence(state) && (state.from..state.until).contains(&verdict) && !is_caused_by_verdict
+        let is_caused_by_verdict = state.by_action && state.from == verdict_at;
+        is_absence(state)
+            && (state.from..state.until).contains(&verdict_at)
+            && !is_caused_by_verdict
     })
 }
 
