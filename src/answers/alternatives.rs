@@ -26,7 +26,7 @@ use super::causes::{CAUSES, FAILURE_CAUSES, main_causes};
 use super::expectations::ExpectationResult;
 use super::findings::Finding;
 use super::rare_faults::RareFault;
-use super::setup::{conditions_text, fault_names};
+use super::setup::{FaultLengths, conditions_text, fault_names};
 use super::uncertainty::{format_estimate, with_rounded_ends};
 pub(super) use charts::bar_charts;
 use columns::{
@@ -77,11 +77,11 @@ pub(crate) struct Alternative {
     /// The first thing that went wrong in its runs, such as overload.
     finding: Option<Finding>,
     /// Why the interval of its false positives is wide.
-    burst: Option<String>,
+    burst_sentence: Option<String>,
     /// Sentences about what the real system does differently.
     omissions: Vec<String>,
     /// What was left out of its scenario.
-    note: Option<String>,
+    left_out_text: Option<String>,
     goals: Vec<ExpectationResult>,
     estimates: Vec<(Metric, Estimate)>,
 }
@@ -105,18 +105,18 @@ impl Alternative {
             timeout: scenario.timeout().shortest(),
             is_by_majority: scenario.topology_properties().authority == Authority::Majority,
             is_own: false,
-            conditions: conditions_text(scenario, true),
-            conditions_without_lengths: conditions_text(scenario, false),
-            faults: fault_names(scenario, false),
+            conditions: conditions_text(scenario, FaultLengths::Shown),
+            conditions_without_lengths: conditions_text(scenario, FaultLengths::Hidden),
+            faults: fault_names(scenario, FaultLengths::Hidden),
             nodes: scenario.cluster().members,
             duration: scenario.duration,
             runs: summary.replications,
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone(),
             finding: summary.findings.first().copied(),
-            burst: summary.burst_sentence.clone(),
+            burst_sentence: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
-            note: summary.left_out_text.clone(),
+            left_out_text: summary.left_out_text.clone(),
             goals: summary.goals.clone(),
             estimates,
         }
@@ -139,7 +139,7 @@ impl Alternative {
     }
 
     /// A table of these metrics with this one row, and a chart for each.
-    pub(super) fn alone(mut self, chosen: &[Metric]) -> Vec<Block> {
+    pub(super) fn into_table_and_charts(mut self, chosen: &[Metric]) -> Vec<Block> {
         // A single scenario has a table of its own for its goals.
         self.goals.clear();
         let table = Alternatives {
@@ -173,7 +173,7 @@ impl Alternative {
     /// What was observed in its runs, and what was left out of its scenario.
     pub(super) fn notes(&self) -> String {
         let mark = self.finding.map(Finding::mark);
-        let notes = [self.why_no_result.as_deref(), mark, self.note.as_deref()];
+        let notes = [self.why_no_result.as_deref(), mark, self.left_out_text.as_deref()];
         Vec::from_iter(notes.into_iter().flatten()).join("; ")
     }
 
@@ -244,8 +244,8 @@ pub(crate) struct Alternatives {
 
 impl Alternatives {
     /// The table and the charts. The answer has the findings and the goals, and then the caller's
-    /// `lines`. Its `notes` go below the table.
-    pub(super) fn report(&self, lines: Vec<String>, notes: Vec<String>) -> Report {
+    /// `sentences`. Its `notes` go below the table.
+    pub(super) fn report(&self, sentences: Vec<String>, notes: Vec<String>) -> Report {
         let mut overview = vec![main_table(self), below_table(self, &main_columns(self), notes)];
         overview.extend(charts::all(self).into_iter().map(Block::Chart));
 
@@ -256,7 +256,7 @@ impl Alternatives {
             }
         }
         answer.extend(goals_sentence(self));
-        answer.extend(lines);
+        answer.extend(sentences);
         answer.extend(rare_faults_sentence(self));
 
         let subtitle = setup_sentence(self);
@@ -309,10 +309,10 @@ impl Alternatives {
     }
 
     /// The largest share by which an end of an interval in this column differs from its value.
-    fn largest_error(&self, column: Column) -> f64 {
+    fn largest_relative_error(&self, column: Column) -> f64 {
         let mut largest = 0.0_f64;
         for estimate in self.visible_rows().filter_map(|one| one.estimate(column.metric)) {
-            let Bounds { low, value, high } = Some(estimate).into();
+            let Bounds { low, value, high } = Bounds::from(Some(estimate));
             largest = largest.max((high - value).max(value - low) / value);
         }
         largest

@@ -31,7 +31,8 @@ pub(super) const FAILURE_CAUSES: [NamedCause; FailureCause::ALL.len()] = [
     NamedCause { name: "nodes that leave or start", metric: Metric::FailedRequestsDeployment },
 ];
 
-/// The fewest causes that make up more than half of all cases, the most frequent first.
+/// The fewest causes that make up more than half of all cases, the most frequent first. For
+/// counts of 40, 35 and 25, these are the first two.
 pub(super) fn main_causes<'a>(counts: impl IntoIterator<Item = (&'a str, f64)>) -> Vec<&'a str> {
     let mut counts = Vec::from_iter(counts);
     sort_by_number(&mut counts, |(_, count)| -count);

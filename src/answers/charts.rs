@@ -56,7 +56,7 @@ pub(super) fn finite_interval(interval: Option<Interval>) -> Option<[f64; 2]> {
 }
 
 /// Whether no event was seen and only an upper limit is known.
-pub(super) fn is_bound(estimate: Estimate) -> bool {
+pub(super) fn is_zero_with_upper_limit(estimate: Estimate) -> bool {
     estimate.value == 0.0 && estimate.interval.is_some_and(|interval| interval.high > 0.0)
 }
 

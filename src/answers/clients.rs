@@ -14,11 +14,12 @@ pub(super) fn request_count(count: f64) -> String {
 
 /// A share close to one, with two digits after its nines: `99.9954 %`.
 pub(super) fn availability_text(share: f64) -> String {
-    let missing = 100.0 * (1.0 - share);
-    if missing >= 1.0 || missing == 0.0 {
+    let missing_percent = 100.0 * (1.0 - share);
+    if missing_percent >= 1.0 || missing_percent == 0.0 {
+        // One decimal is enough here. It is rounded down: 98.76 % becomes 98.7 %.
         return format!("{} %", format_number((1000.0 * share).floor() / 10.0));
     }
     // If 0.0046 % are missing, the first digit is the third decimal, so four decimals are shown.
-    let decimals = (1.0 - libm::log10(missing).floor()).min(10.0) as usize;
+    let decimals = (1.0 - libm::log10(missing_percent).floor()).min(10.0) as usize;
     format!("{:.decimals$} %", 100.0 * share)
 }

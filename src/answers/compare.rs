@@ -71,10 +71,10 @@ pub(crate) fn comparison_report(
     let scenarios = Alternatives { noun: "scenario", keys, all, chosen: chosen.to_vec() };
     let aspects = aspects_of(&scenarios);
 
-    let crashes = remark_on_crashes(results);
+    let crashes_remark = remark_on_crashes(results);
     let mut notes = Vec::new();
-    if crashes.is_important {
-        notes.push(crashes.text.clone());
+    if crashes_remark.is_important {
+        notes.push(crashes_remark.text.clone());
     }
     if results.iter().any(|one| one.scenario.replications != first.scenario.replications) {
         notes.push("A difference only uses as many runs as both scenarios have.".to_owned());
@@ -103,10 +103,10 @@ pub(crate) fn comparison_report(
         report.overview.insert(0, Block::Table(table_of_differences(results, &aspects)));
     }
 
-    report.details.push(caveats(&first.scenario, vec![crashes.text.clone()]));
+    report.details.push(caveats(&first.scenario, vec![crashes_remark.text.clone()]));
     report.overview.extend(conditions_notes(&first.scenario));
     report.details.push(Section::new("Digests", [Block::Facts(digests)]));
-    report.remarks.insert(0, crashes);
+    report.remarks.insert(0, crashes_remark);
     Report {
         title: "Comparison".to_owned(),
         footer: vec![format!("digest {digest}")],
@@ -125,9 +125,11 @@ fn detected_share(result: &CellResult) -> f64 {
 fn aspects_of(scenarios: &Alternatives) -> Vec<Aspect> {
     // A larger cluster or a longer run has more false positives, with the same settings.
     let rate = Metric::FalsePositivesPerNodeDay;
-    let false_positives = if scenarios.shared(|one| one.node_seconds).is_some() {
+    let have_same_size = scenarios.shared(|one| one.node_seconds).is_some();
+    let all_have_rate = scenarios.shared(|one| one.estimate(rate).is_some()) == Some(true);
+    let false_positives = if have_same_size {
         Aspect::count(Metric::FalsePositivesPerRun, "false positives")
-    } else if scenarios.shared(|one| one.estimate(rate).is_some()) == Some(true) {
+    } else if all_have_rate {
         Aspect::count(rate, "false positives per node-day")
     } else {
         Aspect::count(Metric::FalsePositivesPerRun, "false positives per run")
@@ -154,18 +156,19 @@ fn differences(
     aspects: &[Aspect],
 ) -> Vec<(&'static str, Difference)> {
     // The runs are compared in pairs, so both scenarios need equally many.
-    let count = first.records.len().min(other.records.len());
-    let first_runs = &first.records[..count];
-    let other_runs = &other.records[..count];
+    let common_runs = first.records.len().min(other.records.len());
+    let first_runs = &first.records[..common_runs];
+    let other_runs = &other.records[..common_runs];
     let first_summary = Summary::of(&first.scenario, first_runs);
     let other_summary = Summary::of(&other.scenario, other_runs);
 
     let mut differences = Vec::new();
     for aspect in aspects {
-        let difference = if let Some(first) = measured(aspect.metric, first_runs, &first_summary)
-            && let Some(other) = measured(aspect.metric, other_runs, &other_summary)
+        let difference = if let Some(of_first) = measured(aspect.metric, first_runs, &first_summary)
+            && let Some(of_other) = measured(aspect.metric, other_runs, &other_summary)
         {
-            match paired_ratio(&first, &other, aspects.len()) {
+            // More aspects widen each interval, so that all hold together with 95 %.
+            match paired_ratio(&of_first, &of_other, aspects.len()) {
                 None => Difference::TooFewRuns,
                 Some(ratio) if ratio.high < 1.0 - ROUNDING || ratio.low > 1.0 + ROUNDING => {
                     Difference::Shown(ratio_text(ratio, aspect))
@@ -200,13 +203,19 @@ fn measured(metric: Metric, records: &[RunRecord], summary: &Summary) -> Option<
 /// `11 % (6–16) fewer`, or `3.2 (2.5–4) times more`.
 fn ratio_text(Bounds { low, value, high }: Bounds, aspect: &Aspect) -> String {
     // Below 1, the high end of the ratio is the smaller change: 0.84–0.94 is 6–16 % fewer.
-    let change = |ratio: f64| 100.0 * (ratio - 1.0).abs();
+    let percent_change = |ratio: f64| 100.0 * (ratio - 1.0).abs();
 
     let Aspect { less, more, .. } = aspect;
     if value < 1.0 {
-        format!("{} {less}", with_ends(change(value), " %", change(high), change(low)))
+        format!(
+            "{} {less}",
+            with_ends(percent_change(value), " %", percent_change(high), percent_change(low))
+        )
     } else if value < LARGE_RATIO {
-        format!("{} {more}", with_ends(change(value), " %", change(low), change(high)))
+        format!(
+            "{} {more}",
+            with_ends(percent_change(value), " %", percent_change(low), percent_change(high))
+        )
     } else if value.is_finite() {
         format!("{} times {more}", with_ends(value, "", low, high))
     } else {

@@ -1,4 +1,7 @@
 //! What the conditions of a scenario say about themselves.
+//!
+//! *Conditions* are a network with its usual faults. They are either built in, or come from the
+//! user's logs. Notes on the user's own conditions are always shown, the others only with `--all`.
 
 use hbsim_report::{Block, Section};
 use hbsim_sim::scenario::{Conditions, Scenario};

@@ -1,5 +1,8 @@
 //! `runs.csv` and `detections.csv`. They are written setting by setting, so that they need not fit
 //! into memory.
+//!
+//! A *setting* is one scenario, such as one combination of values in a sweep. Each row begins with
+//! the swept keys, the setting and the number of the run.
 
 use std::io;
 
@@ -16,7 +19,7 @@ use super::summary::{setting_cells, value_cell};
 /// of a run's mean detection time, and the wrong opinions show which runs `hbsim why` can explain.
 const RUN_METRICS: [Metric; 2] = [Metric::Detected, Metric::WrongOpinions];
 
-const CRASH_COLUMNS: [&str; 9] = [
+const DETECTION_COLUMNS: [&str; 9] = [
     "node",
     "crash_s",
     "outcome",
@@ -45,33 +48,38 @@ impl DetailFiles {
         with_detections: bool,
     ) -> io::Result<DetailFiles> {
         // Both tables begin like the summary, up to its first column of results.
-        let mut runs = DataTable::default();
-        runs.columns.extend(
+        let mut run_table = DataTable::default();
+        run_table.columns.extend(
             summary.columns.iter().take_while(|column| column.name != "replications").cloned(),
         );
-        runs.columns.push(DataColumn::new("run", Presence::Always));
+        run_table.columns.push(DataColumn::new("run", Presence::Always));
 
-        let mut crashes = runs.clone();
-        crashes.columns.extend(CRASH_COLUMNS.map(|name| DataColumn::new(name, Presence::Always)));
+        let mut detection_table = run_table.clone();
+        detection_table
+            .columns
+            .extend(DETECTION_COLUMNS.map(|name| DataColumn::new(name, Presence::Always)));
 
         let mut metrics = RUN_METRICS.to_vec();
-        runs.columns
+        run_table
+            .columns
             .extend(RUN_METRICS.map(|metric| DataColumn::new(metric.name(), Presence::Always)));
         for column in &summary.columns {
             if let Some(metric) = Metric::from_name(&column.name)
                 && !RUN_METRICS.contains(&metric)
             {
                 metrics.push(metric);
-                runs.columns.push(column.clone());
+                run_table.columns.push(column.clone());
             }
         }
-        runs.columns
+        // Every run has a digest, but it is only written with `--all-columns`.
+        run_table
+            .columns
             .push(DataColumn { has_value: true, ..DataColumn::new("digest", Presence::OnRequest) });
 
         let detections =
-            with_detections.then(|| crashes.writer(format, folder.file("detections.csv")?));
+            with_detections.then(|| detection_table.writer(format, folder.file("detections.csv")?));
         Ok(DetailFiles {
-            runs: runs.writer(format, folder.file("runs.csv")?)?,
+            runs: run_table.writer(format, folder.file("runs.csv")?)?,
             metrics,
             detections: detections.transpose()?,
         })
@@ -108,7 +116,7 @@ impl DetailFiles {
     }
 }
 
-fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; CRASH_COLUMNS.len()] {
+fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; DETECTION_COLUMNS.len()] {
     let [by_cluster, by_first, by_majority, by_all] = DetectedBy::ALL.map(|observers| {
         crash.detection(observers.detection_time(crash)).map_or(String::new(), exact_seconds)
     });

@@ -64,7 +64,7 @@ pub(super) struct ExpectationResult {
     /// The metric and its limits.
     pub goal: String,
     /// The value and its interval.
-    result: String,
+    measured: String,
     /// Why it is not met, if the value alone does not show that.
     pub note: String,
 }
@@ -73,7 +73,7 @@ impl ExpectationResult {
     /// The grade, the goal, the result and the note in one line.
     fn text(&self) -> String {
         let goal = format!("goal {}: {}", self.grade.name(), self.goal);
-        let parts = [goal.as_str(), &self.result, &self.note];
+        let parts = [goal.as_str(), &self.measured, &self.note];
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("; ")
     }
 }
@@ -98,11 +98,11 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
         .preset_omissions
         .iter()
         .any(|omission| omission.affects != Affected::Recovery || metric.is_about_clients());
-    let mut result = String::new();
+    let mut measured = String::new();
     let (grade, note) = if is_not_simulated {
         (Grade::NotShown, "it depends on something that is not simulated".to_owned())
     } else if let Some(estimate) = summary.estimate(metric) {
-        result = match estimate.value {
+        measured = match estimate.value {
             f64::INFINITY if is_detection_time(metric) => "never".to_owned(),
             _ if metric.formula().is_estimate() => with_interval(estimate, format),
             exact => format(exact),
@@ -113,7 +113,7 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
     } else {
         (Grade::NotShown, why_no_value(metric, summary).to_owned())
     };
-    ExpectationResult { metric, grade, goal, result, note }
+    ExpectationResult { metric, grade, goal, measured, note }
 }
 
 /// Returns the grade, and a note if the value alone does not show why the goal is not met.
@@ -379,12 +379,14 @@ fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<Stri
         _ => return None,
     };
 
-    let run = run.number;
-    let options = format!("--run {run} {option}");
-    let gap =
+    let number = run.number;
+    let options = format!("--run {number} {option}");
+    let separator =
         if why_command.len() + options.len() < hbsim_report::WIDTH { " " } else { " \\\n    " };
     let time = format_time(at);
-    Some(format!("The first {case} is in run {run}, at {time}:\n{why_command}{gap}{options}"))
+    Some(format!(
+        "The first {case} is in run {number}, at {time}:\n{why_command}{separator}{options}"
+    ))
 }
 
 fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
@@ -401,8 +403,8 @@ fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
 fn table_of(results: &[ExpectationResult]) -> ReportTable {
     let mut table = ReportTable::new(&["", "goal", "result"], Vec::new());
     table.key_columns = 1;
-    for ExpectationResult { grade, goal, result, .. } in results {
-        table.rows.push(vec![grade.mark().to_owned(), goal.clone(), result.clone()]);
+    for ExpectationResult { grade, goal, measured, .. } in results {
+        table.rows.push(vec![grade.mark().to_owned(), goal.clone(), measured.clone()]);
     }
     table.add_notes(results.iter().map(|result| result.note.clone()));
     table

@@ -19,7 +19,7 @@ use hbsim_sim::theory::{
 };
 use serde::Serialize;
 
-use super::setup::{cluster_text, conditions_text};
+use super::setup::{FaultLengths, cluster_text, conditions_text};
 use super::uncertainty::with_interval;
 use super::{conditions_notes, predicted_detection};
 
@@ -73,7 +73,7 @@ pub(crate) fn theory_report(scenario: &Scenario, records: Option<&[RunRecord]>) 
         Some(detection) => format!("The detection time in theory: {detection}."),
         None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
     };
-    let conditions = conditions_text(scenario, false);
+    let conditions = conditions_text(scenario, FaultLengths::Hidden);
     let setup = format!("{} The cluster runs {conditions}.", cluster_text(scenario));
     let overview = conditions_notes(scenario).chain(blocks(&claims, simulated)).collect();
     let json = ExplanationJson {
@@ -98,8 +98,8 @@ fn blocks(claims: &[CheckedClaim], simulated: bool) -> Vec<Block> {
     let mut rows = Vec::new();
     let mut formulas = Vec::new();
     for topic in ClaimTopic::ALL {
-        let claims = Vec::from_iter(claims.iter().filter(|one| one.claim.topic == topic));
-        if claims.is_empty() {
+        let of_topic = Vec::from_iter(claims.iter().filter(|one| one.claim.topic == topic));
+        if of_topic.is_empty() {
             continue;
         }
 
@@ -108,7 +108,7 @@ fn blocks(claims: &[CheckedClaim], simulated: bool) -> Vec<Block> {
         rows.push(heading);
 
         let mut derivations = Vec::new();
-        for checked in claims {
+        for checked in of_topic {
             rows.push(claim_row(checked));
             derivations.push((checked.claim.description.clone(), derivation(checked)));
         }
@@ -158,7 +158,7 @@ fn check(
     records: &[RunRecord],
 ) -> (Option<Estimate>, Agreement) {
     let detection_times =
-        |class: DetectedBy| records.iter().flat_map(move |run| class.seconds(run));
+        |observers: DetectedBy| records.iter().flat_map(move |run| observers.seconds(run));
     let extreme = match claim.observable {
         None => return (None, Agreement::NothingToCompare),
         Some(Observable::Metric(metric)) => {
@@ -167,8 +167,12 @@ fn check(
             };
             return (Some(estimate), compare_with_metric(claim, metric, estimate, records));
         }
-        Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
-        Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
+        Some(Observable::ShortestDetection(observers)) => {
+            detection_times(observers).reduce(f64::min)
+        }
+        Some(Observable::LongestDetection(observers)) => {
+            detection_times(observers).reduce(f64::max)
+        }
     };
 
     let Some(value) = extreme else { return (None, cannot_tell("no crash was detected")) };
@@ -254,12 +258,12 @@ fn wide_interval(
 
     // Other metrics widen their 95 % interval by the ratio of the two quantiles of Student's t.
     let Interval { low, high } = interval?;
-    let freedom = records.len() as f64 - 1.0;
-    let factor = student_quantile(1.0 - tail, freedom)
-        / student_quantile(1.0 - PRINTED_ERROR_PROBABILITY / 2.0, freedom);
+    let degrees_of_freedom = records.len() as f64 - 1.0;
+    let factor = student_quantile(1.0 - tail, degrees_of_freedom)
+        / student_quantile(1.0 - PRINTED_ERROR_PROBABILITY / 2.0, degrees_of_freedom);
     let middle = f64::midpoint(low, high);
-    let half = (high - low) / 2.0 * factor;
-    Some(Interval { low: middle - half, high: middle + half })
+    let half_width = (high - low) / 2.0 * factor;
+    Some(Interval { low: middle - half_width, high: middle + half_width })
 }
 
 /// The number of events in each run and their exposure, if the metric counts rare events.

@@ -55,9 +55,9 @@ pub(crate) enum Finding {
         nodes_per_run: f64,
     },
     /// No living observer could see these crashes.
-    Unobserved(Failures),
+    Unobserved(MissedCrashes),
     /// These crashes were still undetected when their run ended.
-    Undetected(Failures),
+    Undetected(MissedCrashes),
     /// A node was down for far longer than the timeout, and came back without being noticed.
     LongUnnoticed {
         seconds: f64,
@@ -66,10 +66,10 @@ pub(crate) enum Finding {
 
 /// Crashes with an infinite detection time.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
-pub(crate) struct Failures {
+pub(crate) struct MissedCrashes {
     count: f64,
     /// How many crashes there were in all.
-    of: f64,
+    all_crashes: f64,
     /// The longest time that one of them has lasted.
     pub longest: Span,
     /// `crash` or `hung node`.
@@ -81,22 +81,22 @@ impl Finding {
     pub(crate) fn all_in(
         scenario: &Scenario,
         runs: &[RunRecord],
-        results: &Estimates,
+        estimates: &Estimates,
     ) -> Vec<Finding> {
         // Only a scenario that was not simulated has no count of messages.
-        if results.get(Metric::MessagesSent).is_none() {
+        if estimates.get(Metric::MessagesSent).is_none() {
             return vec![Finding::TooLarge];
         }
-        let total = |metric| results.total(metric);
+        let total = |metric| estimates.total(metric);
         let per_run = |metric| total(metric) / runs.len() as f64;
         let mut findings = Vec::new();
 
-        if let Some(mean_wait_s) = results.value(Metric::QueueWaitMean)
-            && is_overloaded(scenario, runs, results)
+        if let Some(mean_wait_s) = estimates.value(Metric::QueueWaitMean)
+            && is_overloaded(scenario, runs, estimates)
         {
             findings.push(Finding::Overload { mean_wait_s });
         }
-        if let Some(start_s) = results.value(Metric::CollapseStartMean) {
+        if let Some(start_s) = estimates.value(Metric::CollapseStartMean) {
             findings.push(Finding::Collapse {
                 start_s,
                 length_s: total(Metric::Collapsed) / total(Metric::CollapsedRuns),
@@ -127,17 +127,17 @@ impl Finding {
         // The crashes with one outcome; `None` if there are none.
         let ended_as = |outcome| {
             let matching = failures.iter().filter(move |(ending, _)| *ending == outcome);
-            Some(Failures {
+            Some(MissedCrashes {
                 longest: matching.clone().map(|(_, length)| *length).max()?,
                 count: matching.count() as f64,
-                of: total(Metric::Crashes),
+                all_crashes: total(Metric::Crashes),
                 noun: failure_noun(scenario),
             })
         };
         findings.extend(ended_as(CrashOutcome::Unobserved).map(Finding::Unobserved));
         findings.extend(ended_as(CrashOutcome::Pending).map(Finding::Undetected));
 
-        if let Some(seconds) = results.value(Metric::UnnoticedMax)
+        if let Some(seconds) = estimates.value(Metric::UnnoticedMax)
             && seconds > FAR_LONGER * time_to_detect(scenario)
         {
             findings.push(Finding::LongUnnoticed { seconds });
@@ -195,14 +195,15 @@ impl Finding {
             ),
             Finding::Collapse { start_s, length_s, collapsed, unrecovered, runs } => {
                 let start = format!("The cluster collapses at {}", short_duration(start_s));
-                let runs = format!("({} of {})", format_number(collapsed), counted(runs, "run"));
+                let how_often =
+                    format!("({} of {})", format_number(collapsed), counted(runs, "run"));
                 if unrecovered == 0.0 {
-                    format!("{start} and recovers after {} {runs}.", short_duration(length_s))
+                    format!("{start} and recovers after {} {how_often}.", short_duration(length_s))
                 } else if unrecovered == collapsed {
-                    format!("{start} and does not recover {runs}.")
+                    format!("{start} and does not recover {how_often}.")
                 } else {
                     let unrecovered = counted(unrecovered, "run");
-                    format!("{start} {runs}, and does not recover in {unrecovered}.")
+                    format!("{start} {how_often}, and does not recover in {unrecovered}.")
                 }
             }
             Finding::RestartLoop { share } => format!(
@@ -248,15 +249,15 @@ impl Finding {
 /// The reason that `run` and `why` both give for an unobserved crash.
 pub(super) const NO_LIVING_OBSERVER: &str = "no observer is alive";
 
-impl Failures {
+impl MissedCrashes {
     /// `2 of 40 crashes are not detected`
     fn clause(self) -> String {
-        let Failures { count, of, noun, .. } = self;
-        if count == of {
-            return format!("No {noun} is detected (0 of {})", format_number(of));
+        let MissedCrashes { count, all_crashes, noun, .. } = self;
+        if count == all_crashes {
+            return format!("No {noun} is detected (0 of {})", format_number(all_crashes));
         }
         let verb = if count == 1.0 { "is" } else { "are" };
-        format!("{} of {} {verb} not detected", format_number(count), counted(of, noun))
+        format!("{} of {} {verb} not detected", format_number(count), counted(all_crashes, noun))
     }
 }
 
@@ -267,7 +268,8 @@ fn time_to_detect(scenario: &Scenario) -> f64 {
     if properties.heartbeats.are_relayed {
         return scale.longest_timeout + properties.time_to_spread(scenario.cluster()).seconds();
     }
-    scale.longest_timeout + scale.gap
+    let time_between_heartbeats = scale.gap;
+    scale.longest_timeout + time_between_heartbeats
 }
 
 /// What sentences call the failures of a scenario.
@@ -284,8 +286,8 @@ pub(crate) fn impossible_text(reason: &str) -> String {
 /// A machine is overloaded if most messages wait in a queue, they wait long, and no pause explains
 /// that. Just above its capacity, the queue grows too slowly for long waits, so a machine that is
 /// never idle counts, too.
-fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], results: &Estimates) -> bool {
-    let is_above = |metric, limit: f64| results.value(metric).is_some_and(|value| value > limit);
+fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], estimates: &Estimates) -> bool {
+    let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let do_most_messages_wait = is_above(Metric::QueuedShare, 0.5);
     if !do_most_messages_wait {
         return false;

@@ -1,5 +1,5 @@
 //! Stores a scenario with all files that it names, so that its folder of results can be moved and
-//! run again.
+//! run again. For example, `file = "../logs/ping.txt"` becomes `file = "files/ping.txt"`.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -16,16 +16,17 @@ pub(crate) fn write_scenario(
     text: &str,
     files: &[InputFile],
 ) -> io::Result<()> {
-    let stored = stored_names(files);
-    let text = replace_file_names(text, files, &stored).map_err(io::Error::other)?;
-    for (file, path) in files.iter().zip(&stored) {
+    let paths = stored_paths(files);
+    let text = replace_file_names(text, files, &paths).map_err(io::Error::other)?;
+    for (file, path) in files.iter().zip(&paths) {
         folder.write(path, &file.text)?;
     }
     folder.write(name, &text)
 }
 
-/// The path of each file in the folder of results. Files with the same name get a number.
-fn stored_names(files: &[InputFile]) -> Vec<String> {
+/// The path of each file in the folder of results. Files with the same name get a number:
+/// `files/ping.txt`, `files/2-ping.txt`.
+fn stored_paths(files: &[InputFile]) -> Vec<String> {
     let mut paths: Vec<String> = Vec::new();
     // Some file systems ignore the case of letters.
     let mut used = BTreeSet::new();
@@ -45,9 +46,9 @@ fn stored_names(files: &[InputFile]) -> Vec<String> {
 
 /// Replaces the name of each file in the text of a scenario by its new path.
 fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Result<String, Error> {
-    let mut moved = text.to_owned();
+    let mut new_text = text.to_owned();
     if files.is_empty() {
-        return Ok(moved);
+        return Ok(new_text);
     }
 
     let mut names = Vec::new();
@@ -57,10 +58,11 @@ fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Resu
     // Replacing from the end keeps the earlier positions valid.
     for FileName { name, start, end } in names.into_iter().rev() {
         if let Some(found) = files.iter().position(|file| file.name == name) {
-            moved.replace_range(start..end, &toml::Value::from(paths[found].as_str()).to_string());
+            new_text
+                .replace_range(start..end, &toml::Value::from(paths[found].as_str()).to_string());
         }
     }
-    Ok(moved)
+    Ok(new_text)
 }
 
 /// The name of a file, and where it stands in the text of a scenario.

@@ -30,10 +30,10 @@ pub(crate) fn predictions_report(systems: &[(&str, Scenario)]) -> Report {
             format_number(nodes.into()),
             interval.to_string(),
             timeout.map_or(UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max)),
-            format_prediction(earliest, BoundDirection::Lower, format_seconds),
-            format_prediction(mean, BoundDirection::Neither, format_seconds),
-            format_prediction(latest, BoundDirection::Upper, format_seconds),
-            format_prediction(messages_per_s, BoundDirection::Neither, format_number),
+            format_prediction(earliest, ColumnBound::Lower, format_seconds),
+            format_prediction(mean, ColumnBound::Neither, format_seconds),
+            format_prediction(latest, ColumnBound::Upper, format_seconds),
+            format_prediction(messages_per_s, ColumnBound::Neither, format_number),
         ]);
 
         // The row for CSV and JSON.
@@ -67,7 +67,7 @@ pub(crate) fn predictions_report(systems: &[(&str, Scenario)]) -> Report {
 
 /// Which bound the values of a column are.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum BoundDirection {
+enum ColumnBound {
     Lower,
     Upper,
     Neither,
@@ -79,13 +79,13 @@ const UNKNOWN: &str = "–";
 /// Formats a value. A bound gets the sign ≥ or ≤, unless its whole column holds such bounds.
 fn format_prediction(
     value: &PredictedValue,
-    side: BoundDirection,
+    column: ColumnBound,
     format: fn(f64) -> String,
 ) -> String {
     match value {
         PredictedValue::Exactly(value) => format(*value),
-        PredictedValue::AtLeast(value) if side == BoundDirection::Lower => format(*value),
-        PredictedValue::AtMost(value) if side == BoundDirection::Upper => format(*value),
+        PredictedValue::AtLeast(value) if column == ColumnBound::Lower => format(*value),
+        PredictedValue::AtMost(value) if column == ColumnBound::Upper => format(*value),
         PredictedValue::AtLeast(value) => format!("≥ {}", format(*value)),
         PredictedValue::AtMost(value) => format!("≤ {}", format(*value)),
         PredictedValue::Unknown(_) => UNKNOWN.to_owned(),
@@ -107,12 +107,13 @@ fn format_range(min: Span, max: Span) -> String {
     if min == max {
         return format_seconds(min.seconds());
     }
-    let ends = [min.seconds(), max.seconds()];
-    let ([min, max], unit) = format_seconds_in_one_unit(ends, ends[0] / 10.0);
-    if min == max {
-        return format!("{min} {unit}");
+    let visible_step = min.seconds() / 10.0;
+    let ([low, high], unit) =
+        format_seconds_in_one_unit([min, max].map(Span::seconds), visible_step);
+    if low == high {
+        return format!("{low} {unit}");
     }
-    format!("{min}–{max} {unit}")
+    format!("{low}–{high} {unit}")
 }
 
 /// The predicted detection time, if theory knows its limits.
@@ -133,6 +134,7 @@ pub(crate) fn predicted_detection(scenario: &Scenario) -> Option<String> {
     Some(format!("{limits}{mean}{observer}"))
 }
 
+/// A `#` marks a column of numbers.
 const HEADINGS: [&str; 8] = [
     "scenario",
     "#nodes",
@@ -175,16 +177,16 @@ mod tests {
 
     #[test]
     fn bounds_are_marked_with_a_sign() {
-        for (value, side, text) in [
-            (PredictedValue::Exactly(2.5), BoundDirection::Lower, "2.5 s"),
-            (PredictedValue::AtLeast(2.5), BoundDirection::Lower, "2.5 s"),
-            (PredictedValue::AtLeast(2.5), BoundDirection::Neither, "≥ 2.5 s"),
-            (PredictedValue::AtMost(2.5), BoundDirection::Neither, "≤ 2.5 s"),
-            (PredictedValue::AtMost(2.5), BoundDirection::Upper, "2.5 s"),
-            (PredictedValue::AtLeast(2.5), BoundDirection::Upper, "≥ 2.5 s"),
-            (PredictedValue::Unknown("random".to_owned()), BoundDirection::Upper, "–"),
+        for (value, column, text) in [
+            (PredictedValue::Exactly(2.5), ColumnBound::Lower, "2.5 s"),
+            (PredictedValue::AtLeast(2.5), ColumnBound::Lower, "2.5 s"),
+            (PredictedValue::AtLeast(2.5), ColumnBound::Neither, "≥ 2.5 s"),
+            (PredictedValue::AtMost(2.5), ColumnBound::Neither, "≤ 2.5 s"),
+            (PredictedValue::AtMost(2.5), ColumnBound::Upper, "2.5 s"),
+            (PredictedValue::AtLeast(2.5), ColumnBound::Upper, "≥ 2.5 s"),
+            (PredictedValue::Unknown("random".to_owned()), ColumnBound::Upper, "–"),
         ] {
-            assert_eq!(format_prediction(&value, side, format_seconds), text, "{value:?}");
+            assert_eq!(format_prediction(&value, column, format_seconds), text, "{value:?}");
         }
     }
 

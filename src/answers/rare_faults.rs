@@ -14,7 +14,8 @@ use super::setup::list_text;
 /// chance that a 95 % interval is wrong.
 const A_FEW_TIMES: f64 = 3.0;
 /// The units of a suggested duration, with their seconds.
-const UNITS: [(&str, f64); 4] = [("d", 86_400.0), ("h", 3600.0), ("m", 60.0), ("s", 1.0)];
+const UNITS: [(&str, f64); 4] = [("d", 86_400.0), ("h", 3600.0), ("m", 60.0), SECOND];
+const SECOND: (&str, f64) = ("s", 1.0);
 
 /// A fault that the runs of a scenario may not contain at all.
 #[derive(Clone, Debug)]
@@ -37,12 +38,12 @@ impl RareFault {
             let Some(per_s) = per_s else { continue };
 
             // A periodic fault has the same times in all runs, so each must cover a whole period.
-            let period = fault.fixed_period().unwrap_or_default().seconds();
-            let measured_s = period.max(A_FEW_TIMES / (per_s * f64::from(runs)));
+            let period_s = fault.fixed_period().unwrap_or_default().seconds();
+            let measured_s = period_s.max(A_FEW_TIMES / (per_s * f64::from(runs)));
             let needed_s = scenario.warmup.seconds() + measured_s;
 
-            let is_missing = needed_s.is_finite() && needed_s > scenario.duration.seconds();
-            if is_missing && !scenario.has_no_effect(fault) {
+            let is_run_too_short = needed_s.is_finite() && needed_s > scenario.duration.seconds();
+            if is_run_too_short && !scenario.has_no_effect(fault) {
                 let name = format!("{prefix}{}", scenario.fault_name(position));
                 rare.push(RareFault { name, needed_s });
             }
@@ -78,11 +79,11 @@ pub(super) fn too_short_sentence<'a>(
     ))
 }
 
-/// A duration of at least so many seconds, as people would write it.
+/// A duration of at least so many seconds, with two significant digits: `8h`, `130d`.
 fn round_duration(seconds: f64) -> String {
     // People write 1h, and not 58m.
-    let is_reached = |(_, size): &(&str, f64)| seconds >= 0.9 * size;
-    let (unit, size) = UNITS.into_iter().find(is_reached).unwrap_or(UNITS[3]);
-    let count = round_with((seconds / size).ceil(), 2, f64::ceil);
-    format!("{}{unit}", count.min(Span::LONGEST.seconds() / size))
+    let is_nearly_reached = |(_, unit_s): &(&str, f64)| seconds >= 0.9 * unit_s;
+    let (unit, unit_s) = UNITS.into_iter().find(is_nearly_reached).unwrap_or(SECOND);
+    let count = round_with((seconds / unit_s).ceil(), 2, f64::ceil);
+    format!("{}{unit}", count.min(Span::LONGEST.seconds() / unit_s))
 }

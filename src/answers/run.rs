@@ -51,7 +51,7 @@ impl RunReport<'_> {
         let mut overview = vec![Block::Facts(facts::facts(self))];
         if !self.shown.is_empty() {
             let row = Alternative::new(Vec::new(), self.scenario, self.summary);
-            overview.extend(row.alone(self.shown));
+            overview.extend(row.into_table_and_charts(self.shown));
         }
         overview.extend(conditions_notes(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
@@ -77,27 +77,27 @@ impl RunReport<'_> {
     }
 
     fn details(&self, timeline: Option<&Timeline<'_>>) -> Vec<Section> {
-        let mut charts = Vec::new();
+        let mut more = Vec::new();
         // Without false positives, the overview already has this histogram.
         if self.total(Metric::FalsePositives) > 0.0 {
-            charts.extend(charts::detection_histogram(self));
+            more.extend(charts::detection_histogram(self));
         }
-        charts.extend(charts::detection_curves(self));
-        charts.extend(charts::wrong_opinions_over_time(self));
-        charts.extend(charts::messages_over_time(self));
+        more.extend(charts::detection_curves(self));
+        more.extend(charts::wrong_opinions_over_time(self));
+        more.extend(charts::messages_over_time(self));
 
         vec![
             author_notes(self.scenario, self.is_changed),
-            Section::new("More charts", charts.into_iter().map(Block::Chart)),
+            Section::new("More charts", more.into_iter().map(Block::Chart)),
             Section::new("One run", timeline.into_iter().flat_map(Timeline::blocks)),
-            Section::new("Metrics of all runs together", self.metrics()),
+            Section::new("Metrics of all runs together", self.metric_blocks()),
             caveats(self.scenario, Vec::new()),
             all_values(self.scenario),
         ]
     }
 
     /// The metrics of this scenario, with the names that `--show`, goals and the CSV have for them.
-    fn metrics(&self) -> Vec<Block> {
+    fn metric_blocks(&self) -> Vec<Block> {
         let mut rows = Vec::new();
         for &metric in Metric::ALL {
             let Some(estimate) = self.summary.estimate_for_display(metric) else { continue };
@@ -109,7 +109,7 @@ impl RunReport<'_> {
             };
             rows.push(vec![metric.name().to_owned(), value]);
             if metric == Metric::MessagesPerSecond {
-                rows.extend(self.message_kinds());
+                rows.extend(self.message_kind_rows());
             }
         }
         vec![
@@ -121,7 +121,7 @@ impl RunReport<'_> {
     }
 
     /// The messages per second of each kind, if there are several.
-    fn message_kinds(&self) -> Vec<Vec<String>> {
+    fn message_kind_rows(&self) -> Vec<Vec<String>> {
         let seconds = self.sum_over_runs(|run| run.counted_s);
         let mut rows = Vec::new();
         for (kind, name) in self.scenario.topology.message_kinds().iter().enumerate() {
@@ -137,7 +137,7 @@ impl RunReport<'_> {
     }
 
     /// The time in which false positives could occur.
-    fn node_days(&self) -> String {
+    fn node_days_text(&self) -> String {
         format!(
             "{} node-days",
             short_number(self.sum_over_runs(|run| run.watched_node_s()) / DAY.seconds())
@@ -153,7 +153,7 @@ impl RunReport<'_> {
     /// Puts a time into words, given its `total` over all runs in seconds. If only partitions or
     /// only crashes can cause it, the text is like `3 s per crash`. Otherwise it is a share of all
     /// time, or the time per run if that share is tiny.
-    fn time_per_fault(&self, total: f64) -> String {
+    fn total_time_text(&self, total: f64) -> String {
         /// A smaller share has too many zeros to be read.
         const SMALLEST_SHARE: f64 = 1e-5;
 

@@ -2,6 +2,9 @@
 //! monitor. A node is declared dead after 3 s of silence."
 //!
 //! The texts follow from the values of the scenario, so they stay true after `--set`.
+//!
+//! *Conditions* are a named network with its usual faults, such as a cloud zone. The *own* faults
+//! of a scenario come on top of these. An *own* topology is a protocol that the user has written.
 
 use hbsim_base::units::{
     MinMax, Span, counted, format_bytes, format_number, format_seconds, percent, short_duration,
@@ -213,7 +216,11 @@ pub(super) fn subtitle_text(scenario: &Scenario, runs: u32) -> String {
 /// `20 runs of 30 min with pauses`
 pub(super) fn runs_text(scenario: &Scenario, runs: u32) -> String {
     let duration = short_duration(scenario.duration.seconds());
-    format!("{} of {duration} {}", counted(runs.into(), "run"), conditions_text(scenario, true))
+    format!(
+        "{} of {duration} {}",
+        counted(runs.into(), "run"),
+        conditions_text(scenario, FaultLengths::Shown)
+    )
 }
 
 /// What sentences and charts call the faults of one kind.
@@ -233,8 +240,15 @@ pub(super) fn faults_noun(fault: &FaultConfig) -> &'static str {
     }
 }
 
+/// Whether a text says `6 s pauses`, or only `pauses`.
+#[derive(PartialEq)]
+pub(super) enum FaultLengths {
+    Shown,
+    Hidden,
+}
+
 /// What can go wrong, besides the faults of the conditions: `packet loss`, `6 s pauses`.
-pub(super) fn fault_names(scenario: &Scenario, with_lengths: bool) -> Vec<String> {
+pub(super) fn fault_names(scenario: &Scenario, lengths: FaultLengths) -> Vec<String> {
     let mut parts = Vec::new();
     if scenario.conditions.is_none() && scenario.network.can_lose_messages() {
         parts.push("packet loss".to_owned());
@@ -246,7 +260,7 @@ pub(super) fn fault_names(scenario: &Scenario, with_lengths: bool) -> Vec<String
         // The length of a pause or a partition tells which timeouts outlast it. Faults of one kind
         // share a name, so it only has a length if they all have the same.
         let mut same_kind = scenario.own_faults().iter().filter(|one| one.kind() == fault.kind());
-        if with_lengths
+        if lengths == FaultLengths::Shown
             && matches!(fault, FaultConfig::Pause(_) | FaultConfig::Partition(_))
             && let Some(length) = length_of(fault)
             && same_kind.all(|other| length_of(other) == Some(length))
@@ -261,16 +275,14 @@ pub(super) fn fault_names(scenario: &Scenario, with_lengths: bool) -> Vec<String
 }
 
 /// The network and the faults: `in a cloud zone`, `with packet loss and pauses`.
-pub(super) fn conditions_text(scenario: &Scenario, with_lengths: bool) -> String {
-    let parts = fault_names(scenario, with_lengths);
-    match (&scenario.conditions, parts.is_empty()) {
-        (Some(_), true) => scenario.conditions_text(),
-        (Some(_), false) => format!("{}, with {}", scenario.conditions_text(), list_text(&parts)),
-        (None, true) => "without packet loss or faults".to_owned(),
-        (None, false) if scenario.network.can_lose_messages() => {
-            format!("with {}", list_text(&parts))
-        }
-        (None, false) => format!("with {}, without packet loss", list_text(&parts)),
+pub(super) fn conditions_text(scenario: &Scenario, lengths: FaultLengths) -> String {
+    let faults = list_text(&fault_names(scenario, lengths));
+    match scenario.conditions {
+        Some(_) if faults.is_empty() => scenario.conditions_text(),
+        Some(_) => format!("{}, with {faults}", scenario.conditions_text()),
+        None if faults.is_empty() => "without packet loss or faults".to_owned(),
+        None if scenario.network.can_lose_messages() => format!("with {faults}"),
+        None => format!("with {faults}, without packet loss"),
     }
 }
 
@@ -336,8 +348,8 @@ pub(super) fn few_runs_remark(runs: u32) -> Option<Remark> {
 }
 
 /// A warning if there are too few runs.
-pub(super) fn few_runs_note(replications: u32) -> Option<String> {
-    (replications < RUNS_FOR_RELIABLE_INTERVALS)
+pub(super) fn few_runs_note(runs: u32) -> Option<String> {
+    (runs < RUNS_FOR_RELIABLE_INTERVALS)
         .then(|| "Use --replications 10 or more for reliable intervals.".to_owned())
 }
 

@@ -1,8 +1,8 @@
 //! What a sweep says, and the columns of its keys.
 //!
-//! A sweep has an *axis* for each key that it varies, and a *cell* for each combination of values.
-//! A *label* is such a value as text, and is empty where the key does not apply. The *core columns*
-//! are those that every `summary.csv` has.
+//! A sweep has an *axis* for each key that it varies, and a *setting* for each combination of
+//! values. A *label* is such a value as text, and is empty where the key does not apply. The *core
+//! columns* are those that every `summary.csv` has.
 //!
 //! For example, a sweep over `verdict.confirm_after` adds two columns to the CSV: `confirm_after`
 //! with the label `500ms`, and `confirm_after_s` with the number 0.5.
@@ -28,19 +28,19 @@ const CORE_KEYS: [(&str, &str); 5] = [
     ("seed", "seed"),
 ];
 
-/// The report of a sweep. Its cells have a label for each column of each axis. `first` is the
-/// scenario of the first cell, and `is_changed` says whether the request has changed the file.
+/// The report of a sweep. Its rows have a label for each column of each axis. `first` is the
+/// scenario of the first row, and `is_changed` says whether the request has changed the file.
 pub(crate) fn sweep_report(
-    mut cells: Vec<Alternative>,
+    mut rows: Vec<Alternative>,
     chosen: &[Metric],
     axes: &[SweepAxis],
     first: &Scenario,
     is_changed: bool,
 ) -> Report {
     // Join the labels of each axis into one.
-    for cell in &mut cells {
-        let mut labels = std::mem::take(&mut cell.labels).into_iter();
-        cell.labels = axes.iter().map(|axis| axis_label(axis, &mut labels)).collect();
+    for row in &mut rows {
+        let mut labels = std::mem::take(&mut row.labels).into_iter();
+        row.labels = axes.iter().map(|axis| axis_label(axis, &mut labels)).collect();
     }
 
     let paths = Vec::from_iter(axes.iter().map(|axis| axis.path.clone()));
@@ -48,12 +48,12 @@ pub(crate) fn sweep_report(
     for (position, path) in paths.iter().enumerate() {
         let name = unique_name(path, &paths).trim_end_matches(".kind");
         let name = by_kind_of_fault(name, first).unwrap_or(name.to_owned());
-        keys.push(Key::new(&name, position, &cells));
+        keys.push(Key::new(&name, position, &rows));
     }
 
     // A key with the same value in all rows gets a note instead of a column.
     let is_constant =
-        |key: &Key| key.values.len() == 1 && cells.iter().all(|one| key.applies_to(one));
+        |key: &Key| key.values.len() == 1 && rows.iter().all(|one| key.applies_to(one));
     let (constant, keys): (Vec<Key>, Vec<Key>) = keys.into_iter().partition(is_constant);
 
     let mut notes = Vec::new();
@@ -63,12 +63,12 @@ pub(crate) fn sweep_report(
     // Whoever sweeps the size of the cluster may expect to see overload.
     if paths.iter().any(|path| path == NODES_KEY)
         && first.load().is_none()
-        && cells.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
+        && rows.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
     {
         notes.push("Overload is not simulated, because there is no cluster.capacity.".to_owned());
     }
 
-    let settings = Alternatives { noun: "setting", keys, all: cells, chosen: chosen.to_vec() };
+    let settings = Alternatives { noun: "setting", keys, all: rows, chosen: chosen.to_vec() };
     let mut report = settings.report(Vec::new(), notes);
     let places = places_text(first).map(|places| format!("In the first setting, {places}."));
     report.details.push(caveats(first, Vec::from_iter(places)));
@@ -77,7 +77,8 @@ pub(crate) fn sweep_report(
     Report { title: first.name.clone(), ..report }
 }
 
-/// Takes the labels of one axis. A swept table has several, which become one: `phi threshold=8`.
+/// Takes the labels of one axis. An axis over a whole TOML table, such as `[detector]`, has
+/// several, which become one: `phi threshold=8`.
 fn axis_label(axis: &SweepAxis, labels: &mut impl Iterator<Item = String>) -> String {
     let mut words = Vec::new();
     for (column, label) in axis.columns.iter().zip(labels).filter(|(_, label)| !label.is_empty()) {
@@ -111,41 +112,42 @@ pub(crate) struct CellColumns {
 struct SweptColumn {
     name: String,
     /// The position of its key.
-    key: usize,
+    key_position: usize,
     /// Whether it has durations as numbers of seconds, instead of values as they were written.
     in_seconds: bool,
 }
 
 impl CellColumns {
-    /// The columns for a sweep over `keys`. `labels` has their values in each cell.
+    /// The columns for a sweep over `keys`. `labels` has their values in each setting.
     pub(crate) fn new(keys: &[String], labels: impl Iterator<Item = Vec<String>>) -> CellColumns {
         let mut has_duration = vec![false; keys.len()];
-        for labels_of_cell in labels {
-            for (key, label) in labels_of_cell.iter().enumerate() {
-                has_duration[key] |= seconds(label).is_some();
+        for labels_of_setting in labels {
+            for (key_position, label) in labels_of_setting.iter().enumerate() {
+                has_duration[key_position] |= seconds_text(label).is_some();
             }
         }
 
-        let taken = Summary::empty_table(&[], &[]).names();
+        let summary_columns = Summary::empty_table(&[], &[]).names();
         let mut swept = Vec::new();
-        for (key, path) in keys.iter().enumerate() {
+        for (key_position, path) in keys.iter().enumerate() {
             let mut name = column_name(unique_name(path, keys));
             // A key must not take the name of a result column unless it means the same. For
             // example, a real system can mean something else by `timeout`, which then becomes
             // `swept_timeout`.
-            let is_core = CORE_KEYS.iter().any(|(key, _)| key == path);
-            let is_taken = taken.contains(&name) || taken.contains(&format!("{name}_s"));
+            let is_core = CORE_KEYS.iter().any(|(core_key, _)| core_key == path);
+            let is_taken =
+                summary_columns.contains(&name) || summary_columns.contains(&format!("{name}_s"));
             if is_taken && !is_core {
                 name.insert_str(0, "swept_");
             }
-            swept.push(SweptColumn { name: name.clone(), key, in_seconds: false });
-            if has_duration[key] {
-                swept.push(SweptColumn { name: name + "_s", key, in_seconds: true });
+            swept.push(SweptColumn { name: name.clone(), key_position, in_seconds: false });
+            if has_duration[key_position] {
+                swept.push(SweptColumn { name: name + "_s", key_position, in_seconds: true });
             }
         }
 
         // The core columns are in every table anyway.
-        swept.retain(|column| !taken.contains(&column.name));
+        swept.retain(|column| !summary_columns.contains(&column.name));
         CellColumns { keys: keys.to_vec(), swept }
     }
 
@@ -163,8 +165,8 @@ impl CellColumns {
     /// The cells of a row.
     pub(crate) fn cells(&self, labels: &[String]) -> Vec<String> {
         let swept = self.swept.iter().map(|column| {
-            let label = &labels[column.key];
-            if column.in_seconds { seconds(label).unwrap_or_default() } else { label.clone() }
+            let label = &labels[column.key_position];
+            if column.in_seconds { seconds_text(label).unwrap_or_default() } else { label.clone() }
         });
         swept.collect()
     }
@@ -175,7 +177,7 @@ impl CellColumns {
         let setting = SETTING_COLUMNS.map(|column| {
             let (key, _) = CORE_KEYS.iter().find(|(_, name)| *name == column)?;
             let label = &labels[self.keys.iter().position(|swept| swept == key)?];
-            Some(seconds(label).unwrap_or(label.clone()))
+            Some(seconds_text(label).unwrap_or(label.clone()))
         });
         let mut cells = self.cells(labels);
         cells.extend(setting.map(Option::unwrap_or_default));
@@ -203,7 +205,7 @@ fn short_name(path: &str) -> &str {
 }
 
 /// The number of seconds, if the label is a duration with a unit.
-fn seconds(label: &str) -> Option<String> {
+fn seconds_text(label: &str) -> Option<String> {
     if !label.ends_with(char::is_alphabetic) {
         return None;
     }

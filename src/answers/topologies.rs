@@ -3,7 +3,7 @@
 //! The user's *own* scenario keeps its settings. Each other topology has got a timeout that aims at
 //! the same mean detection time, so that false positives and costs can be compared. The code has a
 //! *row* for each topology, as the CSV does, and only transposes the *scorecard*, which is the
-//! table for people.
+//! table for people. The *worst node* is the one without which most crashes go undetected.
 
 use hbsim_base::config::Assignment;
 use hbsim_base::units::{percent, precise_number, short_duration};
@@ -29,6 +29,7 @@ const FURTHER_COLUMNS: [&str; 5] =
 pub(crate) struct TopologiesReport<'a> {
     /// At least one. The first is the scenario itself, unless that has no finished run yet.
     pub rows: &'a [ComparedTopology<'a>],
+    /// Whether a crash was added to each run, so that there is a detection time to compare.
     pub has_added_crash: bool,
     /// The metrics that the user has asked for.
     pub shown: &'a [Metric],
@@ -65,8 +66,11 @@ impl TopologiesReport<'_> {
         overview.extend(conditions_notes(own));
         // At the same detection time, topologies differ most in their load, so that comes first.
         let mut charts = bar_charts(&topologies);
-        // `false` sorts before `true`.
-        charts.sort_by_key(|chart| (chart.name != "busiest-node", chart.name != "messages"));
+        charts.sort_by_key(|chart| match chart.name.as_str() {
+            "busiest-node" => 0,
+            "messages" => 1,
+            _ => 2,
+        });
         overview.extend(charts.into_iter().map(Block::Chart));
 
         let mut report = topologies.report(self.sentences(&summaries), Vec::new());
@@ -86,7 +90,7 @@ impl TopologiesReport<'_> {
     }
 
     /// The detection time at which all topologies aim: that of the scenario itself.
-    fn common_time(&self, summaries: &[Summary]) -> Option<f64> {
+    fn target_detection_time(&self, summaries: &[Summary]) -> Option<f64> {
         if self.rows[0].variant.is_own() { detection_time(&summaries[0]) } else { None }
     }
 
@@ -96,7 +100,7 @@ impl TopologiesReport<'_> {
         if self.has_added_crash {
             sentences.push("A crash was added to each run.".to_owned());
         }
-        sentences.push(match self.common_time(summaries).map(short_duration) {
+        sentences.push(match self.target_detection_time(summaries).map(short_duration) {
             Some(time) => format!("Each topology aims at your mean detection time of {time}."),
             None => {
                 "Your setting has no detection time in these runs, so the others may not match it."
@@ -106,9 +110,10 @@ impl TopologiesReport<'_> {
 
         for (row, summary) in self.rows.iter().zip(summaries) {
             let name = row.variant.name;
-            if let Some(how) = mismatch(summary, self.common_time(summaries)) {
+            if let Some(slower_or_faster) = mismatch(summary, self.target_detection_time(summaries))
+            {
                 sentences.push(format!(
-                    "But {name} is more than {} {how}, so compare it with care.",
+                    "But {name} is more than {} {slower_or_faster}, so compare it with care.",
                     percent(TOLERANCE)
                 ));
             }
@@ -135,6 +140,7 @@ impl TopologiesReport<'_> {
     fn scorecard(&self, topologies: &Alternatives) -> Vec<Block> {
         let mut columns = main_columns(topologies);
         if self.shown.is_empty() {
+            // Show all costs, even those that a sweep would leave out.
             columns.retain(|column| !COSTS.contains(column));
             columns.extend(COSTS);
         }
@@ -178,7 +184,7 @@ impl TopologiesReport<'_> {
             let worst = row.worst_node.as_ref();
             // In the order of `FURTHER_COLUMNS`.
             let further = [
-                mismatch(summary, self.common_time(summaries)).map(str::to_owned),
+                mismatch(summary, self.target_detection_time(summaries)).map(str::to_owned),
                 Some(extra_nodes(row)),
                 worst.filter(|worst| worst.undetected > 0.0).map(|worst| worst.node.clone()),
                 worst.map(|worst| precise_number(worst.undetected)),
@@ -198,8 +204,8 @@ fn detection_time(summary: &Summary) -> Option<f64> {
 }
 
 /// How a topology misses the common detection time, if it does.
-fn mismatch(summary: &Summary, common_time: Option<f64>) -> Option<&'static str> {
-    let ratio = detection_time(summary)? / common_time?;
+fn mismatch(summary: &Summary, target_detection_time: Option<f64>) -> Option<&'static str> {
+    let ratio = detection_time(summary)? / target_detection_time?;
     ((ratio - 1.0).abs() > TOLERANCE).then_some(if ratio > 1.0 { "slower" } else { "faster" })
 }
 

@@ -8,7 +8,7 @@ use hbsim_base::units::round_with;
 use hbsim_sim::results::{Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Scenario, worst_burst};
 
-use super::charts::is_bound;
+use super::charts::is_zero_with_upper_limit;
 
 /// Special cases, such as crashes of nodes that are already marked down, get a sentence or a column
 /// if they are more than this share of all. Fewer hardly change what a result means.
@@ -23,11 +23,12 @@ const NOTABLY_HIGHER: f64 = 2.0;
 pub(super) fn burst_sentence(
     scenario: &Scenario,
     runs: &[RunRecord],
-    results: &Estimates,
+    estimates: &Estimates,
 ) -> Option<String> {
     let counts = Vec::from_iter(runs.iter().map(|run| run.outcome.false_positives));
     let without_bursts = statistics::count(&counts, Bursts::NONE).interval?;
-    if results.get(Metric::FalsePositives)?.interval?.high < NOTABLY_HIGHER * without_bursts.high {
+    let with_bursts = estimates.get(Metric::FalsePositives)?.interval?;
+    if with_bursts.high < NOTABLY_HIGHER * without_bursts.high {
         return None;
     }
 
@@ -40,7 +41,11 @@ pub(super) fn burst_sentence(
 
 /// `12.6 s (12.5–12.7)`, or only the value if the interval says nothing more.
 pub(crate) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
-    if is_bound(estimate) { format(estimate.value) } else { with_interval(estimate, format) }
+    if is_zero_with_upper_limit(estimate) {
+        format(estimate.value)
+    } else {
+        with_interval(estimate, format)
+    }
 }
 
 /// Like [`format_estimate`], but a count of zero has its interval, too.
@@ -66,7 +71,8 @@ pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) 
     format!("{value} ({})", ends.join("–"))
 }
 
-/// Rounds the ends of a wide interval to two digits, because a third would be noise.
+/// Rounds the ends of a wide interval to two digits, because a third would be noise. For
+/// example, 1.23–4.56 becomes 1.2–4.6.
 pub(super) fn with_rounded_ends(estimate: Estimate) -> Estimate {
     /// Rounding outwards adds little to an interval whose ends differ by this factor.
     const WIDE: f64 = 2.0;

@@ -19,7 +19,10 @@ use hbsim_report::chart::{
     CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
 };
 
-use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES, MESSAGES};
+use super::columns::{
+    BUSIEST, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS, FALSE_POSITIVES,
+    MESSAGES,
+};
 use super::keys::name_of;
 use super::{Alternative, Alternatives, Key};
 use crate::answers::charts::{
@@ -41,8 +44,8 @@ const NEARLY_ALL: f64 = 0.85;
 
 /// What is drawn unless the user chooses, with the names of these charts.
 pub(super) const COLUMNS: [(&str, Column); 6] = [
-    ("failed-requests", FAILED_REQUESTS[0]),
-    ("failed-requests", FAILED_REQUESTS[1]),
+    ("failed-requests", FAILED_PER_MONTH),
+    ("failed-requests", FAILED_PER_RUN),
     ("false-positives", FALSE_POSITIVES),
     ("detection", DETECTION),
     ("messages", MESSAGES),
@@ -76,9 +79,9 @@ struct Layout<'a> {
     /// The best varied key, if all alternatives have it. Without it, a metric is drawn as bars.
     x_axis: Option<&'a Key>,
     /// The keys that tell the lines of a panel apart.
-    colour: Vec<&'a Key>,
+    colour_keys: Vec<&'a Key>,
     /// The keys that tell the panels apart.
-    panels: Vec<&'a Key>,
+    panel_keys: Vec<&'a Key>,
     /// The alternatives of each line in each panel, along the x axis.
     lines: Vec<Vec<&'a Alternative>>,
 }
@@ -99,18 +102,19 @@ impl<'a> Layout<'a> {
 
         // One other key becomes the colour, and the rest make panels. For the colour, a word wins
         // over a number; then the topology over other words; then the key with most values.
-        let mut panels = Vec::from_iter(&table.keys);
-        panels.retain(|key| varied_keys.iter().all(|varied| varied.name != key.name));
-        panels.sort_by_key(|key| {
+        let mut panel_keys = Vec::from_iter(&table.keys);
+        panel_keys.retain(|key| varied_keys.iter().all(|varied| varied.name != key.name));
+        panel_keys.sort_by_key(|key| {
             Reverse((!key.is_numeric, key.name == "topology", key.values.len()))
         });
-        let colour = if panels.is_empty() { Vec::new() } else { vec![panels.remove(0)] };
+        let colour_keys =
+            if panel_keys.is_empty() { Vec::new() } else { vec![panel_keys.remove(0)] };
 
         // If no key varies along the lines, each is a single point, so many more of them fit.
         let max_lines = if varied_keys.is_empty() { MAX_POINTS } else { MAX_GROUPS };
         let mut lines = Vec::new();
-        for panel in grouped(table.simulated(), &panels, MAX_GROUPS) {
-            lines.extend(grouped(panel, &colour, max_lines));
+        for panel in grouped(table.simulated(), &panel_keys, MAX_GROUPS) {
+            lines.extend(grouped(panel, &colour_keys, max_lines));
         }
 
         // Sort the lines, and thin them out: with 2,500 points in all, each keeps every third.
@@ -122,7 +126,7 @@ impl<'a> Layout<'a> {
                 *line = line.iter().copied().step_by(stride).collect();
             }
         }
-        Layout { table, varied_keys, x_axis, colour, panels, lines }
+        Layout { table, varied_keys, x_axis, colour_keys, panel_keys, lines }
     }
 
     /// In the trade-off, the lines run along the timeouts if there are any. They are compared best
@@ -133,7 +137,7 @@ impl<'a> Layout<'a> {
 
         let mut layout = Layout::new(table, timeouts_first);
         if layout.lines.len() <= MAX_GROUPS {
-            layout.colour.append(&mut layout.panels);
+            layout.colour_keys.append(&mut layout.panel_keys);
         }
         layout
     }
@@ -153,7 +157,7 @@ impl<'a> Layout<'a> {
 
     /// The name of a line. Where it is the only one, that is its topology.
     fn line_name(&self, one: &Alternative) -> String {
-        match name_of(self.colour.iter().copied(), one) {
+        match name_of(self.colour_keys.iter().copied(), one) {
             name if name.is_empty() => one.topology.to_owned(),
             name => name,
         }
@@ -250,7 +254,7 @@ impl<'a> Layout<'a> {
         let points = marks.iter().map(|mark| [mark.x, mark.y]).collect();
         Curve {
             name: self.line_name(first),
-            panel: name_of(self.panels.iter().copied(), first),
+            panel: name_of(self.panel_keys.iter().copied(), first),
             points,
             marks,
             ..Curve::default()
@@ -258,22 +262,22 @@ impl<'a> Layout<'a> {
     }
 
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
-        let mark = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
-        let name = name_of(self.colour.iter().chain(&self.varied_keys).copied(), one);
+        let finding = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
+        let name = name_of(self.colour_keys.iter().chain(&self.varied_keys).copied(), one);
         let estimate = one.finite_estimate(column)?;
         let [low, high] = interval_ends(estimate.interval);
 
         // The group gives a bar its colour. Bars have names, so several can share a colour.
-        let group = match self.colour.first().map(|key| key.name.as_str()) {
+        let group = match self.colour_keys.first().map(|key| key.name.as_str()) {
             Some(_) if !self.has_single_points() => self.line_name(one),
             // The first word is the kind: `phi` in `phi threshold=8`.
             Some("detector" | "latency") => self.line_name(one).split(' ').take(1).collect(),
             _ => one.topology.to_owned(),
         };
         Some(ErrorBar {
-            name: name + &mark,
+            name: name + &finding,
             group,
-            panel: name_of(self.panels.iter().copied(), one),
+            panel: name_of(self.panel_keys.iter().copied(), one),
             value: round_for_chart(estimate.value),
             low,
             high,
@@ -352,7 +356,7 @@ impl<'a> Layout<'a> {
             subtitle = format!("Not all {}s are drawn.", self.table.noun);
         }
         let summaries =
-            Vec::from_iter(columns.iter().map(|column| text_alternative(self.table, *column)));
+            Vec::from_iter(columns.iter().map(|column| range_sentence(self.table, *column)));
         Chart { subtitle, ..Chart::new(name, title, summaries.join(" "), drawing) }
     }
 }
@@ -429,7 +433,7 @@ fn heat_map(table: &Alternatives) -> Option<Chart> {
     Some(Chart::new(
         "heat-map",
         format!("{} by {} and {}", coloured.title(), y.label, x.label),
-        text_alternative(table, coloured),
+        range_sentence(table, coloured),
         Drawing::Heatmap { x, y, colour, cells },
     ))
 }
@@ -446,8 +450,8 @@ fn axis(table: &Alternatives, column: Column) -> NumberAxis {
     )
 }
 
-/// The text alternative of a chart: the lowest and the highest value.
-fn text_alternative(table: &Alternatives, column: Column) -> String {
+/// What a chart says to readers who cannot see it: the lowest and the highest value.
+fn range_sentence(table: &Alternatives, column: Column) -> String {
     let mut values = Vec::from_iter(table.all.iter().filter_map(|one| one.value(column.metric)));
     sort_by_number(&mut values, |value| *value);
     let range = match values.first().zip(values.last()) {

@@ -48,8 +48,10 @@ impl Column {
             Metric::FalsePositives => "false positives",
             _ => {
                 let usual = [DETECTION, MEDIAN, FALSE_POSITIVES, WRONG_OPINIONS, FALSE_DOWNTIME];
-                let mut usual = usual.iter().chain(&FAILED_REQUESTS).chain(&COSTS);
-                usual.find(|usual| usual.metric == metric).map_or(metric.name(), |usual| usual.name)
+                let mut named = usual.iter().chain(&FAILED_REQUESTS).chain(&COSTS);
+                named
+                    .find(|column| column.metric == metric)
+                    .map_or(metric.name(), |column| column.name)
             }
         };
         Column::with_interval(metric, name)
@@ -111,17 +113,19 @@ pub(super) const FALSE_POSITIVE_RATE: Column =
     Column::with_interval(Metric::FalsePositivesPerNodeDay, "false positives\nper node-day");
 const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
 const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
+/// [`FALSE_POSITIVE_RATE`] with a short heading, for use beside the count per run.
 const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
 const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
 const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime, "false\ndowntime");
 const ELECTIONS: Column = Column::plain(Metric::Elections, "elections");
 const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
 
-/// The best unit comes first. A fault that happens only once gives no rate.
-pub(super) const FAILED_REQUESTS: [Column; 2] = [
-    Column::with_interval(Metric::FailedRequestsPerMonth, "failed requests\nper month"),
-    Column::with_interval(Metric::FailedRequests, "failed requests"),
-];
+pub(super) const FAILED_PER_MONTH: Column =
+    Column::with_interval(Metric::FailedRequestsPerMonth, "failed requests\nper month");
+pub(super) const FAILED_PER_RUN: Column =
+    Column::with_interval(Metric::FailedRequests, "failed requests");
+/// The best unit comes first. A fault that happens only once gives no rate per month.
+pub(super) const FAILED_REQUESTS: [Column; 2] = [FAILED_PER_MONTH, FAILED_PER_RUN];
 
 pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond, "messages\nper s");
 pub(super) const BUSIEST: Column =
@@ -174,17 +178,20 @@ fn detection_columns(table: &Alternatives) -> Vec<Column> {
         .into_iter()
         .find(|time| has_goal(table, *time))
         .unwrap_or(DETECTION_TIMES[0]);
-    time.has_interval = table.largest_error(time) > MAX_ERROR_WITHOUT_INTERVAL;
+    time.has_interval = table.largest_relative_error(time) > MAX_ERROR_WITHOUT_INTERVAL;
+
+    let mut left_out = vec![UNDETECTED, UNNOTICED];
+    left_out.retain(|column| table.has_any(column.metric));
+    if is_notable(table, ALREADY_DOWN, CRASHES) {
+        left_out.push(ALREADY_DOWN);
+    }
 
     let mut columns = vec![time];
-    columns.extend([UNDETECTED, UNNOTICED].iter().filter(|column| table.has_any(column.metric)));
-    if is_notable(table, ALREADY_DOWN, CRASHES) {
-        columns.push(ALREADY_DOWN);
-    }
     // These counts are parts of all crashes. If the rows agree on that number, a note gives it.
-    if columns.len() > 1 && table.shared(|one| one.value(CRASHES.metric)).is_none() {
-        columns.insert(1, CRASHES);
+    if !left_out.is_empty() && table.shared(|one| one.value(CRASHES.metric)).is_none() {
+        columns.push(CRASHES);
     }
+    columns.extend(left_out);
     columns
 }
 
@@ -239,6 +246,7 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
         columns.push(ELECTIONS);
     }
 
+    // A flap is a node that is marked down again within a minute.
     // Flaps that are not due to crashes only repeat the false positives.
     let flaps_by_crashes = table.visible_rows().any(|one| {
         exceeds(one.value(Metric::Flaps), 1.0, one.value(Metric::WrongOpinions))
@@ -252,8 +260,7 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
 
 /// Failed requests and other consequences, if there are any.
 fn client_columns(table: &Alternatives) -> Vec<Column> {
-    let [_, per_run] = FAILED_REQUESTS;
-    let mut columns = vec![table.first_in_all_rows(&FAILED_REQUESTS).unwrap_or(per_run)];
+    let mut columns = vec![table.first_in_all_rows(&FAILED_REQUESTS).unwrap_or(FAILED_PER_RUN)];
     for column in CONSEQUENCES {
         // Where the election is the verdict, the failover time only repeats the detection time.
         let is_new = table.visible_rows().any(|one| {

@@ -23,7 +23,7 @@ pub(crate) struct Key {
     /// Its position among the labels of an alternative.
     position: usize,
     pub is_numeric: bool,
-    /// Its different values. Numbers are in ascending order.
+    /// Its different labels. Numbers are in ascending order.
     pub values: Vec<String>,
 }
 
@@ -33,9 +33,10 @@ impl Key {
         let labels = rows.iter().map(|row| &row.labels[position]).filter(|label| !label.is_empty());
         let mut values = Vec::from_iter(labels.filter(|label| seen.insert(*label)).cloned());
 
-        let is_numeric = !values.is_empty() && values.iter().all(|value| number(value).is_finite());
+        let is_numeric =
+            !values.is_empty() && values.iter().all(|value| parse_number(value).is_finite());
         if is_numeric {
-            sort_by_number(&mut values, |value| number(value));
+            sort_by_number(&mut values, |value| parse_number(value));
         }
         Key { name: name.to_owned(), position, is_numeric, values }
     }
@@ -61,9 +62,9 @@ impl Key {
         !self.label(row).is_empty()
     }
 
-    /// Its value in a row, if it is numeric.
+    /// Its value in a row. Only for a numeric key that applies to that row.
     pub(super) fn number(&self, row: &Alternative) -> f64 {
-        number(self.label(row))
+        parse_number(self.label(row))
     }
 
     /// The position of a row's value in `values`.
@@ -71,14 +72,14 @@ impl Key {
         self.values.iter().position(|value| value == self.label(row))
     }
 
-    /// Its axis, if it is numeric.
+    /// Its axis. Only for a numeric key.
     pub(super) fn axis(&self) -> NumberAxis {
-        let is_time = self.values.iter().any(|value| value.parse::<f64>().is_err());
-        let axis = if is_time { time_axis(&self.name) } else { number_axis(&self.name) };
+        let has_time_unit = self.values.iter().any(|value| value.parse::<f64>().is_err());
+        let axis = if has_time_unit { time_axis(&self.name) } else { number_axis(&self.name) };
 
         // Values such as 1, 10, 100, 1000 and 10,000 would crowd at one end of a linear axis.
         let [first, middle, last] = [0, self.values.len() / 2, self.values.len() - 1]
-            .map(|position| number(&self.values[position]));
+            .map(|position| parse_number(&self.values[position]));
         let is_crowded =
             first > 0.0 && last >= MIN_LOGARITHMIC_RATIO * first && middle < CROWDED_SHARE * last;
         NumberAxis { logarithmic: is_crowded, ..axis }
@@ -86,11 +87,12 @@ impl Key {
 }
 
 /// A label as a number, with durations in seconds. It is NaN for a word.
-fn number(label: &str) -> f64 {
+fn parse_number(label: &str) -> f64 {
     label.parse::<Span>().map(Span::seconds).or_else(|_| label.parse()).unwrap_or(f64::NAN)
 }
 
-/// The values of some keys in a row: `gossip, timeout 10s`. A word speaks for itself.
+/// The values of some keys in a row: `gossip, timeout 10s`. A word speaks for itself, but a
+/// number, `true` or `false` needs the name of its key.
 pub(super) fn name_of<'a>(keys: impl IntoIterator<Item = &'a Key>, row: &Alternative) -> String {
     let mut parts = Vec::new();
     for key in keys.into_iter().filter(|key| key.applies_to(row)) {

@@ -1,4 +1,7 @@
 //! The notes below a table of alternatives, and the remarks that go with CSV and JSON.
+//!
+//! An *alternative* is one row of a sweep or a comparison. A note only appears if the table needs
+//! it. For example, "Brackets give the 95 % interval." needs a cell with such brackets.
 
 use hbsim_base::units::{counted, format_number, round_with};
 use hbsim_report::{Block, NOT_SHOWN, Remark};
@@ -7,7 +10,7 @@ use hbsim_sim::results::Metric;
 use super::columns::{ALREADY_DOWN, CRASHES, Column, UNDETECTED, UNNOTICED};
 use super::sentences::rare_faults_sentence;
 use super::{Alternatives, MAX_ROWS, OWN_SETTING};
-use crate::answers::charts::{is_bound, upper_bound};
+use crate::answers::charts::{is_zero_with_upper_limit, upper_bound};
 use crate::answers::expectations::Grade;
 use crate::answers::setup::{few_runs_note, few_runs_remark, list_text};
 
@@ -24,7 +27,8 @@ pub(crate) fn below_table(
     notes.extend(column_notes(rows, columns));
     notes.extend(mark_notes(rows));
     notes.extend(burst_sentence(rows));
-    if rows.has_any(Metric::FollowedNodes) {
+    let is_sampled = rows.has_any(Metric::FollowedNodes);
+    if is_sampled {
         notes.push(
             "In large clusters, false positives are scaled up from a sample of the nodes."
                 .to_owned(),
@@ -44,6 +48,7 @@ pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<Strin
                 .to_owned(),
         );
     }
+    // These columns count some of the crashes, so the reader needs the number of all.
     if [UNDETECTED, UNNOTICED, ALREADY_DOWN].iter().any(|part| columns.contains(part))
         && let Some(crashes) = rows.shared(|one| one.value(CRASHES.metric)).flatten()
     {
@@ -57,28 +62,29 @@ pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<Strin
     }
 
     // A detection time whose intervals are all narrow has this note instead.
-    if let Some(time) = columns.iter().find(|one| one.is_detection_time() && !one.has_interval)
-        && rows.largest_error(*time) > 0.0
+    if let Some(detection) = columns.iter().find(|one| one.is_detection_time() && !one.has_interval)
+        && rows.largest_relative_error(*detection) > 0.0
     {
-        let percent = (100.0 * rows.largest_error(*time)).ceil();
+        let percent = (100.0 * rows.largest_relative_error(*detection)).ceil();
         sentences.push(format!("Detection times are good to ±{percent} %."));
     }
 
     sentences.extend(zeros_sentence(rows, columns));
 
-    let mut missing = Vec::new();
+    let mut without_value = Vec::new();
     for &metric in &rows.chosen {
         if rows.all.iter().all(|one| one.estimate(metric).is_none()) {
-            missing.push(metric.name());
+            without_value.push(metric.name());
         }
     }
-    if !missing.is_empty() {
-        sentences.push(format!("These runs give no value for {}.", list_text(&missing)));
+    if !without_value.is_empty() {
+        sentences.push(format!("These runs give no value for {}.", list_text(&without_value)));
     }
     sentences
 }
 
-/// Gives the upper limits of the counts of zero in these columns, if there are such counts.
+/// Gives the upper limits of the counts of zero in these columns, if there are such counts. An
+/// event that no run has seen may still happen, and the limit says how often at most.
 fn zeros_sentence(rows: &Alternatives, columns: &[Column]) -> Option<String> {
     // Counts per run share one upper limit for their zeros, but each rate has its own unit.
     let (per_run, rates): (Vec<Column>, Vec<Column>) =
@@ -101,8 +107,10 @@ fn limit_of_zeros(rows: &Alternatives, columns: &[Column]) -> Option<String> {
     let estimates = columns
         .iter()
         .flat_map(|column| rows.visible_rows().filter_map(|one| one.estimate(column.metric)));
-    let limit =
-        estimates.filter(|estimate| is_bound(*estimate)).map(upper_bound).reduce(f64::max)?;
+    let limit = estimates
+        .filter(|estimate| is_zero_with_upper_limit(*estimate))
+        .map(upper_bound)
+        .reduce(f64::max)?;
     Some(format_number(round_with(limit, 2, f64::ceil)))
 }
 
@@ -124,7 +132,7 @@ fn mark_notes(rows: &Alternatives) -> Vec<String> {
 
 /// Why an interval of false positives is wide, for the first row in which it is.
 fn burst_sentence(rows: &Alternatives) -> Option<String> {
-    rows.all.iter().find_map(|one| one.burst.clone())
+    rows.all.iter().find_map(|one| one.burst_sentence.clone())
 }
 
 /// What readers of CSV and JSON should know about the numbers.

@@ -1,4 +1,7 @@
 //! The sentences above a table of alternatives: the answer, and what was simulated.
+//!
+//! An *alternative* is one row of a sweep or a comparison. `rows.noun` is what a sentence calls it,
+//! such as "setting".
 
 use std::collections::BTreeSet;
 
@@ -12,7 +15,8 @@ use crate::answers::findings::Finding;
 use crate::answers::rare_faults::too_short_sentence;
 use crate::answers::setup::{list_text, range_text};
 
-/// A sentence for each mark that occurs, in their fixed order.
+/// A sentence for each kind of finding that marks a row: `In 2 settings (overload), a node gets
+/// more messages than it can handle.`
 pub(super) fn finding_sentences(rows: &Alternatives) -> Vec<String> {
     let mut sentences = Vec::new();
     for finding in rows.findings() {
@@ -24,6 +28,7 @@ pub(super) fn finding_sentences(rows: &Alternatives) -> Vec<String> {
     sentences
 }
 
+/// How many rows meet their goals. The goals are listed if all rows have the same.
 pub(super) fn goals_sentence(rows: &Alternatives) -> Option<String> {
     let grades = Vec::from_iter(rows.all.iter().filter_map(|one| Grade::of_all(&one.goals)));
     if grades.is_empty() {
@@ -32,39 +37,44 @@ pub(super) fn goals_sentence(rows: &Alternatives) -> Option<String> {
 
     let met = grades.iter().filter(|grade| **grade == Grade::Met).count();
     let verb = if met == 1 { "is" } else { "are" };
-    let goals =
-        rows.shared(|one| list_text(&Vec::from_iter(one.goals.iter().map(|one| &one.goal))));
+    let common_goals =
+        rows.shared(|one| list_text(&Vec::from_iter(one.goals.iter().map(|result| &result.goal))));
     Some(format!(
         "{met} of {} {verb} shown to meet the goals ({MET}){}.",
         counted(grades.len() as f64, rows.noun),
-        goals.map_or(String::new(), |goals| format!(": {goals}"))
+        common_goals.map_or(String::new(), |goals| format!(": {goals}"))
     ))
 }
 
 /// What was simulated: `200 nodes, 20 runs of 30 min each, with pauses.`
 pub(crate) fn setup_sentence(rows: &Alternatives) -> String {
-    // `10 to 200`. The zero of a row that had no runs does not count as the lowest value.
-    let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
-        let values = rows.all.iter().filter(|one| one.why_no_result.is_none()).map(value);
-        let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
-        range_text(low, values.fold(0.0, f64::max), format)
-    };
     let plural = |count: &str| if count == "1" { "" } else { "s" };
-    let nodes = range(|one| one.nodes.into(), format_number);
-    let runs = range(|one| one.runs.into(), format_number);
-    let duration = range(|one| one.duration.seconds(), short_duration);
+    let nodes = range_over(rows, |one| one.nodes.into(), format_number);
+    let runs = range_over(rows, |one| one.runs.into(), format_number);
+    let duration = range_over(rows, |one| one.duration.seconds(), short_duration);
 
     // Describe the conditions as exactly as all rows agree on them.
-    let conditions = rows.shared(|one| one.conditions.clone());
-    let conditions =
-        conditions.or_else(|| rows.shared(|one| one.conditions_without_lengths.clone()));
+    let conditions = rows
+        .shared(|one| one.conditions.clone())
+        .or_else(|| rows.shared(|one| one.conditions_without_lengths.clone()))
+        .unwrap_or_else(|| different_conditions(rows));
     format!(
-        "{nodes} node{}, {runs} run{} of {duration} for each {}, {}.",
+        "{nodes} node{}, {runs} run{} of {duration} for each {}, {conditions}.",
         plural(&nodes),
         plural(&runs),
-        rows.noun,
-        conditions.unwrap_or_else(|| different_conditions(rows))
+        rows.noun
     )
+}
+
+/// `10 to 200`. The zero of a row that had no runs does not count as the lowest value.
+fn range_over(
+    rows: &Alternatives,
+    of_row: fn(&Alternative) -> f64,
+    format: fn(f64) -> String,
+) -> String {
+    let values = rows.all.iter().filter(|one| one.why_no_result.is_none()).map(of_row);
+    let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
+    range_text(low, values.fold(0.0, f64::max), format)
 }
 
 fn different_conditions(rows: &Alternatives) -> String {
@@ -75,7 +85,7 @@ fn different_conditions(rows: &Alternatives) -> String {
     format!("with {} in some or all of them", list_text(&Vec::from_iter(faults)))
 }
 
-/// The cost, if it needs no column.
+/// The cost, if it needs no column and the user has not chosen other metrics with `--show`.
 pub(super) fn common_cost_sentence(rows: &Alternatives) -> Option<String> {
     if !rows.chosen.is_empty() || !cost_columns(rows).is_empty() {
         return None;

@@ -1,5 +1,7 @@
 //! The tables of alternatives. Each begins with the keys, which are followed by metrics.
 //!
+//! An *alternative* is a row, and a *key* is something in which the rows differ, such as `timeout`.
+//!
 //! In a [`ReportTable`], a heading that begins with `#` marks a column of numbers. A column whose
 //! cells are all empty is not added.
 
@@ -7,7 +9,7 @@ use hbsim_base::units::short_number;
 use hbsim_report::{Block, ReportTable, Section};
 use hbsim_sim::results::Metric;
 
-use super::columns::{COSTS, Column, FAILED_REQUESTS, main_columns};
+use super::columns::{COSTS, Column, FAILED_REQUESTS, MESSAGES, main_columns};
 use super::notes::column_notes;
 use super::{Alternative, Alternatives, MAX_ROWS, OWN_SETTING};
 use crate::answers::expectations::Grade;
@@ -22,8 +24,8 @@ pub(super) fn main_table(rows: &Alternatives) -> Block {
 /// The keys, the marks for goals, and these columns.
 pub(crate) fn table_of(rows: &Alternatives, columns: &[Column]) -> ReportTable {
     let mut table = table_of_keys(rows);
-    let marks = rows.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
-    table.add_column("", marks.map(str::to_owned));
+    let grades = rows.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
+    table.add_column("", grades.map(str::to_owned));
     add_columns(rows, &mut table, columns);
     table
 }
@@ -37,7 +39,8 @@ pub(super) fn details(rows: &Alternatives) -> Section {
         let is_shown =
             metric == Metric::FalsePositives || shown.iter().any(|column| column.metric == metric);
         let mut neighbours = rows.visible_rows().zip(rows.visible_rows().skip(1));
-        if !is_shown && neighbours.any(|(a, b)| a.value(metric) != b.value(metric)) {
+        let differs = neighbours.any(|(a, b)| a.value(metric) != b.value(metric));
+        if !is_shown && differs {
             columns.push(Column::of(metric));
         }
     }
@@ -57,7 +60,8 @@ fn table_of_keys(rows: &Alternatives) -> ReportTable {
     let mut table = ReportTable { rows: empty_rows, ..ReportTable::default() };
     for (number, key) in (1..).zip(&rows.keys) {
         let alignment = if key.is_numeric { "#" } else { "" };
-        // The first key is not repeated in each row, so the mark goes with the last.
+        // A mark points to the user's own setting. The first key is not repeated in each row, so
+        // the mark goes with the last key.
         let has_mark = number == rows.keys.len() && rows.visible_rows().any(|one| one.is_own);
         let labels = rows.all.iter().map(|one| {
             let label = key.label(one);
@@ -107,8 +111,8 @@ fn add_columns(rows: &Alternatives, table: &mut ReportTable, columns: &[Column])
         if let Some(added) = table.columns.get_mut(position) {
             added.omits_repeats = COSTS.contains(&column);
             // If the table is too wide, the costs move below it together. So each column may
-            // start a new part of the table, except for the costs after the first.
-            added.starts_part = !COSTS[1..].contains(&column);
+            // start a new part of the table, except for the costs that follow the messages.
+            added.starts_part = column == MESSAGES || !COSTS.contains(&column);
         }
 
         // Failed requests only get the room for their causes if these tell rows apart.

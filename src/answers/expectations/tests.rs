@@ -339,7 +339,7 @@ fn expectations_with_two_bounds_use_both_interval_ends() {
     ] {
         let result = check("detection_s_mean", bound, &runs_with_crashes);
         assert_eq!(result.is_met(), met, "{}", result.text());
-        assert!(result.result.starts_with("19.84 s (17."), "{}", result.text());
+        assert!(result.measured.starts_with("19.84 s (17."), "{}", result.text());
     }
 }
 

@@ -1,5 +1,7 @@
 //! Data for charts that run records do not keep: single wrong opinions, and messages over time. It
 //! is counted per time bin, so that its size does not depend on the number of events.
+//!
+//! For example, runs of 1 h get bins of 1 min, and the first bin adds up the first minute of all.
 
 use std::io;
 
@@ -11,8 +13,8 @@ use hbsim_sim::scenario::Scenario;
 pub(crate) struct ChartData {
     /// The length of a bin.
     pub(super) bin_width: Span,
-    /// The end of the warm-up.
-    from: Span,
+    /// The time at the start of a run that charts leave out.
+    warmup: Span,
     /// The duration of a run.
     duration: Span,
     /// The number of wrong opinions that began in each bin, by cause.
@@ -34,13 +36,13 @@ impl ChartData {
     pub(crate) fn of(scenario: &Scenario) -> ChartData {
         let duration = scenario.duration;
         let bin_width = round_bin_width(duration);
-        let bins = (duration.nanos() / bin_width.nanos() + 1) as usize;
+        let bin_count = (duration.nanos() / bin_width.nanos() + 1) as usize;
         ChartData {
             bin_width,
-            from: scenario.warmup,
+            warmup: scenario.warmup,
             duration,
-            wrong_opinions: vec![[0; Cause::ALL.len()]; bins],
-            messages: vec![vec![0; scenario.topology.message_kinds().len()]; bins],
+            wrong_opinions: vec![[0; Cause::ALL.len()]; bin_count],
+            messages: vec![vec![0; scenario.topology.message_kinds().len()]; bin_count],
         }
     }
 
@@ -55,7 +57,7 @@ impl ChartData {
         let mut bins = Vec::new();
         for number in 0..self.wrong_opinions.len() {
             let start = self.bin_width.times(number as u64);
-            let from = start.max(self.from);
+            let from = start.max(self.warmup);
             let until = (start + self.bin_width).min(self.duration);
             if from < until {
                 bins.push((number, TimeRange { from: from.seconds(), until: until.seconds() }));

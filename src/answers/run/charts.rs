@@ -125,8 +125,8 @@ pub(super) fn wrong_opinions_over_time(report: &RunReport<'_>) -> Option<Chart> 
     let data = report.chart_data;
     // Only the first wrong opinions of a run have a time. They alone would suggest that there
     // are no later ones.
-    let all = data.wrong_opinion_count() as f64;
-    if all == 0.0 || all != report.total(Metric::WrongOpinions) {
+    let count = data.wrong_opinion_count() as f64;
+    if count == 0.0 || count != report.total(Metric::WrongOpinions) {
         return None;
     }
 
@@ -147,7 +147,7 @@ pub(super) fn wrong_opinions_over_time(report: &RunReport<'_>) -> Option<Chart> 
     }
 
     // With a single observer, each wrong opinion is a false positive, and needs no second name.
-    let noun = if all == report.total(Metric::FalsePositives) {
+    let noun = if count == report.total(Metric::FalsePositives) {
         "false positive"
     } else {
         "wrong opinion"
@@ -156,7 +156,7 @@ pub(super) fn wrong_opinions_over_time(report: &RunReport<'_>) -> Option<Chart> 
     Some(Chart::new(
         "false-positives",
         format!("When did {noun}s begin?"),
-        format!("The bars show when {} began.", counted(all, noun)),
+        format!("The bars show when {} began.", counted(count, noun)),
         Drawing::StackedBars {
             x: time_axis("time in the run"),
             y: number_axis(format!("{noun}s per {bin_width}, all runs")),
@@ -176,20 +176,20 @@ fn planned_faults(report: &RunReport<'_>) -> Vec<VerticalLine> {
         };
         let periods =
             timing.planned_periods().take_while(|one| one.start < report.scenario.duration);
+        // One more than the limit is enough to see that there are too many.
         let periods = Vec::from_iter(periods.take(MAX_SHADED_PERIODS + 1));
         if periods.len() > MAX_SHADED_PERIODS {
             continue;
         }
 
-        let mut label = faults_noun(fault).to_owned();
-        for period in periods {
+        for (position, period) in periods.into_iter().enumerate() {
+            let label = if position == 0 { faults_noun(fault) } else { "" };
             // A crash without a restart is a line. A shade would hide all later faults.
             let is_moment = fault.stops_nodes() && timing.duration().is_none();
             lines.push(VerticalLine {
                 at: period.start.seconds(),
                 until: Some(if is_moment { period.start } else { period.end }.seconds()),
-                // This leaves an empty label for the later periods.
-                label: std::mem::take(&mut label),
+                label: label.to_owned(),
             });
         }
     }
@@ -207,9 +207,9 @@ pub(super) fn messages_over_time(report: &RunReport<'_>) -> Option<Chart> {
     }
 
     // A constant rate needs no chart.
-    let rates = || bars.iter().map(|bar| bar.heights.iter().sum::<f64>());
-    let min = rates().reduce(f64::min)?;
-    let max = rates().reduce(f64::max)?;
+    let total_rates = || bars.iter().map(|bar| bar.heights.iter().sum::<f64>());
+    let min = total_rates().reduce(f64::min)?;
+    let max = total_rates().reduce(f64::max)?;
     if !differ(min, max) {
         return None;
     }

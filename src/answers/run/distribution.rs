@@ -21,22 +21,23 @@ const MAX_BARS: usize = 28;
 /// If some values are infinite, the curve ends below 1.
 pub(super) fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
     let total = sorted.len();
-    let sorted = &sorted[..sorted.partition_point(|value| value.is_finite())];
-    let (Some(first), Some(last)) = (sorted.first(), sorted.last()) else {
+    let finite = &sorted[..sorted.partition_point(|value| value.is_finite())];
+    let (Some(first), Some(last)) = (finite.first(), finite.last()) else {
         return Vec::new();
     };
 
-    let width = (last - first) / RESOLUTION;
+    let visible_width = (last - first) / RESOLUTION;
     let mut points = vec![[round_for_chart(*first), 0.0]];
     let mut count = 0;
-    for equal_values in sorted.chunk_by(f64::eq) {
+    for equal_values in finite.chunk_by(f64::eq) {
         let value = equal_values[0];
         count += equal_values.len();
         let share = count as f64 / total as f64;
 
-        let [last_x, last_y] = points[points.len() - 1];
-        let is_visible = value - last_x >= width || share - last_y >= 1.0 / RESOLUTION;
-        let is_first_or_last = points.len() == 1 || count == sorted.len();
+        let [previous_value, previous_share] = points[points.len() - 1];
+        let is_visible =
+            value - previous_value >= visible_width || share - previous_share >= 1.0 / RESOLUTION;
+        let is_first_or_last = points.len() == 1 || count == finite.len();
         if is_visible || is_first_or_last {
             points.push([round_for_chart(value), round_for_chart(share)]);
         }
@@ -44,19 +45,20 @@ pub(super) fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
     points
 }
 
-/// The histogram of `sorted` values, which must not all be equal. More values get more bars.
+/// The histogram of `sorted` values, which must not all be equal. More values get more bars:
+/// half the square root of their number, so 400 values get 10 bars.
 pub(super) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
     let (Some(min), Some(max)) = (sorted.first(), sorted.last()) else { return Vec::new() };
-    let count = (sorted.len().isqrt() / 2).clamp(MIN_BARS, MAX_BARS);
-    let width = (max - min) / count as f64;
+    let bar_count = (sorted.len().isqrt() / 2).clamp(MIN_BARS, MAX_BARS);
+    let width = (max - min) / bar_count as f64;
 
     let edge = |number: usize| round_for_chart(min + width * number as f64);
-    let mut bars: Vec<StackedBar> = (0..count)
+    let mut bars: Vec<StackedBar> = (0..bar_count)
         .map(|bar| StackedBar { from: edge(bar), until: edge(bar + 1), heights: vec![0.0] })
         .collect();
     for value in sorted {
         let bar = ((value - min) / width) as usize;
-        bars[bar.min(count - 1)].heights[0] += 1.0;
+        bars[bar.min(bar_count - 1)].heights[0] += 1.0;
     }
     bars
 }

@@ -1,4 +1,7 @@
 //! How long the false positives lasted, and what caused them.
+//!
+//! A run counts them by [`DurationClass`], such as "10 ms to 100 ms". Very brief ones are *near
+//! misses*: a slightly longer timeout may have avoided them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,7 +18,7 @@ use crate::answers::charts::{round_for_chart, share_axis};
 /// More bars would not fit on one screen with the table.
 const MAX_BARS: usize = 6;
 /// A timeout that grows by at most this share is only slightly longer.
-const SLIGHTLY: f64 = 0.1;
+const SLIGHT_INCREASE: f64 = 0.1;
 
 /// Counts the false positives of all runs by their duration and, if it is known, their cause.
 fn false_positives_by_duration(
@@ -31,7 +34,8 @@ fn false_positives_by_duration(
     counts
 }
 
-/// A bar for each duration and cause, if there are false positives. The rarest share a bar.
+/// A bar for each duration and cause, if there are false positives. If there would be too
+/// many bars, the rarest cases are added up in a last one.
 pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
     let mut counts = Vec::from_iter(false_positives_by_duration(report));
     let all: f64 = counts.iter().map(|(_, count)| *count as f64).sum();
@@ -39,6 +43,7 @@ pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
     if counts.len() > MAX_BARS {
         counts.sort_by_key(|(_, count)| Reverse(*count));
         others = counts.drain(MAX_BARS - 1..).map(|(_, count)| count).sum();
+        // Back to the order of the durations.
         counts.sort();
     }
 
@@ -78,7 +83,7 @@ pub(super) fn longer_timeout_hint(report: &RunReport<'_>) -> Option<String> {
         return None;
     }
 
-    let brief = DurationClass::UpTo(scenario.timeout().shortest()?.scaled(SLIGHTLY));
+    let brief = DurationClass::UpTo(scenario.timeout().shortest()?.scaled(SLIGHT_INCREASE));
     let mut near_misses = 0.0;
     for ((duration, cause), count) in false_positives_by_duration(report) {
         // After its own pause, an observer corrects itself at once, however late it is.
@@ -100,11 +105,11 @@ pub(super) fn longer_timeout_hint(report: &RunReport<'_>) -> Option<String> {
     ))
 }
 
-/// `10 ms to 100 ms`
+/// `10 ms to 100 ms`. The first class has no lower limit, and reads `up to 1 ms`.
 fn duration_text(class: DurationClass) -> String {
-    let shorter =
+    let lower_limit =
         DurationClass::LIMITS.into_iter().rfind(|limit| DurationClass::UpTo(*limit) < class);
-    let from = shorter.map_or("up".to_owned(), |limit| short_duration(limit.seconds()));
+    let from = lower_limit.map_or("up".to_owned(), |limit| short_duration(limit.seconds()));
     match class {
         DurationClass::UpTo(limit) => format!("{from} to {}", short_duration(limit.seconds())),
         DurationClass::Longer => format!("over {from}"),

@@ -96,7 +96,7 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
             // There were none, so give the upper limit of their rate if it is known.
             let Some(rate) = rate else { return format!("0 in {}", counted(report.runs(), "run")) };
             let limit = how_often_at_most(upper_bound(rate));
-            return format!("0 in {}: {limit} per node", report.node_days());
+            return format!("0 in {}: {limit} per node", report.node_days_text());
         }
     };
 
@@ -166,7 +166,7 @@ fn split_brain_fact(report: &RunReport<'_>) -> Option<String> {
         return None;
     }
     let at_least = if properties.speed.follows_sample { "at least " } else { "" };
-    Some(format!("{at_least}{}", report.time_per_fault(total)))
+    Some(format!("{at_least}{}", report.total_time_text(total)))
 }
 
 fn unmonitored_fact(report: &RunReport<'_>) -> Option<String> {
@@ -203,7 +203,7 @@ fn wrong_opinions_fact(report: &RunReport<'_>) -> Option<String> {
     })
 }
 
-/// How many nodes stood for all, if the tables only had a sample.
+/// How many nodes stood for all, if a large cluster only followed a sample of its nodes.
 fn followed_fact(report: &RunReport<'_>) -> Option<String> {
     let nodes = report.summary.estimate(Metric::FollowedNodes)?.value.round();
     Some(format!(
@@ -239,22 +239,22 @@ fn elections_fact(report: &RunReport<'_>) -> Option<String> {
 
 /// How long the cluster has no leader, and how long it has two.
 fn leaders_fact(report: &RunReport<'_>) -> Option<String> {
-    let two = match report.value(Metric::TwoLeaders)? {
+    let two_leaders = match report.value(Metric::TwoLeaders)? {
         0.0 => "never two at once".to_owned(),
-        total => format!("two at once for {}", report.time_per_fault(total)),
+        total => format!("two at once for {}", report.total_time_text(total)),
     };
 
     // A time per crash leaves out the first election, because no crash has caused it.
-    let leaderless = report.sum_over_runs(|run| {
+    let leaderless_s = report.sum_over_runs(|run| {
         let leadership = run.leadership();
         let at_start =
             if report.only_crashes_matter() { leadership.first_election_nanos } else { 0 };
         leadership.leaderless_nanos.saturating_sub(at_start) as f64 / 1e9
     });
-    if leaderless == 0.0 {
-        return Some(two);
+    if leaderless_s == 0.0 {
+        return Some(two_leaders);
     }
-    Some(format!("missing for {}; {two}", report.time_per_fault(leaderless)))
+    Some(format!("missing for {}; {two_leaders}", report.total_time_text(leaderless_s)))
 }
 
 fn collapse_fact(report: &RunReport<'_>) -> Option<String> {
@@ -373,12 +373,12 @@ fn silent_regions_fact(report: &RunReport<'_>) -> Option<String> {
 fn cost_fact(report: &RunReport<'_>) -> Option<String> {
     let messages = report.value(Metric::MessagesPerSecond)?;
     let busiest = report.value(Metric::BusiestNodeMessagesPerSecond)?;
-    let busiest = match report.scenario.cluster().monitors {
+    let bottleneck = match report.scenario.cluster().monitors {
         1 => "all through one monitor".to_owned(),
         _ => format!("busiest node {} messages/s", short_number(busiest)),
     };
     Some(format!(
-        "{} messages/s, {}, {busiest}",
+        "{} messages/s, {}, {bottleneck}",
         short_number(messages),
         byte_rate(report.value(Metric::BytesPerSecond)?)
     ))

@@ -26,7 +26,7 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
     sentences.extend(report.summary.omission_sentences());
 
     let others = [
-        // These findings put no mark on a row of a sweep.
+        // What else went wrong. Unlike a `Finding`, it is only told of a single scenario.
         killed_sentence(report),
         unwatched_sentence(report),
         no_majority_sentence(report),
@@ -48,9 +48,10 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
 /// Says how long two nodes lead at once or, without elections, how long the two sides of a
 /// partition mark each other down.
 fn split_brain_sentence(report: &RunReport<'_>) -> Option<String> {
+    // Only a topology with elections has this metric.
     if let Some(total) = report.value(Metric::TwoLeaders) {
         return (total > 0.0)
-            .then(|| format!("Two nodes lead at once for {}.", report.time_per_fault(total)));
+            .then(|| format!("Two nodes lead at once for {}.", report.total_time_text(total)));
     }
 
     let total = report.total(Metric::SplitBrain);
@@ -59,14 +60,14 @@ fn split_brain_sentence(report: &RunReport<'_>) -> Option<String> {
     (is_lasting && report.total(Metric::FalsePositivesPartition) > 0.0).then(|| {
         format!(
             "The two sides mark each other down for {}: a split brain.",
-            report.time_per_fault(total)
+            report.total_time_text(total)
         )
     })
 }
 
 /// A metric in node-seconds as a share of the time of all nodes, if that is more than half.
 /// The other sentences then describe only a small part of what happens.
-fn most_of_node_time(report: &RunReport<'_>, metric: Metric) -> Option<String> {
+fn percent_if_most_of_node_time(report: &RunReport<'_>, metric: Metric) -> Option<String> {
     let all =
         f64::from(report.scenario.watched_nodes()) * report.sum_over_runs(|run| run.counted_s);
     let share = report.total(metric) / all;
@@ -78,12 +79,12 @@ fn unwatched_sentence(report: &RunReport<'_>) -> Option<String> {
     if report.scenario.topology_properties().elects_leader {
         return None;
     }
-    let share = most_of_node_time(report, Metric::Unmonitored)?;
+    let share = percent_if_most_of_node_time(report, Metric::Unmonitored)?;
     Some(format!("Nobody watches the nodes for {share} of the time."))
 }
 
 fn killed_sentence(report: &RunReport<'_>) -> Option<String> {
-    let share = most_of_node_time(report, Metric::RestartDowntime)?;
+    let share = percent_if_most_of_node_time(report, Metric::RestartDowntime)?;
     let mut sentence = format!("Restarts or fencing keep the nodes down for {share} of the time.");
     if report.scenario.actions.is_some_and(|actions| actions.fail_over.is_some()) {
         // The nodes that a monitor watches are old leaders, which are meant to stay down.
@@ -210,7 +211,7 @@ fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
             Some(_) => {
                 format!(
                     "No false positives in {} {}.",
-                    report.node_days(),
+                    report.node_days_text(),
                     report.scenario.conditions_text()
                 )
             }
@@ -229,7 +230,11 @@ fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
         };
     };
     if count < MIN_EVENTS_FOR_RATE {
-        format!("{} occurred in {}{cause}.", counted(count, "false positive"), report.node_days())
+        format!(
+            "{} occurred in {}{cause}.",
+            counted(count, "false positive"),
+            report.node_days_text()
+        )
     } else {
         format!("A false positive occurs {} per node{cause}.", how_often(rate.value))
     }
