@@ -224,7 +224,7 @@ pub struct OpinionChange {
 impl OpinionChange {
     /// A new opinion without a reason. `is_down` says whether the subject is in fact down.
     pub(crate) fn new(pair: Pair, opinion: Opinion, is_down: bool) -> OpinionChange {
-        let is_wrong = is_down == (opinion == Opinion::Trusted);
+        let is_wrong = if opinion == Opinion::Trusted { is_down } else { !is_down };
         OpinionChange { pair, opinion, is_wrong, silence: None, reported_by: None }
     }
 }
@@ -471,6 +471,8 @@ pub(crate) fn readable(bytes: &[u8]) -> Box<str> {
     {
         return truncated(&text.replace('\t', r"\t"), MAX_RECORDED_CHARS).into();
     }
+
+    // One character more than the limit lets `truncated` see that something is missing.
     let escaped = bytes.escape_ascii().take(MAX_RECORDED_CHARS + 1).map(char::from);
     truncated(&String::from_iter(escaped), MAX_RECORDED_CHARS).into()
 }

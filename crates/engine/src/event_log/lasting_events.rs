@@ -10,9 +10,6 @@ use super::{Event, OpinionChange, TimedEvent};
 use crate::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, PauseScope};
 
 /// What an event changes for a while.
-///
-/// The order matters, because states are keys of a sorted map: a crash ends the range from `Paused`
-/// up to `Crashed`. So a state that ends with its process belongs between these two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
     Paused(PauseScope),
@@ -29,14 +26,24 @@ enum State {
     DeclaredDead(NodeId),
 }
 
+impl State {
+    /// The smallest value, at which a search in a sorted map can begin.
+    const MIN: State = State::Paused(PauseScope::Process);
+
+    fn ends_with_crash(self) -> bool {
+        use State::*;
+        matches!(self, Paused(_) | Hung | ElectionRole | Opinion(_) | VerdictDelayed(_))
+    }
+}
+
 /// A state and the node that it belongs to; `None` if it affects the network.
 type StateOfNode = (Option<NodeId>, State);
 
-/// The state that an event starts or ends, and whether it starts it.
-fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
+/// The state that an event starts or ends, if any.
+fn affected_state(event: &Event) -> Option<StateOfNode> {
     let of_pair =
         |pair: Pair, state: fn(NodeId) -> State| (Some(pair.observer), state(pair.subject));
-    let change = match event {
+    let affected = match event {
         Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
             let state = match &fault.effect {
                 FaultEffect::Crash { .. } => State::Crashed,
@@ -45,20 +52,15 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
                 FaultEffect::Pause(pause) => State::Paused(pause.scope),
                 _ => State::OtherFault(fault.id),
             };
-            ((fault.node, state), matches!(event, Event::FaultStarted(_)))
+            (fault.node, state)
         }
-        Event::OpinionChanged(change) => {
-            (of_pair(change.pair, State::Opinion), change.opinion != Opinion::Trusted)
+        Event::OpinionChanged(change) => of_pair(change.pair, State::Opinion),
+        Event::WatchingStarted(pair) | Event::WatchingEnded(pair) => of_pair(*pair, State::Opinion),
+        Event::VerdictDelayed(pair) => of_pair(*pair, State::VerdictDelayed),
+        Event::DeclaredDead(pair) | Event::DeclaredAlive(pair) => {
+            of_pair(*pair, State::DeclaredDead)
         }
-        Event::WatchingStarted(pair) | Event::WatchingEnded(pair) => {
-            (of_pair(*pair, State::Opinion), false)
-        }
-        Event::VerdictDelayed(pair) => (of_pair(*pair, State::VerdictDelayed), true),
-        Event::DeclaredDead(pair) => (of_pair(*pair, State::DeclaredDead), true),
-        Event::DeclaredAlive(pair) => (of_pair(*pair, State::DeclaredDead), false),
-        Event::ElectionRoleChanged { node, role } => {
-            ((Some(*node), State::ElectionRole), *role != ElectionRole::Follower)
-        }
+        Event::ElectionRoleChanged { node, .. } => (Some(*node), State::ElectionRole),
         Event::Message { .. }
         | Event::Printed { .. }
         | Event::ActionDelayed(_)
@@ -67,7 +69,17 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
         | Event::DeadlineSet { .. }
         | Event::HeartbeatReceived { .. } => return None,
     };
-    Some(change)
+    Some(affected)
+}
+
+/// Whether an event starts its state. Trusting and following are normal, and so are not kept.
+fn starts_state(event: &Event) -> bool {
+    match event {
+        Event::FaultStarted(_) | Event::VerdictDelayed(_) | Event::DeclaredDead(_) => true,
+        Event::OpinionChanged(change) => change.opinion != Opinion::Trusted,
+        Event::ElectionRoleChanged { role, .. } => *role != ElectionRole::Follower,
+        _ => false,
+    }
 }
 
 /// Everything that lasts at one moment, each with the event that started it.
@@ -77,27 +89,30 @@ pub(super) struct LastingEvents(BTreeMap<StateOfNode, TimedEvent>);
 impl LastingEvents {
     /// Applies an event. Returns the earlier events whose effects end now.
     pub(super) fn update(&mut self, logged_event: &TimedEvent) -> Vec<TimedEvent> {
-        let Some(((node, state), starts)) = state_change(&logged_event.event) else {
+        let Some((node, state)) = affected_state(&logged_event.event) else {
             return Vec::new();
         };
 
         // An event replaces the previous one of its state, and can end other states, too.
-        let mut ended = vec![(node, state)];
-        match state {
-            State::Opinion(subject) => ended.push((node, State::VerdictDelayed(subject))),
-            State::Crashed if starts => {
-                // All states of the process: see the order of `State`.
-                let first = (node, State::Paused(PauseScope::Process));
-                ended.extend(self.0.range(first..(node, State::Crashed)).map(|(state, _)| *state));
-            }
-            _ => (),
+        let mut ended_states = vec![state];
+        if let State::Opinion(subject) = state {
+            ended_states.push(State::VerdictDelayed(subject));
+        } else if logged_event.event.is_crash() {
+            ended_states.extend(self.states_of(node).filter(|state| state.ends_with_crash()));
         }
 
-        let ended = ended.into_iter().filter_map(|state| self.0.remove(&state)).collect();
-        if starts {
+        let ended_events =
+            ended_states.into_iter().filter_map(|state| self.0.remove(&(node, state))).collect();
+        if starts_state(&logged_event.event) {
             self.0.insert((node, state), logged_event.clone());
         }
-        ended
+        ended_events
+    }
+
+    fn states_of(&self, node: Option<NodeId>) -> impl Iterator<Item = State> {
+        self.0
+            .range((node, State::MIN)..)
+            .map_while(move |(&(owner, state), _)| (owner == node).then_some(state))
     }
 
     pub(super) fn into_events(self) -> impl Iterator<Item = TimedEvent> {
@@ -107,8 +122,8 @@ impl LastingEvents {
     /// Whether an observer already has this opinion. A detector may also suspect a node that the
     /// protocol considers dead, which changes nothing.
     pub(super) fn has_opinion(&self, OpinionChange { pair, opinion, .. }: OpinionChange) -> bool {
-        let present = self.0.get(&(Some(pair.observer), State::Opinion(pair.subject)));
-        let present = match present.map(|logged_event| &logged_event.event) {
+        let last_change = self.0.get(&(Some(pair.observer), State::Opinion(pair.subject)));
+        let present = match last_change.map(|logged_event| &logged_event.event) {
             Some(Event::OpinionChanged(change)) => change.opinion,
             _ => Opinion::Trusted,
         };
@@ -117,15 +132,10 @@ impl LastingEvents {
 
     /// The pairs in which `observer` does not trust the subject.
     pub(super) fn opinions_of(&self, observer: NodeId) -> Vec<Pair> {
-        // The opinions of one observer are adjacent in the map.
-        let first = (Some(observer), State::Opinion(NodeId(0)));
         let mut pairs = Vec::new();
-        for (&(node, state), _) in self.0.range(first..) {
-            match state {
-                State::Opinion(subject) if node == Some(observer) => {
-                    pairs.push(Pair { observer, subject })
-                }
-                _ => break,
+        for state in self.states_of(Some(observer)) {
+            if let State::Opinion(subject) = state {
+                pairs.push(Pair { observer, subject });
             }
         }
         pairs
@@ -135,7 +145,7 @@ impl LastingEvents {
     /// omitted first, because faults and leaders explain more of what follows.
     pub(super) fn most_important(&self, max_events: usize) -> (Vec<TimedEvent>, u64) {
         let mut events: Vec<&TimedEvent> = self.0.values().collect();
-        let is_about_pair = |event: &Event| event.nodes().count() > 1;
+        let is_about_pair = |event: &Event| event.subject().is_some();
         events.sort_by_key(|logged_event| (is_about_pair(&logged_event.event), logged_event.at));
 
         let omitted = events.len().saturating_sub(max_events) as u64;
