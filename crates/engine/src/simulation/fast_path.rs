@@ -238,10 +238,10 @@ impl<'a> FastPath<'a> {
         let FastPath { receivers, links, rounds, .. } = self;
         rounds.reuse_for(receivers);
 
-        let mut batch = 1;
+        let mut batch_size = 1;
         for _ in 0..MAX_BATCHES {
-            batch = (batch * BATCH_GROWTH).min(MAX_BATCH.div_ceil(links.len()));
-            stretch.advance(batch, links, rounds, &mut run.state.detectors);
+            batch_size = (batch_size * BATCH_GROWTH).min(MAX_BATCH.div_ceil(links.len()));
+            stretch.advance(batch_size, links, rounds, &mut run.state.detectors);
             if rounds.sent.is_empty() {
                 break;
             }
@@ -251,15 +251,15 @@ impl<'a> FastPath<'a> {
             run.state.counters.events += messages;
 
             // Receivers only need to hear of the rounds if the protocol has its own timeout.
-            let receivers =
+            let told_links =
                 links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
-            for node in receivers.map(|link| link.receiver).chain([sender]) {
+            for node in told_links.map(|link| link.receiver).chain([sender]) {
                 run.act(node, |topology, node, context| {
                     topology.on_rounds_counted(node, context, rounds)
                 });
             }
 
-            if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
+            if rounds.sent.len() < batch_size || stretch.next.time >= stretch.until {
                 break;
             }
         }
@@ -475,10 +475,11 @@ fn count_messages(
     links: &[QuietLink<'_>],
     rounds: &RoundTimes,
 ) -> u64 {
-    let count = rounds.sent.len() as u64;
-    let total = rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum();
+    let round_count = rounds.sent.len() as u64;
+    let message_count =
+        rounds.receivers.iter().map(|times| round_count + times.replied.len() as u64).sum();
     if !state.is_measuring() {
-        return total;
+        return message_count;
     }
 
     let Exchange { kind, extra_bytes, .. } = *exchange;
@@ -488,23 +489,23 @@ fn count_messages(
 
     for (link, times) in links.iter().zip(&rounds.receivers) {
         state.counters.traffic.count_sent(kind, bytes, &rounds.sent);
-        state.count_between_regions([sender, link.receiver], count, bytes);
+        state.count_between_regions([sender, link.receiver], round_count, bytes);
         if !link.is_up {
-            state.counters.traffic.lost[kind] += count;
+            state.counters.traffic.lost[kind] += round_count;
             continue;
         }
 
         // The receiver gets the message and sends its reply in the same moment.
-        state.counters.traffic.delivered[kind] += count;
-        let messages = 1 + u32::from(exchange.reply.is_some());
-        state.count_load(link.receiver, &times.arrived, messages, extra_bytes);
+        state.counters.traffic.delivered[kind] += round_count;
+        let messages_per_round = if exchange.reply.is_some() { 2 } else { 1 };
+        state.count_load(link.receiver, &times.arrived, messages_per_round, extra_bytes);
 
         if let Some(reply) = exchange.reply {
             state.counters.traffic.count_sent(reply.kind, reply_bytes, &times.arrived);
-            state.count_between_regions([link.receiver, sender], count, reply_bytes);
-            state.counters.traffic.delivered[reply.kind] += count;
+            state.count_between_regions([link.receiver, sender], round_count, reply_bytes);
+            state.counters.traffic.delivered[reply.kind] += round_count;
             state.count_load(sender, &times.replied, 1, 0);
         }
     }
-    total
+    message_count
 }

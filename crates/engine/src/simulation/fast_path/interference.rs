@@ -22,8 +22,10 @@ pub(super) struct FaultTimes {
 }
 
 impl FaultTimes {
-    /// Collects the times from the plan. The start and end of a stall are left out if no message
-    /// needs the application, but the time at which it would reach the stall limit is not.
+    /// Collects the times from the plan.
+    ///
+    /// A *stall* is a pause of only the application. Its start and end are left out if no message
+    /// needs the application. But if it lasts until the `stall_limit`, the node leaves the cluster.
     pub(super) fn new(
         faults: &[(Time, FaultEvent)],
         node_order: &NodeOrder,
@@ -35,7 +37,7 @@ impl FaultTimes {
 
         for (time, event) in faults {
             // An end only names its fault, so the target and the effect are kept from the start.
-            let fault = match event {
+            let target_and_effect = match event {
                 FaultEvent::Begin { fault_id, target, effect } => {
                     Some(*active.entry(fault_id).or_insert((target, effect)))
                 }
@@ -47,13 +49,14 @@ impl FaultTimes {
                 && let Some(limit) = properties.process.stall_limit
                 && effect.stalls_application()
             {
-                // A heartbeat at that very time comes first, and must not begin a stretch either.
+                // A heartbeat at `leaves_at` is sent before the node leaves, and `next` only finds
+                // later times. The second entry keeps the fast path from going on from there.
                 let node = node_order.index_of(*node);
                 let leaves_at = *time + limit;
                 times.of_nodes.extend([(node, leaves_at), (node, leaves_at.just_after())]);
             }
 
-            match fault {
+            match target_and_effect {
                 Some((_, FaultEffect::Pause(pause)))
                     if pause.scope == PauseScope::Application && !needs_application => {}
                 Some((FaultTarget::Node(node), effect)) if !affects_other_nodes(effect) => {
@@ -69,10 +72,10 @@ impl FaultTimes {
 
     /// The first time after `now` at which a fault can affect this node.
     pub(super) fn next(&self, node: NodeIndex, now: Time) -> Time {
-        let is_earlier = |&(affected, time): &(NodeIndex, Time)| {
+        let sorts_before = |&(affected, time): &(NodeIndex, Time)| {
             affected < node || affected == node && time <= now
         };
-        let of_node = match self.of_nodes.get(self.of_nodes.partition_point(is_earlier)) {
+        let of_node = match self.of_nodes.get(self.of_nodes.partition_point(sorts_before)) {
             Some(&(affected, time)) if affected == node => time,
             _ => Time::NEVER,
         };
@@ -89,7 +92,8 @@ fn affects_other_nodes(effect: &FaultEffect) -> bool {
     match effect {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),
         FaultEffect::Degradation(degradation) => {
-            degradation.links != DegradedLinks::ToAndFrom(Vec::new())
+            let only_links_of_target = DegradedLinks::ToAndFrom(Vec::new());
+            degradation.links != only_links_of_target
         }
         FaultEffect::Crash { .. }
         | FaultEffect::Hang

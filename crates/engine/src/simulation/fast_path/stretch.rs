@@ -22,6 +22,13 @@
 //!
 //! Rounds 0 and 1 are counted. Round 2 is not over when round 3 starts, so it is left to the event
 //! queue. Counting too few rounds is always safe: it only costs speed.
+//!
+//! The times of a batch are kept in [`RoundTimes`], in lists that are indexed by round, like the
+//! rows above. Its `receivers` are in the same order as the `links` that the functions here take.
+//!
+//! Step 1 has two methods. If the next round starts whatever the replies do, it fills the table row
+//! by row (*link by link*), which is faster. If the sender waits for a reply before it sets its
+//! timer, it must go column by column (*round by round*).
 
 use hbsim_base::units::{Span, Time};
 
@@ -42,9 +49,11 @@ pub(super) struct Stretch {
     pub until: Time,
     /// A counted round takes less time than this.
     pub max_duration: Span,
-    /// The earliest of the timeouts that are known in advance.
+    /// By when rounds must end to meet all timeouts that are known in advance. `deadline.first`
+    /// applies to the round `next`, and moves on with it.
     pub deadline: RoundDeadline,
-    /// Whether a detector needs every heartbeat, and not only the last one.
+    /// Whether a detector adapts its timeout, as phi accrual does. It then needs every heartbeat,
+    /// and not only the last one.
     pub detectors_learn: bool,
 }
 
@@ -63,6 +72,7 @@ pub(super) struct QuietLink<'a> {
     pub is_up: bool,
     /// Set if each round begins with a handshake, there and back.
     pub handshake: Option<[StableLink<'a>; 2]>,
+    /// From the sender to the receiver.
     pub outward: StableLink<'a>,
     /// Set if the receiver replies.
     pub back: Option<StableLink<'a>>,
@@ -100,35 +110,23 @@ impl QuietLink<'_> {
 }
 
 impl Stretch {
-    /// Calculates up to `max` rounds, and reports them to the detectors. Stops before the first
+    /// Calculates up to `max_rounds`, and reports them to the detectors. Stops before the first
     /// round that is lost or late. Afterwards, `rounds` contains only the counted rounds.
     pub(super) fn advance<D: Detector>(
         &mut self,
-        max: usize,
+        max_rounds: usize,
         links: &mut [QuietLink<'_>],
         rounds: &mut RoundTimes,
         detectors: &mut [FailureDetector<D>],
     ) {
-        let mut count = self.calculate(max, links, rounds);
-        if self.detectors_learn {
-            // Each heartbeat moves the deadline that the next one must meet.
-            for round in 0..count {
-                if !self.meets_deadlines(round, links, rounds, detectors) {
-                    count = round;
-                    break;
-                }
-                self.report_heartbeats(round, links, rounds, detectors);
-            }
-        } else if let Some(last) = count.checked_sub(1) {
-            // A fixed timeout depends only on the last heartbeat, so only that must be exact.
-            make_exact(last, links, rounds);
-            self.report_heartbeats(last, links, rounds, detectors);
-        }
+        self.calculate_times(max_rounds, links, rounds);
+        let in_time = self.rounds_in_time_on_all_links(links, rounds);
+        let count = self.report_rounds(in_time, links, rounds, detectors);
 
         if count > 0 {
             self.report_misses(links, &rounds.sent[..count], detectors);
             self.deadline.first = rounds.sent[count - 1] + self.deadline.after_previous;
-            self.next = self.start_after(count, rounds);
+            self.next = self.first_uncounted_round(count, rounds);
         }
 
         rounds.sent.truncate(count);
@@ -140,66 +138,55 @@ impl Stretch {
 
     // Step 1: when messages are sent and arrive.
 
-    /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time.
-    ///
-    /// The lists in `rounds` cover at least these rounds, and `sent` also has the start of the next
+    /// Fills `rounds`. Its list `sent` also gets the start of the round after the last complete
     /// one. The last arrival of a round can be a mere upper bound, until [`make_exact`] is called.
-    fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) -> usize {
+    fn calculate_times(&self, max_rounds: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
         rounds.sent.clear();
         rounds.sent.push(self.next.time);
 
         match self.exchange.interval_start {
             IntervalStart::Reply | IntervalStart::Announcement => {
                 match (links, &mut rounds.receivers[..]) {
-                    // The usual case is compiled separately, without the loop over the links.
-                    (links @ [_], receivers @ [_]) => {
-                        self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
-                    }
-                    (links, receivers) => {
-                        self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
-                    }
+                    // Both arms do the same. In the first, the compiler knows that there is only
+                    // one link, as is usual, and removes the loop over the links.
+                    (links @ [_], receivers @ [_]) => self.calculate_round_by_round(
+                        max_rounds,
+                        links,
+                        receivers,
+                        &mut rounds.sent,
+                    ),
+                    (links, receivers) => self.calculate_round_by_round(
+                        max_rounds,
+                        links,
+                        receivers,
+                        &mut rounds.sent,
+                    ),
                 }
             }
             IntervalStart::Due | IntervalStart::AfterSending(_) => {
-                self.calculate_link_by_link(max, links, rounds)
+                self.calculate_link_by_link(max_rounds, links, rounds)
             }
         }
-
-        let in_time = links.iter().zip(&rounds.receivers).map(|(link, receiver)| {
-            let ends = if link.back.is_some() { &receiver.replied } else { &receiver.arrived };
-            self.rounds_in_time(&rounds.sent, ends)
-        });
-        in_time.min().unwrap_or(0)
     }
 
     /// Calculates the starts of all rounds first, and then the messages of one link after the
     /// other. That requires a schedule that does not depend on replies.
-    fn calculate_link_by_link(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
-        let mut start = self.next;
-        let period = self.exchange.period;
-        let intervals_left = (self.until - start.time).nanos() / period.interval.nanos();
-        let max = (intervals_left + 1).min(max as u64) as usize;
-
-        rounds.sent.resize(max + 1, start.time);
-        if self.is_regular() {
-            let mut time = start.time.nanos();
-            for sent in &mut rounds.sent[1..] {
-                // Cannot overflow: it is at most one interval after the run. Without the check, the
-                // loop is vectorized.
-                time = time.wrapping_add(period.interval.nanos());
-                *sent = Time::from_nanos(time);
-            }
-        } else {
-            for sent in &mut rounds.sent[1..] {
-                start = self.next_start(start);
-                *sent = start.time;
-            }
-        }
+    fn calculate_link_by_link(
+        &self,
+        max_rounds: usize,
+        links: &[QuietLink<'_>],
+        rounds: &mut RoundTimes,
+    ) {
+        let intervals_left =
+            (self.until - self.next.time).nanos() / self.exchange.period.interval.nanos();
+        let round_count = (intervals_left + 1).min(max_rounds as u64) as usize;
+        rounds.sent.resize(round_count + 1, self.next.time);
+        self.fill_later_starts(&mut rounds.sent[1..]);
 
         // Upper bounds are enough, unless a detector or the protocol reads every arrival.
         let reads_every_arrival = self.detectors_learn || self.exchange.protocol_timeout.is_some();
         let precision = if reads_every_arrival { Precision::Exact } else { Precision::UpperBound };
-        let mut sent = &rounds.sent[..max];
+        let mut sent = &rounds.sent[..round_count];
         for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
             // The latency of a reply depends on the exact time at which it is sent.
             let outward_precision = if link.back.is_some() { Precision::Exact } else { precision };
@@ -213,12 +200,32 @@ impl Stretch {
         }
     }
 
+    /// Calculates the starts of the rounds that follow `self.next`.
+    #[inline(always)]
+    fn fill_later_starts(&self, starts: &mut [Time]) {
+        if self.is_regular() {
+            let mut nanos = self.next.time.nanos();
+            for start in starts {
+                // Cannot overflow: it is at most one interval after the run. Without the check, the
+                // loop is vectorized.
+                nanos = nanos.wrapping_add(self.exchange.period.interval.nanos());
+                *start = Time::from_nanos(nanos);
+            }
+        } else {
+            let mut round = self.next;
+            for start in starts {
+                round = self.next_start(round);
+                *start = round.time;
+            }
+        }
+    }
+
     /// Calculates one round after the other, for a schedule that waits for a reply. Stops at the
     /// first message that does not arrive. That round then has no end, and so is not counted.
     #[inline(always)]
     fn calculate_round_by_round(
         &self,
-        max: usize,
+        max_rounds: usize,
         links: &[QuietLink<'_>],
         receivers: &mut [ReceiverTimes],
         starts: &mut Vec<Time>,
@@ -230,16 +237,16 @@ impl Stretch {
 
         let Exchange { period, interval_start, .. } = self.exchange;
         let mut sent = self.next.time;
-        while starts.len() <= max && sent < self.until {
-            let mut arrived = sent;
+        while starts.len() <= max_rounds && sent < self.until {
+            let mut arrival_on_last_link = sent;
             let mut first_reply = Time::NEVER;
-            for (number, link) in links.iter().enumerate() {
-                let receiver = &mut receivers[number];
+            for (link_number, link) in links.iter().enumerate() {
+                let receiver = &mut receivers[link_number];
                 let Some(arrival) = link.deliver(sent) else { return };
-                arrived = arrival;
-                receiver.arrived.push(arrived);
+                arrival_on_last_link = arrival;
+                receiver.arrived.push(arrival);
                 if let Some(back) = &link.back {
-                    let Some(replied) = back.deliver(arrived) else { return };
+                    let Some(replied) = back.deliver(arrival) else { return };
                     receiver.replied.push(replied);
                     first_reply = first_reply.min(replied);
                 }
@@ -252,8 +259,8 @@ impl Stretch {
                 self.with_jitter(timed_out + period.interval, timed_out.just_after())
             } else if interval_start == IntervalStart::Announcement {
                 // The receiver draws the interval when the heartbeat arrives. Announcements
-                // require a single monitor, so `arrived` belongs to the only link.
-                first_reply + period.draw(self.jitter.at(arrived))
+                // require a single monitor, so the last link is the only one.
+                first_reply + period.draw(self.jitter.at(arrival_on_last_link))
             } else {
                 self.with_jitter(first_reply + period.interval, first_reply)
             };
@@ -290,7 +297,7 @@ impl Stretch {
     }
 
     /// The start of the round after the first `count`.
-    fn start_after(&self, count: usize, rounds: &RoundTimes) -> RoundStart {
+    fn first_uncounted_round(&self, count: usize, rounds: &RoundTimes) -> RoundStart {
         let Exchange { period, interval_start, .. } = self.exchange;
         let time = rounds.sent[count];
         // Other schedules use the due time only to tell their timers apart.
@@ -308,6 +315,15 @@ impl Stretch {
 
     // Step 2: which rounds are in time.
 
+    #[inline(always)]
+    fn rounds_in_time_on_all_links(&self, links: &[QuietLink<'_>], rounds: &RoundTimes) -> usize {
+        let in_time = links.iter().zip(&rounds.receivers).map(|(link, receiver)| {
+            let ends = if link.back.is_some() { &receiver.replied } else { &receiver.arrived };
+            self.rounds_in_time(&rounds.sent, ends)
+        });
+        in_time.min().unwrap_or(0)
+    }
+
     /// How many rounds of one link can be counted. `ends` has the arrival of the last message of
     /// each round, up to the first loss. `sent` also has the start of the following round.
     fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
@@ -317,7 +333,8 @@ impl Stretch {
         } else {
             self.first_late_round(sent, ends)
         };
-        let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
+        let complete_rounds = ends.len().min(sent.len() - 1);
+        let count = first_late.unwrap_or(complete_rounds);
 
         // The last counted round must be over within the stretch, including its reply timeout.
         // These rounds do not overlap, so if one is over, all before it are. Only those at the very
@@ -359,6 +376,32 @@ impl Stretch {
 
     // Step 3: what the detectors learn.
 
+    /// Reports the heartbeats of the first `in_time` rounds, and returns how many rounds are
+    /// counted. That is fewer if one misses a deadline that was not known in advance.
+    #[inline(always)]
+    fn report_rounds<D: Detector>(
+        &self,
+        in_time: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &mut RoundTimes,
+        detectors: &mut [FailureDetector<D>],
+    ) -> usize {
+        if self.detectors_learn {
+            // Each heartbeat moves the deadline that the next one must meet.
+            for round in 0..in_time {
+                if !self.meets_deadlines(round, links, rounds, detectors) {
+                    return round;
+                }
+                self.report_heartbeats(round, links, rounds, detectors);
+            }
+        } else if let Some(last) = in_time.checked_sub(1) {
+            // A fixed timeout depends only on the last heartbeat, so only that must be exact.
+            make_exact(last, links, rounds);
+            self.report_heartbeats(last, links, rounds, detectors);
+        }
+        in_time
+    }
+
     /// After this time, the reply to a probe counts as missed.
     fn probe_timeout(&self) -> Option<Span> {
         let reply = self.exchange.reply?;
@@ -367,8 +410,8 @@ impl Stretch {
 
     /// The heartbeat of a round on the link with this number.
     #[inline(always)]
-    fn heartbeat(&self, round: usize, link: usize, rounds: &RoundTimes) -> HeartbeatArrival {
-        let receiver = &rounds.receivers[link];
+    fn heartbeat(&self, round: usize, link_number: usize, rounds: &RoundTimes) -> HeartbeatArrival {
+        let receiver = &rounds.receivers[link_number];
         let started = rounds.sent[round];
         let delivered = receiver.arrived[round];
 
@@ -398,9 +441,9 @@ impl Stretch {
         rounds: &RoundTimes,
         detectors: &[FailureDetector<D>],
     ) -> bool {
-        for (number, link) in links.iter().enumerate() {
+        for (link_number, link) in links.iter().enumerate() {
             let Some(pair) = link.pair_if_up() else { continue };
-            let arrived = self.heartbeat(round, number, rounds).arrived;
+            let arrived = self.heartbeat(round, link_number, rounds).arrived;
             if !detectors.iter().all(|detector| arrived <= pair.plain_deadline(detector)) {
                 return false;
             }
@@ -417,13 +460,13 @@ impl Stretch {
         rounds: &RoundTimes,
         detectors: &mut [FailureDetector<D>],
     ) {
-        for (number, link) in links.iter_mut().enumerate() {
+        for (link_number, link) in links.iter_mut().enumerate() {
             let Some(pair) = link.pair_if_up() else { continue };
-            let heartbeat = self.heartbeat(round, number, rounds);
-            let announced = (self.exchange.interval_start == IntervalStart::Announcement)
-                .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
+            let heartbeat = self.heartbeat(round, link_number, rounds);
+            let announced_interval = (self.exchange.interval_start == IntervalStart::Announcement)
+                .then(|| rounds.sent[round + 1] - rounds.receivers[link_number].replied[round]);
             for detector in &mut *detectors {
-                pair.count_heartbeat(detector, heartbeat, announced);
+                pair.count_heartbeat(detector, heartbeat, announced_interval);
             }
             link.last_heartbeat = Some(heartbeat.arrived);
         }
