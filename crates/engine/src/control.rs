@@ -2,6 +2,9 @@
 //!
 //! The engine calls back after a number of events, not after some time. It must not read a clock,
 //! and a browser has no second thread that could watch it.
+//!
+//! Runs end early for two reasons. The user can *interrupt* them, which stops all. Or one run
+//! *fails*, which stops those that come after it in the *plan*, the list of all runs of a request.
 
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering::Relaxed;
@@ -27,18 +30,19 @@ pub type ProgressCallback = Arc<dyn Fn(Progress) -> ControlFlow<()> + Send + Syn
 #[derive(Clone, Default)]
 pub struct RunControl {
     counters: Arc<Counters>,
-    is_stopped: Arc<AtomicBool>,
+    is_interrupted: Arc<AtomicBool>,
     /// Why the runs were stopped, unless the user has asked for it.
     failure: Arc<Mutex<Option<Failure>>>,
     /// The run that this clone controls, if it belongs to a plan.
     run: Option<RunOfCell>,
     callback: Option<ProgressCallback>,
     /// The work of one run, in the same unit as the argument of [`RunControl::plan`].
-    work: u64,
+    work_per_run: u64,
+    /// See [`RunControl::with_fast_path`].
     pub(crate) no_fast_path: bool,
 }
 
-/// A run of one of the settings that are compared.
+/// A run of a *cell*, which is one of the settings that are compared.
 #[derive(Clone, Copy)]
 pub struct RunOfCell {
     /// The number of the setting, from 0.
@@ -76,7 +80,7 @@ impl RunControl {
 
     /// The control of runs that each do this much work.
     pub fn with_work(&self, work: u64) -> RunControl {
-        RunControl { work, ..self.clone() }
+        RunControl { work_per_run: work, ..self.clone() }
     }
 
     /// The same control for one run, which is remembered if it fails.
@@ -87,13 +91,13 @@ impl RunControl {
     /// The first of the runs that have failed. `None` after [`stop`](Self::stop), because an
     /// earlier run might still have failed.
     pub fn failed_run(&self) -> Option<RunOfCell> {
-        if self.is_stopped.load(Relaxed) {
+        if self.is_interrupted.load(Relaxed) {
             return None;
         }
-        self.failure().as_ref()?.run
+        self.lock_failure().as_ref()?.run
     }
 
-    /// Adds work that will be done.
+    /// Adds work that will be done. Its unit is up to the caller, because only shares are reported.
     pub fn plan(&self, work: u64) {
         self.counters.planned_work.fetch_add(work, Relaxed);
     }
@@ -105,9 +109,9 @@ impl RunControl {
         Progress { share_done: share_done.min(1.0), events: events.load(Relaxed) }
     }
 
-    /// Stops all runs.
+    /// Interrupts all runs.
     pub fn stop(&self) {
-        self.is_stopped.store(true, Relaxed);
+        self.is_interrupted.store(true, Relaxed);
     }
 
     /// Stops the other runs because this one has failed.
@@ -115,7 +119,7 @@ impl RunControl {
     /// The runs before it in the plan go on, because one of them may fail, too. Its error then
     /// replaces this one. So the same failure is reported with any number of threads.
     pub fn fail(&self, error: Error) {
-        let mut failure = self.failure();
+        let mut failure = self.lock_failure();
         if failure.as_ref().is_none_or(|other| self.precedes(other)) {
             *failure = Some(Failure { error, run: self.run });
         }
@@ -123,28 +127,28 @@ impl RunControl {
 
     /// Why the runs were stopped.
     pub fn reason_to_stop(&self) -> Error {
-        match &*self.failure() {
-            Some(failure) if !self.is_stopped.load(Relaxed) => failure.error.clone(),
+        match &*self.lock_failure() {
+            Some(failure) if !self.is_interrupted.load(Relaxed) => failure.error.clone(),
             _ => Error::interrupted(),
         }
     }
 
     /// Reports the progress, and returns whether the runs must stop.
     pub fn must_stop(&self) -> bool {
-        if self.failure().as_ref().is_some_and(|failure| !self.precedes(failure)) {
+        if self.lock_failure().as_ref().is_some_and(|failure| !self.precedes(failure)) {
             return true;
         }
 
-        if !self.is_stopped.load(Relaxed)
+        if !self.is_interrupted.load(Relaxed)
             && let Some(callback) = &self.callback
             && callback(self.progress()).is_break()
         {
             self.stop();
         }
-        self.is_stopped.load(Relaxed)
+        self.is_interrupted.load(Relaxed)
     }
 
-    fn failure(&self) -> MutexGuard<'_, Option<Failure>> {
+    fn lock_failure(&self) -> MutexGuard<'_, Option<Failure>> {
         self.failure.lock().expect("nothing panics with the lock")
     }
 
@@ -177,7 +181,7 @@ impl ReportedProgress {
     /// Adds the progress since the last report to `control`. `events` is the total of the run so
     /// far, and `share` is the share of its simulated time that has passed.
     pub(crate) fn update(&mut self, events: u64, share: f64, control: &RunControl) {
-        let work = (share * control.work as f64) as u64;
+        let work = (share * control.work_per_run as f64) as u64;
         control.counters.events.fetch_add(events - self.events, Relaxed);
         control.counters.done_work.fetch_add(work - self.work, Relaxed);
         *self = ReportedProgress { events, work };

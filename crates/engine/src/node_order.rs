@@ -6,6 +6,8 @@
 //! The two differ for speed. In a cluster with a million nodes, most of the cost of an event is
 //! loading the data of its node from memory. Members are therefore stored in the order in which
 //! they send their heartbeats, so that the next event finds its data next to that of the last one.
+//!
+//! If n2 sends first in each interval, then n0, then n1, the index of n2 is 0, and that of n0 is 1.
 
 use std::ops::{Index, IndexMut};
 use std::rc::Rc;
@@ -66,7 +68,7 @@ pub(crate) struct NodeOrder {
     cluster: Cluster,
     indices: Rc<[NodeIndex]>,
     nodes: Rc<[NodeId]>,
-    /// Random stream numbers of the nodes that are not members.
+    /// Random stream numbers of the nodes that are not members, such as monitors.
     non_member_stream_ids: Rc<[u64]>,
 }
 
@@ -117,7 +119,8 @@ impl NodeOrder {
     #[inline]
     pub(crate) fn random_stream_id(&self, node_index: NodeIndex) -> u64 {
         match node_index.0.checked_sub(self.cluster.members) {
-            Some(position) => self.non_member_stream_ids[position as usize],
+            Some(non_member) => self.non_member_stream_ids[non_member as usize],
+            // A member uses its own number.
             None => u64::from(self.node_at(node_index).0),
         }
     }

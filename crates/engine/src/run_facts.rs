@@ -18,7 +18,7 @@ use super::protocol::FollowedMembers;
 pub(crate) struct RunFacts {
     /// Where the data of each node is stored.
     pub node_order: NodeOrder,
-    /// The members that have an entry in tables of heartbeats.
+    /// The members whose heartbeats gossip keeps track of: all, or a sample that stands for all.
     pub followed: Rc<FollowedMembers>,
     /// The active and the recent partitions. Only the event loop changes them.
     pub partitions: Rc<RefCell<Partitions>>,

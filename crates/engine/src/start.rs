@@ -2,6 +2,8 @@
 //!
 //! The loop is generic, and a generic function is compiled in the crate that names its types. That
 //! must happen here, because no other crate is fully optimised.
+//!
+//! A closure cannot be generic over that type, so each call goes through a `TopologyVisitor`.
 
 use crate::control::RunControl;
 use crate::detectors::AnyDetector;
@@ -20,6 +22,7 @@ pub fn simulate(
 ) -> Option<Vec<EngineOutput>> {
     let visitor = EngineVisitor { properties, setup, detectors, control };
     match topology.own() {
+        // The user's own protocol is built anew, so that runs cannot share state through it.
         Some(own) => visitor.visit(&own.for_one_run()),
         None => topology.visit(visitor),
     }
