@@ -49,6 +49,9 @@ pub use receive_queue::WaitTimes;
 pub(crate) use stable_link::{Precision, StableLink};
 pub use tcp::{ConnectionPolicy, USUAL_RTO};
 
+/// The only channel, unless the network has redundant ones.
+pub(crate) const FIRST_CHANNEL: u8 = 0;
+
 /// The configuration of the network, shared by all runs.
 #[derive(Debug)]
 pub struct Network<'a> {

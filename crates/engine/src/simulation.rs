@@ -57,7 +57,7 @@ use fast_path::FastPath;
 pub use footprint::Footprint;
 pub(crate) use footprint::footprint;
 use node_context::NodeContext;
-use node_state::NodeFlag;
+use node_state::{FIRST_GENERATION, NodeFlag};
 pub use output::EngineOutput;
 use paused_nodes::TimerPosition;
 use periodic_timers::PeriodicTimer;
@@ -339,18 +339,18 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         if self.state.optimizations.can_have_notifications
             && self.state.detectors.iter().any(has_news)
         {
-            for detector in 0..self.state.detectors.len() {
-                self.handle_notifications_of(detector);
+            for detector_index in 0..self.state.detectors.len() {
+                self.handle_notifications_of(detector_index);
             }
         }
     }
 
     #[cold]
-    fn handle_notifications_of(&mut self, detector: usize) {
+    fn handle_notifications_of(&mut self, detector_index: usize) {
         // A node that reacts can cause further notifications, so the list may grow in this loop.
         let mut handled = 0;
         while let Some(notification) =
-            self.state.detectors[detector].observers.notifications.get(handled).copied()
+            self.state.detectors[detector_index].observers.notifications.get(handled).copied()
         {
             handled += 1;
             match notification {
@@ -361,12 +361,12 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                     });
                 }
                 Notification::DeclareDeaths { observer, time } => {
-                    let detector_id = self.state.detectors[detector].id;
+                    let detector_id = self.state.detectors[detector_index].id;
                     self.state.schedule(time, ScheduledEvent::DeclareDeaths(detector_id, observer));
                 }
             }
         }
-        self.state.detectors[detector].observers.notifications.clear();
+        self.state.detectors[detector_index].observers.notifications.clear();
 
         if let Some(restarts) = &mut self.restarts {
             restarts.follow_verdicts(&mut self.state);
@@ -401,8 +401,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// A timer in the ring expires.
     #[inline]
     fn ring_timer_expired(&mut self, node_index: NodeIndex, timer: T::Timer) {
-        // Timers in the ring started with the run, so they belong to generation 0.
-        if self.state.node_states[node_index].is_unimpaired_in(0) {
+        if self.state.node_states[node_index].is_unimpaired_in(FIRST_GENERATION) {
             self.timer_expired(node_index, timer);
         } else {
             self.ring_timer_expired_with_faults(node_index);
@@ -455,7 +454,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    /// A timer expires at a node that runs. It may still have to wait behind requests.
+    /// A timer expires at a node that runs. It may still have to wait behind requests. `periodic`
+    /// identifies a periodic timer, and is `None` for one that expires only once.
     fn expire_unless_busy(
         &mut self,
         node_index: NodeIndex,
@@ -473,7 +473,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// The pause for which a timer must wait, if there is one.
     fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
         let node = &self.nodes[node_index];
-        let scope = self.state.node_states[node_index].stops_io()?;
+        let scope = self.state.node_states[node_index].pause_that_stops_io()?;
         let must_wait = scope == PauseScope::Process || self.topology.waits_for_io(node, timer);
         must_wait.then_some(scope)
     }
@@ -485,22 +485,21 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let state = &mut self.state;
         let node_state = &state.node_states[node_index];
         let timers = &mut state.agenda.periodic_timers;
-        let in_ring = timers.last_taken();
-        if node_state.generation() != 0 {
+        let ring_position = timers.last_taken();
+        if node_state.generation() != FIRST_GENERATION {
             // The ring only has timers of the first process, which has crashed.
-            return timers.remove_from_ring(in_ring);
+            return timers.remove_from_ring(ring_position);
         }
 
-        let periodic_timer = timers.ring_timer(in_ring, node_index);
-        let mut position = TimerPosition::Ring(in_ring);
+        let periodic_timer = timers.ring_timer(ring_position, node_index);
+        let mut position = TimerPosition::Ring(ring_position);
         if node_state.has(NodeFlag::ClockDrifts) {
             // The clock runs at another rate, so the timer can no longer share the ring.
-            timers.remove_from_ring(in_ring);
+            timers.remove_from_ring(ring_position);
             let next = state.now + state.real_duration(node_index, periodic_timer.interval);
-            if let Some(number) = state.agenda.periodic_timers.add(next, periodic_timer) {
-                position = TimerPosition::Separate(number);
-                state.schedule(next, ScheduledEvent::PeriodicTimer(number));
-            }
+            let number = state.agenda.periodic_timers.add_separate(periodic_timer);
+            position = TimerPosition::Separate(number);
+            state.schedule(next, ScheduledEvent::PeriodicTimer(number));
         }
 
         self.expire_or_delay_periodic_timer(periodic_timer, position);
@@ -519,7 +518,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 
         let state = &mut self.state;
         state.action_delayed(node_index);
-        if self.busy_nodes.as_ref().is_some_and(|busy| busy.has_timer(node_index, position)) {
+        if self.busy_nodes.as_ref().is_some_and(|busy| busy.has_waiting_timer(node_index, position))
+        {
             // An earlier expiry still waits in the backlog.
             return;
         }
@@ -550,7 +550,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// The next event and its time, or `None` at the end of the run.
     #[inline(always)]
     fn next_event(&mut self) -> Option<(Time, NextEvent<'a, T>)> {
-        if self.state.agenda.has_simultaneous {
+        if self.state.agenda.has_simultaneous() {
             let now = self.state.now;
             return Some((now, NextEvent::Scheduled(self.state.agenda.next_simultaneous(now))));
         }

@@ -1,4 +1,7 @@
 //! Packet loss in bursts. Each link has its own state, which can change with each message.
+//!
+//! With `good_to_bad` = 0.01 and `bad_to_good` = 0.25, a link is good for 100 messages on average,
+//! and then bad for 4. So 4 of 104 messages find it bad.
 
 use hbsim_base::config::{TableReader, default, required};
 
@@ -7,7 +10,6 @@ use super::key_numbers::KeyNumbers;
 use crate::protocol::rng::RandomSource;
 use crate::protocol::{RandomPurpose, RandomStreams};
 
-// The first state of a link is drawn from the long-run distribution.
 hbsim_base::table! {
     /// The Gilbert-Elliott model: each direction of a link is good or bad, and can change after
     /// each message.
@@ -73,20 +75,29 @@ impl BurstStates {
         }
     }
 
-    /// Whether the link loses a message. Then the state of the link may change. `entity` and
+    /// Whether the link loses a message. Then the state of the link may change. `stream_id` and
     /// `index` select the random numbers.
-    pub(super) fn loses(&mut self, bursts: &BurstLoss, link: u64, entity: u64, index: u64) -> bool {
-        let mut random = self.source.at(entity, index);
-        let (link, is_new) = self.link_numbers.number(link);
+    pub(super) fn loses(
+        &mut self,
+        bursts: &BurstLoss,
+        link: u64,
+        stream_id: u64,
+        index: u64,
+    ) -> bool {
+        let mut random = self.source.at(stream_id, index);
+        let (link_number, is_new) = self.link_numbers.number(link);
         if is_new {
+            // The first state of a link is drawn from the long-run distribution.
             self.bad.push(random.chance(bursts.share_bad()));
         }
 
-        let is_bad = &mut self.bad[link];
+        let is_bad = &mut self.bad[link_number];
         let loss = if *is_bad { bursts.loss_bad } else { bursts.loss_good };
         let change = if *is_bad { bursts.bad_to_good } else { bursts.good_to_bad };
         let lost = random.chance(loss);
-        *is_bad ^= random.chance(change);
+        if random.chance(change) {
+            *is_bad = !*is_bad;
+        }
         lost
     }
 }

@@ -1,4 +1,10 @@
 //! Links with temporarily higher packet loss or latency.
+//!
+//! A degradation either names its links, or affects all links of one node. Many nodes can have one
+//! of the second kind at once, so these are combined in advance for each node.
+//!
+//! Two degradations that each lose 10 % and double the latency together lose 19 %, and make the
+//! latency four times as long.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +22,7 @@ pub(super) struct Degradations {
     by_node: BTreeMap<NodeId, Vec<(FaultId, LinkQuality)>>,
     /// For each node, the combined effect of its degradations in `by_node`. The list ends with the
     /// last node that was ever affected.
-    node_links: Vec<LinkQuality>,
+    combined_by_node: Vec<LinkQuality>,
 }
 
 /// The effect of degradations on a link.
@@ -54,6 +60,7 @@ impl LinkQuality {
 
     /// The total loss of a link whose own loss is `base`.
     pub(crate) fn loss(self, base: f64) -> f64 {
+        // `1 - (1 - base)` can differ from `base` by rounding.
         if self.delivery_rate == 1.0 { base } else { 1.0 - (1.0 - base) * self.delivery_rate }
     }
 
@@ -108,18 +115,18 @@ impl Degradations {
     /// Combines the degradations of a node again. Dividing by the one that ended would cause
     /// rounding errors.
     fn update_node(&mut self, node: NodeId) {
-        if self.node_links.len() <= node.index() {
-            self.node_links.resize(node.index() + 1, LinkQuality::UNCHANGED);
+        if self.combined_by_node.len() <= node.index() {
+            self.combined_by_node.resize(node.index() + 1, LinkQuality::UNCHANGED);
         }
         let degradations = self.by_node.get(&node).into_iter().flatten();
-        self.node_links[node.index()] = degradations
+        self.combined_by_node[node.index()] = degradations
             .fold(LinkQuality::UNCHANGED, |total, (_, quality)| total.combine(*quality));
     }
 
     /// The combined effect of all active degradations on a link.
     pub(super) fn link_quality(&self, [from, to]: [NodeId; 2]) -> LinkQuality {
         let of_node = |node: NodeId| {
-            self.node_links.get(node.index()).copied().unwrap_or(LinkQuality::UNCHANGED)
+            self.combined_by_node.get(node.index()).copied().unwrap_or(LinkQuality::UNCHANGED)
         };
         // Messages of a node to itself are affected only once.
         let mut total = if from == to { of_node(from) } else { of_node(from).combine(of_node(to)) };

@@ -15,7 +15,10 @@ use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
-use super::{Delivery, Link, LinkModel, MessageKey, Network, StableLink, Transport, derived_id};
+use super::{
+    Delivery, FIRST_CHANNEL, Link, LinkModel, MessageKey, Network, StableLink, Transport,
+    derived_id,
+};
 use crate::protocol::cluster::Region;
 use crate::protocol::rng::{Bernoulli, RandomSource};
 use crate::protocol::{Degradation, FaultId, NodeId, RandomPurpose, RandomStreams, Sampler};
@@ -101,19 +104,19 @@ impl<'a> NetworkState<'a> {
         network_state
     }
 
-    /// What happens to a message on any network. The link (`entity`) and the message (`index`)
+    /// What happens to a message on any network. The link (`stream_id`) and the message (`index`)
     /// select the random numbers, so these do not change if other messages are added or removed.
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link_model(attempt.ends, attempt.channel);
         let quality = self.quality(attempt.ends, attempt.channel);
-        let entity = attempt.stream_id();
+        let stream_id = attempt.stream_id();
         let index = message_key.stream_index();
 
-        if self.is_lost(attempt, link_model, quality, entity, index) {
+        if self.is_lost(attempt, link_model, quality, stream_id, index) {
             return Delivery::Lost;
         }
 
-        let mut random = self.latency_random.at(entity, index);
+        let mut random = self.latency_random.at(stream_id, index);
         let latency = quality.latency(link_model.latency.sample(&mut random));
 
         // With TCP, the loss of a packet before the last only delays the message: the receiver
@@ -136,7 +139,7 @@ impl<'a> NetworkState<'a> {
         attempt: SendAttempt,
         link_model: &LinkModel<'_>,
         quality: LinkQuality,
-        entity: u64,
+        stream_id: u64,
         index: u64,
     ) -> bool {
         let mut loss = quality.loss(link_model.loss);
@@ -157,8 +160,8 @@ impl<'a> NetworkState<'a> {
         // small enough to be sent, even if it is also lost independently.
         let channel_id = attempt.channel_stream_id();
         let lost_in_burst = bursts
-            .is_some_and(|bursts| self.burst_states.loses(&bursts, channel_id, entity, index));
-        lost_in_burst || (loss > 0.0 && self.loss_random.at(entity, index).chance(loss))
+            .is_some_and(|bursts| self.burst_states.loses(&bursts, channel_id, stream_id, index));
+        lost_in_burst || (loss > 0.0 && self.loss_random.at(stream_id, index).chance(loss))
     }
 
     /// Whether the acknowledgement of a packet is lost. This uses the same random number as the
@@ -201,24 +204,24 @@ impl<'a> NetworkState<'a> {
     /// A faster [`NetworkState::attempt`] for a plain network.
     #[inline(always)]
     pub(crate) fn deliver(&self, link: Link, message_key: MessageKey, bytes: u64) -> Delivery {
-        let entity = link.stream_id();
+        let stream_id = link.stream_id();
         let index = message_key.stream_index();
 
         let is_lost = if bytes <= self.mtu {
             self.default_loss.is_possible()
-                && self.default_loss.occurs(self.loss_random.at(entity, index))
+                && self.default_loss.occurs(self.loss_random.at(stream_id, index))
         } else {
-            self.loses_large_message(entity, index, bytes)
+            self.loses_large_message(stream_id, index, bytes)
         };
         if is_lost {
             return Delivery::Lost;
         }
-        Delivery::Arrives(self.sampler.latency(self.latency_random.at(entity, index)))
+        Delivery::Arrives(self.sampler.latency(self.latency_random.at(stream_id, index)))
     }
 
     /// Whether a plain network loses any of the packets of a message that exceeds the MTU.
     #[inline(always)]
-    fn loses_large_message(&self, entity: u64, index: u64, bytes: u64) -> bool {
+    fn loses_large_message(&self, stream_id: u64, index: u64, bytes: u64) -> bool {
         if exceeds_datagram(bytes) {
             return true;
         }
@@ -226,15 +229,15 @@ impl<'a> NetworkState<'a> {
         // Most draws are above a simple bound for the probability, which saves counting the
         // packets. The size of a datagram fits into 32 bits.
         let bound = self.most_loss_per_byte * f64::from(bytes as u32);
-        let may_be_lost = bound > 0.0 && self.loss_random.at(entity, index).fraction() < bound;
-        may_be_lost && self.loses_fragment(entity, index, bytes)
+        let may_be_lost = bound > 0.0 && self.loss_random.at(stream_id, index).fraction() < bound;
+        may_be_lost && self.loses_fragment(stream_id, index, bytes)
     }
 
     /// Compares the same draw with the exact probability.
     #[inline(never)]
-    fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
+    fn loses_fragment(&self, stream_id: u64, index: u64, bytes: u64) -> bool {
         let packets = packet_count(bytes, self.network.mtu);
-        loses_any(self.network.default_link.loss, packets, self.loss_random.at(entity, index))
+        loses_any(self.network.default_link.loss, packets, self.loss_random.at(stream_id, index))
     }
 
     /// What the fast path needs to draw the losses and latencies of a link, for messages of one
@@ -247,7 +250,7 @@ impl<'a> NetworkState<'a> {
         position: u32,
     ) -> Option<StableLink<'a>> {
         // The fast path only runs on networks with a single channel.
-        let channel = 0;
+        let channel = FIRST_CHANNEL;
         let link_model = self.link_model(ends, channel);
         if !link_model.is_stable() {
             return None;
@@ -269,7 +272,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// How many channels each message is sent over.
-    pub(crate) fn channels(&self) -> u8 {
+    pub(crate) fn channel_count(&self) -> u8 {
         self.network.channel_count()
     }
 
@@ -313,7 +316,7 @@ impl<'a> NetworkState<'a> {
         self.is_plain = default_link.is_stable()
             && default_link.transport == Transport::Udp
             && is_uniform
-            && self.degradations[0].is_empty();
+            && !self.is_degraded(FIRST_CHANNEL);
     }
 
     /// Whether a degradation affects any link of this channel.
@@ -340,7 +343,7 @@ impl<'a> NetworkState<'a> {
         if let Some(link_model) = network.channels.get(usize::from(channel)) {
             return link_model;
         }
-        match self.overrides.last(from, to) {
+        match self.overrides.last_match(from, to) {
             Some(number) => &network.overrides[number].link,
             None => &network.default_link,
         }

@@ -9,26 +9,32 @@ use crate::protocol::rng::STEP;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyNumbers {
     /// An open-addressing hash table of keys and numbers. Its size is a power of two.
-    slots: Vec<(u64, u32)>,
+    slots: Vec<Slot>,
     count: u32,
 }
 
-/// Marks a free slot.
+#[derive(Clone, Copy, Debug)]
+struct Slot {
+    key: u64,
+    number: u32,
+}
+
+/// The number in a free slot.
 const FREE: u32 = u32::MAX;
 
 impl KeyNumbers {
-    /// The number of `key`, and whether it is new.
+    /// The number of `key`, and whether it is new. An unknown key gets the next number.
     pub(crate) fn number(&mut self, key: u64) -> (usize, bool) {
         // At most seven eighths of the slots are in use.
         if self.slots.len() * 7 <= self.count as usize * 8 {
             self.grow();
         }
-        let position = self.slot(key);
-        let (_, number) = self.slots[position];
+        let position = self.position_for(key);
+        let number = self.slots[position].number;
         if number != FREE {
             return (number as usize, false);
         }
-        self.slots[position] = (key, self.count);
+        self.slots[position] = Slot { key, number: self.count };
         self.count += 1;
         (self.count as usize - 1, true)
     }
@@ -39,18 +45,19 @@ impl KeyNumbers {
         if self.slots.is_empty() {
             return None;
         }
-        let (_, number) = self.slots[self.slot(key)];
+        let number = self.slots[self.position_for(key)].number;
         (number != FREE).then_some(number as usize)
     }
 
     /// The slot of `key`, or the free slot for it.
     #[inline]
-    fn slot(&self, key: u64) -> usize {
+    fn position_for(&self, key: u64) -> usize {
         let mask = self.slots.len() - 1;
-        // Fibonacci hashing: the highest bits of the product.
-        let mut position =
-            ((u128::from(key.wrapping_mul(STEP)) * self.slots.len() as u128) >> 64) as usize;
-        while self.slots[position].1 != FREE && self.slots[position].0 != key {
+        // Fibonacci hashing: `STEP` is 2^64 divided by the golden ratio, which spreads similar keys
+        // evenly. The hash, as a fraction of 2^64, says how far into the table the search begins.
+        let hash = key.wrapping_mul(STEP);
+        let mut position = ((u128::from(hash) * self.slots.len() as u128) >> 64) as usize;
+        while self.slots[position].number != FREE && self.slots[position].key != key {
             position = (position + 1) & mask;
         }
         position
@@ -58,10 +65,11 @@ impl KeyNumbers {
 
     fn grow(&mut self) {
         let size = (self.slots.len() * 2).max(16);
-        let old_slots = std::mem::replace(&mut self.slots, vec![(0, FREE); size]);
-        for (key, number) in old_slots.into_iter().filter(|(_, number)| *number != FREE) {
-            let position = self.slot(key);
-            self.slots[position] = (key, number);
+        let old_slots =
+            std::mem::replace(&mut self.slots, vec![Slot { key: 0, number: FREE }; size]);
+        for slot in old_slots.into_iter().filter(|slot| slot.number != FREE) {
+            let position = self.position_for(slot.key);
+            self.slots[position] = slot;
         }
     }
 }

@@ -1,4 +1,7 @@
 //! Finds the override that applies to a link.
+//!
+//! For example, overrides 0 and 2 name n1 as a sender (`0b101`), and overrides 0 and 1 name n2 as a
+//! receiver (`0b011`). Only override 0 matches the link from n1 to n2 (`0b001`).
 
 use super::LinkOverride;
 use crate::protocol::NodeId;
@@ -20,17 +23,17 @@ struct OverrideBits {
 }
 
 impl LinkOverrides {
-    pub(super) fn new(links: &[LinkOverride<'_>]) -> LinkOverrides {
-        let ranges = links.iter().flat_map(|link| link.from.iter().chain(&link.to));
-        let nodes = ranges.map(|range| range.end).max().unwrap_or(0);
+    pub(super) fn new(overrides: &[LinkOverride<'_>]) -> LinkOverrides {
+        let ranges = overrides.iter().flat_map(|links| links.from.iter().chain(&links.to));
+        let node_count = ranges.map(|range| range.end).max().unwrap_or(0);
 
-        let mut by_node = vec![OverrideBits::default(); nodes as usize];
-        for (number, link) in links.iter().enumerate() {
+        let mut by_node = vec![OverrideBits::default(); node_count as usize];
+        for (number, links) in overrides.iter().enumerate() {
             let bit = 1 << number;
-            for node in link.from.iter().cloned().flatten() {
+            for node in links.from.iter().cloned().flatten() {
                 by_node[node as usize].from |= bit;
             }
-            for node in link.to.iter().cloned().flatten() {
+            for node in links.to.iter().cloned().flatten() {
                 by_node[node as usize].to |= bit;
             }
         }
@@ -39,7 +42,7 @@ impl LinkOverrides {
 
     /// The index of the last override that matches the link.
     #[inline]
-    pub(super) fn last(&self, from: NodeId, to: NodeId) -> Option<usize> {
+    pub(super) fn last_match(&self, from: NodeId, to: NodeId) -> Option<usize> {
         let sender = self.by_node.get(from.index())?;
         let receiver = self.by_node.get(to.index())?;
         // The logarithm is the position of the highest bit that is set.
@@ -85,7 +88,7 @@ mod tests {
             (30, 0, None),
             (12, 13, None),
         ] {
-            assert_eq!(overrides.last(NodeId(from), NodeId(to)), expected, "{from} to {to}");
+            assert_eq!(overrides.last_match(NodeId(from), NodeId(to)), expected, "{from} to {to}");
         }
     }
 
@@ -102,7 +105,7 @@ mod tests {
             .collect();
         let overrides = LinkOverrides::new(&links);
         for node in 0..64 {
-            assert_eq!(overrides.last(NodeId(node), NodeId(0)), Some(63 - node as usize));
+            assert_eq!(overrides.last_match(NodeId(node), NodeId(0)), Some(63 - node as usize));
         }
     }
 }

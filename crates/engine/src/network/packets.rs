@@ -19,20 +19,23 @@ pub const USUAL_MTU: u32 = 1500;
 /// Every host must accept packets of this size (RFC 791).
 pub const SMALLEST_MTU: u32 = 576;
 
-/// In how many packets a message travels.
+/// In how many packets a message travels. With an MTU of 1500, each carries 1480 bytes after its
+/// IP header, so a message of 2980 bytes needs two, and one of 2981 bytes needs three.
 #[inline]
 pub fn packet_count(bytes: u64, mtu: u32) -> u64 {
     if bytes <= u64::from(mtu) {
         return 1;
     }
-    let payload_per_packet = (mtu - IP_HEADER_BYTES) / FRAGMENT_UNIT_BYTES * FRAGMENT_UNIT_BYTES;
+    let whole_units = (mtu - IP_HEADER_BYTES) / FRAGMENT_UNIT_BYTES;
+    let payload_per_packet = whole_units * FRAGMENT_UNIT_BYTES;
     (bytes - u64::from(IP_HEADER_BYTES)).div_ceil(payload_per_packet.into())
 }
 
 /// An upper limit of `packet_count(bytes, mtu) / bytes` for messages that exceed the MTU. The worst
 /// case is a message that needs a second packet for its last byte.
 pub(super) fn most_packets_per_byte(mtu: u32) -> f64 {
-    2.0 / f64::from(mtu - IP_HEADER_BYTES - FRAGMENT_UNIT_BYTES)
+    let least_payload_per_packet = mtu - IP_HEADER_BYTES - FRAGMENT_UNIT_BYTES;
+    2.0 / f64::from(least_payload_per_packet)
 }
 
 /// Whether a message of this size is too large for UDP.
@@ -43,13 +46,14 @@ pub fn exceeds_datagram(bytes: u64) -> bool {
 
 /// The probability that at least one of so many packets is lost.
 pub(super) fn loss_of_any(loss: f64, packets: u64) -> f64 {
+    // This is `1 - (1 - loss)^packets`, in a form that stays precise for a tiny `loss`.
     if packets == 1 { loss } else { -libm::expm1(packets as f64 * libm::log1p(-loss)) }
 }
 
 /// Whether at least one of so many packets is lost.
 #[inline]
 pub(super) fn loses_any(loss: f64, packets: u64, mut random: Random) -> bool {
-    // Most draws are above the simple bound, which saves the logarithm.
+    // The chance is at most `loss * packets`. Most draws are above that, and need no logarithm.
     let draw = random.fraction();
     draw < loss * packets as f64 && draw < loss_of_any(loss, packets)
 }

@@ -21,17 +21,17 @@ pub struct Partitions {
 #[derive(Default)]
 struct PartitionSet {
     /// The active partitions between groups of nodes.
-    active: Vec<ActivePartition>,
-    /// The last few partitions of `active` that ended, and when.
-    recent: VecDeque<(ActivePartition, Time)>,
+    between_sides: Vec<SidedPartition>,
+    /// The last few partitions of `between_sides` that ended, and when.
+    recently_ended: VecDeque<(SidedPartition, Time)>,
     /// Partitions that isolate a single node, by fault id.
-    isolated: BTreeMap<FaultId, (NodeId, BlockedDirection)>,
+    isolating_faults: BTreeMap<FaultId, (NodeId, BlockedDirection)>,
     /// The state of each node. Empty until a node is isolated.
-    isolations: Vec<NodeIsolation>,
+    isolation_by_node: Vec<NodeIsolation>,
 }
 
 /// A partition between groups of nodes.
-struct ActivePartition {
+struct SidedPartition {
     fault_id: FaultId,
     direction: BlockedDirection,
     /// For each node, the index of its side, or [`NO_SIDE`].
@@ -49,6 +49,8 @@ struct NodeIsolation {
     ended: Option<Time>,
 }
 
+const FIRST_SIDE: u32 = 0;
+const SECOND_SIDE: u32 = 1;
 /// The side of a node that the partition does not affect, so that it reaches all others.
 const NO_SIDE: u32 = u32::MAX;
 
@@ -79,21 +81,21 @@ impl Partitions {
         if partition.sides.is_empty()
             && let Some(node) = node
         {
-            set.isolations.resize(cluster.nodes() as usize, NodeIsolation::default());
-            set.isolations[node.index()].update(direction, |count| *count += 1);
-            set.isolated.insert(fault_id, (node, direction));
+            set.isolation_by_node.resize(cluster.nodes() as usize, NodeIsolation::default());
+            set.isolation_by_node[node.index()].update(direction, |count| *count += 1);
+            set.isolating_faults.insert(fault_id, (node, direction));
             return;
         }
 
         // If only one side is named, all other nodes form the second side.
-        let default_side = if partition.sides.len() == 1 { 1 } else { NO_SIDE };
+        let default_side = if partition.sides.len() == 1 { SECOND_SIDE } else { NO_SIDE };
         let mut sides = vec![default_side; cluster.nodes() as usize];
         for (side, ranges) in partition.sides.iter().enumerate() {
             for node in ranges.iter().cloned().flatten() {
                 sides[node as usize] = side as u32;
             }
         }
-        set.active.push(ActivePartition { fault_id, direction, sides });
+        set.between_sides.push(SidedPartition { fault_id, direction, sides });
     }
 
     /// A partition ends.
@@ -126,30 +128,30 @@ impl Partitions {
 impl PartitionSet {
     #[inline]
     fn is_empty(&self) -> bool {
-        self.active.is_empty() && self.isolated.is_empty()
+        self.between_sides.is_empty() && self.isolating_faults.is_empty()
     }
 
     fn end(&mut self, fault_id: FaultId, now: Time) {
-        if let Some((node, direction)) = self.isolated.remove(&fault_id) {
-            let isolation = &mut self.isolations[node.index()];
+        if let Some((node, direction)) = self.isolating_faults.remove(&fault_id) {
+            let isolation = &mut self.isolation_by_node[node.index()];
             isolation.update(direction, |count| *count -= 1);
             isolation.ended = Some(now);
         }
         if let Some(position) =
-            self.active.iter().position(|partition| partition.fault_id == fault_id)
+            self.between_sides.iter().position(|partition| partition.fault_id == fault_id)
         {
-            self.recent.push_back((self.active.remove(position), now));
-            if self.recent.len() > REMEMBERED_PARTITIONS {
-                self.recent.pop_front();
+            self.recently_ended.push_back((self.between_sides.remove(position), now));
+            if self.recently_ended.len() > REMEMBERED_PARTITIONS {
+                self.recently_ended.pop_front();
             }
         }
     }
 
     fn blocks(&self, from: NodeId, to: NodeId) -> bool {
         let isolation =
-            |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
+            |node: NodeId| self.isolation_by_node.get(node.index()).copied().unwrap_or_default();
         let is_isolated = from != to && (isolation(from).outward > 0 || isolation(to).inward > 0);
-        is_isolated || self.active.iter().any(|partition| partition.blocks(from, to))
+        is_isolated || self.between_sides.iter().any(|partition| partition.blocks(from, to))
     }
 
     fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
@@ -158,35 +160,35 @@ impl PartitionSet {
         }
 
         for node in [one, other] {
-            if let Some(isolation) = self.isolations.get(node.index())
+            if let Some(isolation) = self.isolation_by_node.get(node.index())
                 && isolation.ended.is_some_and(|ended| ended >= since)
             {
                 return true;
             }
         }
 
-        self.recent.iter().any(|(partition, ended)| {
+        self.recently_ended.iter().any(|(partition, ended)| {
             *ended >= since && (partition.blocks(one, other) || partition.blocks(other, one))
         })
     }
 }
 
-impl ActivePartition {
+impl SidedPartition {
     fn blocks(&self, from: NodeId, to: NodeId) -> bool {
-        let from = self.sides[from.index()];
-        let to = self.sides[to.index()];
-        let are_separated = from != to && from != NO_SIDE && to != NO_SIDE;
+        let from_side = self.sides[from.index()];
+        let to_side = self.sides[to.index()];
+        let are_separated = from_side != to_side && from_side != NO_SIDE && to_side != NO_SIDE;
         are_separated
             && match self.direction {
                 BlockedDirection::Both => true,
-                // The direction is seen from the first side.
-                BlockedDirection::In => to == 0,
-                BlockedDirection::Out => from == 0,
+                BlockedDirection::In => to_side == FIRST_SIDE,
+                BlockedDirection::Out => from_side == FIRST_SIDE,
             }
     }
 }
 
 impl NodeIsolation {
+    /// Applies `change` to the count of each direction that a partition blocks.
     fn update(&mut self, direction: BlockedDirection, change: impl Fn(&mut u32)) {
         if direction != BlockedDirection::Out {
             change(&mut self.inward);

@@ -1,4 +1,7 @@
 //! The receive queue of a node that needs time to handle each message.
+//!
+//! With 10 ms for each message, one that arrives at 0 ms is done at 10 ms. Another that arrives at
+//! 4 ms waits for 6 ms, and is done at 20 ms.
 
 use std::collections::VecDeque;
 
@@ -58,13 +61,13 @@ impl<M> ReceiveQueue<M> {
     }
 
     /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes
-    /// `extra_delay` longer than the capacity says. Only messages that arrive after `count_from`
+    /// `extra_delay` longer than the capacity says. Only messages that arrive after `warm_up_end`
     /// count in the waiting times.
     pub(crate) fn admit(
         &mut self,
         arrived: Time,
         now: Time,
-        count_from: Time,
+        warm_up_end: Time,
         extra_delay: Span,
         message: M,
     ) -> Admission {
@@ -76,8 +79,8 @@ impl<M> ReceiveQueue<M> {
             return Admission::Queued;
         }
 
-        self.busy_since = now.max(count_from);
-        self.wait_times.record(arrived, now, count_from);
+        self.busy_since = now.max(warm_up_end);
+        self.wait_times.record(arrived, now, warm_up_end);
         Admission::Handling(now + self.capacity.per_message + extra_delay)
     }
 
@@ -87,17 +90,18 @@ impl<M> ReceiveQueue<M> {
     pub(crate) fn finish(
         &mut self,
         now: Time,
-        count_from: Time,
+        warm_up_end: Time,
         extra_delay: Span,
     ) -> Option<(M, Option<Time>)> {
-        let (_, handled) = self.queue.pop_front()?;
+        let (_, message) = self.queue.pop_front()?;
+        // This is zero during the warm-up, when `busy_since` is still to come.
         let busy = now.max(self.busy_since) - self.busy_since;
         self.wait_times.longest_busy = self.wait_times.longest_busy.max(busy);
 
-        let Some(&(arrived, _)) = self.queue.front() else { return Some((handled, None)) };
-        self.wait_times.record(arrived, now, count_from);
+        let Some(&(arrived, _)) = self.queue.front() else { return Some((message, None)) };
+        self.wait_times.record(arrived, now, warm_up_end);
         let next_done = now + self.capacity.per_message + extra_delay;
-        Some((handled, Some(next_done)))
+        Some((message, Some(next_done)))
     }
 
     /// Whether the queue is empty and can be removed, because the node handles messages in no time.
@@ -113,11 +117,13 @@ impl<M> ReceiveQueue<M> {
 
 impl WaitTimes {
     /// Counts a message that the node begins to handle now.
-    fn record(&mut self, arrived: Time, now: Time, count_from: Time) {
-        if arrived >= count_from {
+    fn record(&mut self, arrived: Time, now: Time, warm_up_end: Time) {
+        if arrived >= warm_up_end {
             let wait = now - arrived;
             self.handled += 1;
-            self.waited += u64::from(wait > Span::ZERO);
+            if wait > Span::ZERO {
+                self.waited += 1;
+            }
             self.total_nanos += u128::from(wait.nanos());
             self.longest = self.longest.max(wait);
         }

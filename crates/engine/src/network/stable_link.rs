@@ -1,4 +1,6 @@
 //! A link whose latency and packet loss depend only on the send time.
+//!
+//! The fast path uses such links to calculate many messages before they are sent.
 
 use hbsim_base::units::Time;
 
@@ -32,11 +34,11 @@ impl StableLink<'_> {
     /// When the message that is sent at this time arrives; `None` if it is lost.
     #[inline(always)]
     pub(crate) fn deliver(&self, sent: Time) -> Option<Time> {
-        let [latency, loss] = self.latency_random.both_at(self.loss_random, sent);
-        if self.loss.is_possible() && self.loss.occurs(loss) {
+        let [latency_draw, loss_draw] = self.latency_random.both_at(self.loss_random, sent);
+        if self.loss.is_possible() && self.loss.occurs(loss_draw) {
             return None;
         }
-        Some(self.add_latency(sent, latency))
+        Some(self.add_latency(sent, latency_draw))
     }
 
     /// When a message arrives that is known not to be lost.
@@ -55,12 +57,13 @@ impl StableLink<'_> {
     pub(crate) fn arrivals(&self, sent: &[Time], precision: Precision, arrived: &mut Vec<Time>) {
         let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
         let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };
-        let sent = &sent[..first_lost.unwrap_or(sent.len())];
+        let sent_before_loss = &sent[..first_lost.unwrap_or(sent.len())];
 
         // The latencies are added in place.
         arrived.clear();
-        arrived.extend_from_slice(sent);
+        arrived.extend_from_slice(sent_before_loss);
         match (self.quality, precision) {
+            // The sampler knows nothing of degradations, so each arrival is calculated by itself.
             (Some(_), _) => arrived.iter_mut().for_each(|time| *time = self.arrival(*time)),
             (None, Precision::Exact) => self.sampler.add_latencies(arrived, self.latency_random),
             (None, Precision::UpperBound) => {

@@ -196,7 +196,7 @@ pub(crate) struct Segment<M> {
     /// How often it was sent.
     pub attempts: u8,
     /// A bit for each reason for which it was reported as missing.
-    reported: u8,
+    reported_reasons: u8,
     /// Since when the segment waits for its delivery: when it was added, or when its connection was
     /// established, if that was later.
     since: Time,
@@ -221,7 +221,13 @@ pub(crate) struct Packet<M> {
 
 impl<M> Segment<M> {
     pub(crate) fn new(message: Option<M>, now: Time) -> Segment<M> {
-        Segment { message, state: SegmentState::Unsent, attempts: 0, reported: 0, since: now }
+        Segment {
+            message,
+            state: SegmentState::Unsent,
+            attempts: 0,
+            reported_reasons: 0,
+            since: now,
+        }
     }
 
     /// Whether the sender must send it, for the first time or again.
@@ -232,9 +238,9 @@ impl<M> Segment<M> {
 
     /// Marks the segment as reported missing. Returns true only the first time for each reason.
     pub(crate) fn mark_reported(&mut self, reason: MissingReason) -> bool {
-        let before = self.reported;
-        self.reported |= 1 << reason as u8;
-        self.reported != before
+        let before = self.reported_reasons;
+        self.reported_reasons |= 1 << reason as u8;
+        self.reported_reasons != before
     }
 }
 
@@ -402,7 +408,7 @@ pub(crate) struct TcpMemory {
     pub delays: BTreeMap<ConnectionKey, [AddedDelay; 2]>,
 }
 
-/// What a sender has learned about the latency that faults add. `departure` in
+/// What a sender has learned about the latency that faults add. `plan_departure` in
 /// `simulation/tcp/added_delay.rs` uses it, and that file has an example.
 #[derive(Default)]
 pub(crate) struct AddedDelay {
@@ -419,6 +425,7 @@ pub const USUAL_RTO: Span = Span::from_millis(208);
 /// doubles nothing. So the waits are 1, 1, 2, 4, 8, … times `rto`.
 pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
     const LONGEST: Span = Span::from_secs(120);
+    /// Keeps the shift from overflowing.
     const MAX_DOUBLINGS: u8 = 40;
 
     let doublings = retransmissions.saturating_sub(1).min(MAX_DOUBLINGS);
@@ -445,9 +452,10 @@ const TIMER_WHEEL: [(Span, Span); 3] = [
 /// the timer wheel, so it is late by up to an eighth. The slots of each host have a random phase.
 pub(crate) fn expiry(now: Time, timeout: Span, host: u64, streams: RandomStreams) -> Time {
     let due = now.saturating_add(timeout);
-    let Some((_, slot)) = TIMER_WHEEL.into_iter().find(|(shortest, _)| timeout >= *shortest) else {
+    let Some((_, slot_length)) = TIMER_WHEEL.into_iter().find(|(shortest, _)| timeout >= *shortest)
+    else {
         return due;
     };
-    let phase = streams.of(RandomPurpose::KernelClock).at(host, 0).bits() % slot.nanos();
-    Time::from_nanos((due.nanos() + phase).next_multiple_of(slot.nanos()) - phase)
+    let phase = streams.of(RandomPurpose::KernelClock).at(host, 0).bits() % slot_length.nanos();
+    Time::from_nanos((due.nanos() + phase).next_multiple_of(slot_length.nanos()) - phase)
 }

@@ -1,4 +1,7 @@
 //! The nodes that are away as planned, or about to go.
+//!
+//! Several faults can keep one node away, such as two leaves that overlap. They form one absence,
+//! and the first of them decides when the process stops. `membership` acts on the absences.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +14,7 @@ use crate::protocol::{FaultEffect, NodeId};
 #[derive(Clone, Copy)]
 pub(super) struct Absence {
     /// How many faults keep it away.
-    faults: u32,
+    fault_count: u32,
     /// When its process ends.
     pub stops_at: Time,
     /// True if the node leaves, and false if it is away because it has not joined yet.
@@ -43,23 +46,27 @@ impl Absences {
         process: &Process,
         now: Time,
     ) -> Option<Absence> {
-        let mut first = Absence { faults: 0, stops_at: now, has_left: false };
-        if let FaultEffect::Leave { drain } = effect {
-            // The process runs on until it has told the others and drained its requests.
-            first.stops_at += process.leave_takes.unwrap_or_default().max(*drain);
-            first.has_left = true;
+        if let Some(absence) = self.0.get_mut(&node) {
+            absence.fault_count += 1;
+            return None;
         }
 
-        let absence = self.0.entry(node).or_insert(first);
-        absence.faults += 1;
-        (absence.faults == 1).then_some(*absence)
+        let mut absence = Absence { fault_count: 1, stops_at: now, has_left: false };
+        if let FaultEffect::Leave { drain } = effect {
+            // The process runs on until it has told the others and drained its requests.
+            absence.stops_at += process.leave_takes.unwrap_or_default().max(*drain);
+            absence.has_left = true;
+        }
+        self.0.insert(node, absence);
+        Some(absence)
     }
 
-    /// A fault that kept a node away ends. Returns whether it was the last.
+    /// A fault that kept a node away ends. Returns whether it was the last. The absence remains
+    /// until [`Self::end`], because the old process may still have to stop as planned.
     pub(super) fn remove_fault(&mut self, node: NodeId) -> bool {
         let absence = self.0.get_mut(&node).expect("the fault has begun");
-        absence.faults -= 1;
-        absence.faults == 0
+        absence.fault_count -= 1;
+        absence.fault_count == 0
     }
 
     /// The node is back.

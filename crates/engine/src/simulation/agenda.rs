@@ -1,7 +1,11 @@
 //! What will happen, and in which order.
 //!
 //! Events have three sources: the plan of the faults, the ring of periodic timers, and the queue.
-//! The first two are in order already, so they bypass the queue.
+//! The first two, the *planned* events, are in order already, so they bypass the queue.
+//!
+//! Events of the queue that are due at the same time are *simultaneous*. They leave the queue
+//! together, and are sorted by [`Rank`]. For example, if a message arrives at 5 s, and n2 and n1
+//! check a deadline then, the order is: the check of n1, the check of n2, the message.
 
 use std::collections::VecDeque;
 
@@ -29,14 +33,16 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     /// Those that have no rank, in the order in which they were scheduled.
     unranked: VecDeque<EventOf<T>>,
     /// Whether `ranked` or `unranked` has an event. The loop asks that before each event.
-    pub has_simultaneous: bool,
+    has_simultaneous: bool,
     /// Whether timers have a rank. They need one if the fast path may reorder them.
     ranks_timers: bool,
     node_order: NodeOrder,
 }
 
-/// An event, by its source. With a tag of its own, the compiler jumps straight from where the event
-/// is found to where it is handled.
+/// An event, by its source.
+///
+/// `repr(u8)` is for speed. It keeps the discriminant apart from that of [`ScheduledEvent`], so the
+/// compiler can jump straight from where an event is found to where it is handled.
 #[repr(u8)]
 pub(super) enum NextEvent<'a, T: FullTopology> {
     Fault(&'a FaultEvent),
@@ -52,8 +58,8 @@ pub(super) enum NextEvent<'a, T: FullTopology> {
 enum Rank {
     PeriodicTimer(u32),
     TableCheck { observer: NodeId },
-    Check { observer: NodeId, subject: NodeId },
-    Timer { node: NodeId, rank: u64 },
+    PairCheck { observer: NodeId, subject: NodeId },
+    Timer { node: NodeId, rank_in_node: u64 },
 }
 
 impl<'a, T: FullTopology> Agenda<'a, T> {
@@ -88,7 +94,8 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
         }
     }
 
-    /// Schedules the check of an observer's table, if the detector has asked for one.
+    /// Schedules the check of all deadlines in an observer's table of heartbeats, as in gossip, if
+    /// the detector has asked for one.
     pub(super) fn schedule_table_check(
         &mut self,
         id: DetectorId,
@@ -103,16 +110,16 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
     /// All nodes have set their first timers.
     pub(super) fn start(&mut self) {
         self.periodic_timers.start();
-        self.find_next_planned();
+        self.update_next_planned();
     }
 
     #[inline(always)]
-    fn find_next_planned(&mut self) {
+    fn update_next_planned(&mut self) {
         let next_fault = self.planned_faults.first().map_or(Time::NEVER, |(time, _)| *time);
         self.next_planned = next_fault.min(self.periodic_timers.next_time());
     }
 
-    /// Takes what is due at `next_planned`. Returns `None` for an empty entry of the ring.
+    /// Takes what is due at `next_planned`. Returns `None` if that timer has been removed.
     #[inline(always)]
     pub(super) fn take_planned(&mut self) -> Option<NextEvent<'a, T>> {
         let event = match self.planned_faults {
@@ -126,14 +133,22 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
                 .take_next()
                 .map(|(node_index, timer)| NextEvent::RingTimer(node_index, timer)),
         };
-        self.find_next_planned();
+        self.update_next_planned();
         event
     }
 
-    /// Takes all events from the queue that are due `now`, together with `first`, and sorts them.
+    /// Whether [`Self::next_simultaneous`] has an event.
+    #[inline(always)]
+    pub(super) fn has_simultaneous(&self) -> bool {
+        self.has_simultaneous
+    }
+
+    /// Takes all events from the queue that are due `now`, and sorts them together with `popped`,
+    /// which has left the queue already.
     #[inline(never)]
-    pub(super) fn collect_simultaneous(&mut self, now: Time, first: EventOf<T>) {
-        let mut next = Some(first);
+    pub(super) fn collect_simultaneous(&mut self, now: Time, popped: EventOf<T>) {
+        self.has_simultaneous = true;
+        let mut next = Some(popped);
         while let Some(event) = next {
             match self.rank_of(&event) {
                 Some(rank) => self.ranked.push_back((rank, event)),
@@ -169,23 +184,25 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
     }
 
     fn pop_due(&mut self, now: Time) -> Option<EventOf<T>> {
-        self.queue.pop_before(now.just_after(), |_| ()).map(|(_, event)| event)
+        let prefetch_nothing = |_: &_| ();
+        self.queue.pop_before(now.just_after(), prefetch_nothing).map(|(_, event)| event)
     }
 
     fn rank_of(&self, event: &EventOf<T>) -> Option<Rank> {
-        let id = |node_index| self.node_order.node_at(node_index);
+        let node_at = |node_index| self.node_order.node_at(node_index);
         match *event {
             ScheduledEvent::CheckTable(_, observer) => {
-                Some(Rank::TableCheck { observer: id(observer) })
+                Some(Rank::TableCheck { observer: node_at(observer) })
             }
-            ScheduledEvent::CheckDeadline(_, pair) => {
-                Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
-            }
+            ScheduledEvent::CheckDeadline(_, pair) => Some(Rank::PairCheck {
+                observer: node_at(pair.observer),
+                subject: node_at(pair.subject),
+            }),
             ScheduledEvent::PeriodicTimer(number) if self.ranks_timers => {
                 Some(Rank::PeriodicTimer(number))
             }
             ScheduledEvent::Timer { node_index, timer, .. } if self.ranks_timers => {
-                Some(Rank::Timer { node: id(node_index), rank: T::timer_rank(&timer) })
+                Some(Rank::Timer { node: node_at(node_index), rank_in_node: T::timer_rank(&timer) })
             }
             _ => None,
         }

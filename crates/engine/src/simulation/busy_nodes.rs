@@ -43,13 +43,21 @@ pub(super) struct BusyNodes<T: FullTopology> {
 
 /// What the protocol asks of the application. It takes no capacity, and is never refused.
 enum Task<T: FullTopology> {
-    Message { channel: u8, in_flight: InFlight<T::Message>, arrived: Time },
-    Timer { timer: T::Timer, periodic: Option<TimerPosition> },
+    Message {
+        channel: u8,
+        in_flight: InFlight<T::Message>,
+        arrived: Time,
+    },
+    /// `periodic` is `None` for a timer that expires only once.
+    Timer {
+        timer: T::Timer,
+        periodic: Option<TimerPosition>,
+    },
 }
 
 struct WaitingTask<T: FullTopology> {
     /// The task is served when the node has done this many seconds of work in total.
-    place: f64,
+    due_at_work_done: f64,
     task: Task<T>,
 }
 
@@ -62,7 +70,7 @@ impl<T: FullTopology> BusyNodes<T> {
                 state.node_states[node_index].set(NodeFlag::SharesBacklog, true);
             }
             // A waiting timer is known by its position, which could change in the ring of timers.
-            state.agenda.periodic_timers.disable_ring();
+            state.agenda.periodic_timers.close_ring();
         }
         BusyNodes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
     }
@@ -81,14 +89,14 @@ impl<T: FullTopology> BusyNodes<T> {
             return false;
         }
         let task = Task::Message { channel, in_flight, arrived: state.now };
-        let is_waiting = self.enqueue(state, in_flight.to, task);
+        let is_waiting = self.enqueue_if_busy(state, in_flight.to, task);
         if !is_waiting {
             return false;
         }
 
         // The message is only late, but that also counts as missing: the detectors note the reason,
         // which can explain a wrong opinion. A pause takes precedence over the backlog.
-        let is_io_paused = receiver.stops_io().is_some();
+        let is_io_paused = receiver.pause_that_stops_io().is_some();
         if is_io_paused || receiver.has(NodeFlag::ApplicationPaused) {
             state.report_missing(&in_flight, MissingReason::ReceiverPaused);
             state.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
@@ -110,8 +118,9 @@ impl<T: FullTopology> BusyNodes<T> {
         if !state.node_states[node_index].has(NodeFlag::SharesBacklog) {
             return false;
         }
-        let is_waiting = periodic.is_some_and(|position| self.has_timer(node_index, position))
-            || self.enqueue(state, node_index, Task::Timer { timer, periodic });
+        let is_waiting = periodic
+            .is_some_and(|position| self.has_waiting_timer(node_index, position))
+            || self.enqueue_if_busy(state, node_index, Task::Timer { timer, periodic });
 
         if is_waiting && state.topology.sends_on_timer(&timer) {
             // The backlog explains the silence that others will notice.
@@ -122,7 +131,7 @@ impl<T: FullTopology> BusyNodes<T> {
     }
 
     /// Whether an earlier expiry of a periodic timer still waits.
-    pub(super) fn has_timer(&self, node_index: NodeIndex, position: TimerPosition) -> bool {
+    pub(super) fn has_waiting_timer(&self, node_index: NodeIndex, position: TimerPosition) -> bool {
         let Some(tasks) = self.by_node.get(&node_index) else { return false };
         tasks.iter().any(|waiting| match waiting.task {
             Task::Timer { periodic, .. } => periodic == Some(position),
@@ -131,7 +140,7 @@ impl<T: FullTopology> BusyNodes<T> {
     }
 
     /// Puts a task behind the requests that wait at a node. Returns false if there are none.
-    fn enqueue(
+    fn enqueue_if_busy(
         &mut self,
         state: &mut SimulationState<'_, T, impl Detector>,
         node_index: NodeIndex,
@@ -143,7 +152,7 @@ impl<T: FullTopology> BusyNodes<T> {
         }
 
         let tasks = self.by_node.entry(node_index).or_default();
-        tasks.push_back(WaitingTask { place: work.done + work.waiting, task });
+        tasks.push_back(WaitingTask { due_at_work_done: work.done + work.waiting, task });
         // Only the first task needs an event. `take_served` schedules the next one.
         if tasks.len() == 1 {
             let served_at = state.now + Span::from_seconds(work.waiting);
@@ -162,9 +171,9 @@ impl<T: FullTopology> BusyNodes<T> {
         let tasks = self.by_node.get_mut(&node_index)?;
         // No more can be ahead than what waits now. `waiting` can fall without a rise of `done`: it
         // is zero while clients do not reach the node.
-        let ahead = (tasks.front()?.place - work.done).min(work.waiting);
-        if ahead > NEGLIGIBLE_SECONDS {
-            let served_at = state.now + Span::from_seconds(ahead);
+        let seconds_ahead = (tasks.front()?.due_at_work_done - work.done).min(work.waiting);
+        if seconds_ahead > NEGLIGIBLE_SECONDS {
+            let served_at = state.now + Span::from_seconds(seconds_ahead);
             state.schedule(served_at, ScheduledEvent::BacklogServed(node_index));
             return None;
         }
@@ -209,7 +218,7 @@ pub(super) fn handle_served_tasks(
     if run.state.node_states[node_index].has(NodeFlag::ApplicationPaused) {
         return run.state.delay(node_index, PauseScope::Application, event);
     }
-    if run.state.delay_io(node_index, event) {
+    if run.state.delay_if_io_stopped(node_index, event) {
         return;
     }
 

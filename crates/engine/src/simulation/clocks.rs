@@ -1,4 +1,6 @@
 //! Clocks that run too fast or too slow.
+//!
+//! Drifts add up. With faults of +300 and -100 parts per million (ppm), the rate is 1.0002.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +9,12 @@ use crate::protocol::FaultId;
 
 /// A clock never stops, however many faults slow it down.
 const SLOWEST_CLOCK_PPM: f64 = -990_000.0;
+
+/// What a fault does to a clock.
+pub(super) enum DriftChange {
+    Starts { ppm: f64 },
+    Ends,
+}
 
 /// The speed of all clocks.
 #[derive(Default)]
@@ -23,18 +31,17 @@ impl DriftingClocks {
         self.rates.get(node_index.as_usize()).copied().unwrap_or(1.0)
     }
 
-    /// A fault begins to change a clock by `ppm`, or ends if that is `None`. Returns whether any
-    /// fault is left.
-    pub(super) fn set_drift(
+    /// Updates the rate of a clock. Returns whether any fault affects the clock afterwards.
+    pub(super) fn change_drift(
         &mut self,
         node_index: NodeIndex,
         fault_id: FaultId,
-        ppm: Option<f64>,
+        change: DriftChange,
     ) -> bool {
         let drifts = self.drifts.entry(node_index).or_default();
-        match ppm {
-            Some(ppm) => drifts.push((fault_id, ppm)),
-            None => drifts.retain(|(id, _)| *id != fault_id),
+        match change {
+            DriftChange::Starts { ppm } => drifts.push((fault_id, ppm)),
+            DriftChange::Ends => drifts.retain(|(id, _)| *id != fault_id),
         }
 
         let total_ppm = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();

@@ -1,4 +1,7 @@
 //! Everything that can wait in the event queue.
+//!
+//! Events cannot be cancelled. So some have a `generation`, which says how often their node had
+//! crashed when they were scheduled. They are ignored after a further crash.
 
 use hbsim_base::units::Time;
 
@@ -26,11 +29,11 @@ pub(super) enum ScheduledEvent<M, T> {
     MessageHandled { node_index: NodeIndex, generation: u32 },
     /// A timer of a node expires.
     Timer { node_index: NodeIndex, generation: u32, timer: T },
-    /// A periodic timer expires that is not in the ring.
+    /// The periodic timer with this number expires. Others bypass the queue: see `periodic_timers`.
     PeriodicTimer(u32),
     /// A detector checks the deadline of one pair.
     CheckDeadline(DetectorId, IndexPair),
-    /// A detector checks the deadlines of all subjects in the table of an observer.
+    /// A detector checks the deadlines of all subjects in an observer's table of heartbeats.
     CheckTable(DetectorId, NodeIndex),
     /// A detector declares deaths that it had to delay because of its rate limit.
     DeclareDeaths(DetectorId, NodeIndex),
@@ -106,9 +109,8 @@ pub(super) enum MembershipStep {
     Stop,
     /// The application has started.
     Ready,
-    /// The initial delay of this detector is over.
+    /// This detector begins to check the new process, because its initial delay is over.
     FirstCheck(DetectorId),
-    /// The application has not started within `RestartPolicy::start_within`. The time says when
-    /// that start began.
-    TooSlow(Time),
+    /// The application has not started within `RestartPolicy::start_within`.
+    TooSlow { started: Time },
 }

@@ -58,6 +58,8 @@ fn add_to_recent_faults(
 }
 
 /// Slow processing and clock drift do not affect clients, and are left out.
+///
+/// Surges, partitions and degradations are noted by `id`, once at the start and once at the end.
 fn add_to_history(
     state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -92,7 +94,7 @@ fn add_to_history(
                     history.end_surge(id, state.now);
                 }
             }
-            // Clients do not use the channels of the heartbeats.
+            // A fault of one redundant channel only affects heartbeats, and no clients.
             _ if effect.channel().is_some() => (),
             (FaultEffect::Partition(partition), _) => {
                 let Some(history) = &mut scorer.history else { continue };
@@ -101,10 +103,11 @@ fn add_to_history(
                 } else {
                     history.end_partition(id, state.now);
                 }
-                // Clients are with the nodes that reach all others, if there are any.
+                // In a partial partition, some nodes still reach all others. Clients are taken to
+                // do so, too, so no node is cut off from them.
                 if !partition.is_partial(state.setup.cluster.nodes()) {
-                    for node in partition.cut_off(node) {
-                        scorer.record(node, Status::CutOff, begins, state.now);
+                    for affected in partition.cut_off(node) {
+                        scorer.record(affected, Status::CutOff, begins, state.now);
                     }
                 }
             }
@@ -115,8 +118,8 @@ fn add_to_history(
                 } else {
                     history.end_degradation(id, state.now);
                 }
-                for node in degradation.nodes(node) {
-                    scorer.record(node, Status::Degraded(id), begins, state.now);
+                for affected in degradation.nodes(node) {
+                    scorer.record(affected, Status::Degraded(id), begins, state.now);
                 }
             }
             _ => (),

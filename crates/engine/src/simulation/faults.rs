@@ -10,6 +10,7 @@
 
 use hbsim_base::units::Span;
 
+use super::clocks::DriftChange;
 use super::events::ConnectionClose;
 use super::fault_records::{active_fault, record_end, record_start};
 use super::node_state::NodeFlag;
@@ -36,8 +37,8 @@ pub(super) fn apply_event<'a>(
     let leader = run.state.leaders.as_ref().and_then(Leaders::leader);
     let node = match (target, leader) {
         (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
-        (FaultTarget::Follower(others), Some(leader)) => {
-            Some(NodeId((leader.0 + others + 1) % run.state.setup.cluster.members))
+        (FaultTarget::Follower(skipped_members), Some(leader)) => {
+            Some(NodeId((leader.0 + skipped_members + 1) % run.state.setup.cluster.members))
         }
         (FaultTarget::Network, _) => None,
         (FaultTarget::Leader | FaultTarget::Follower(_), None) => return,
@@ -122,7 +123,7 @@ fn start_crash(
 ) -> bool {
     let state = &mut run.state;
     let node_index = state.node_order.index_of(node);
-    let was_up = state.node_states[node_index].crash(refuses_connections);
+    let was_up = state.node_states[node_index].start_crash(refuses_connections);
     if !was_up {
         return false;
     }
@@ -131,7 +132,8 @@ fn start_crash(
     if let Some(leaders) = &mut state.leaders {
         leaders.stop_leading(node, state.now);
     }
-    let pairs = state.counted_pairs_of(node);
+    let pair_count = state.counted_pairs_of(node);
+    // A crash during a start is a new failure, so the one from which the node was recovering ends.
     for number in 0..state.detectors.len() {
         if state.detectors[number].observers.scorer.crashes_while_starting(node) {
             let observers = state.counted_observers_of(node);
@@ -140,7 +142,7 @@ fn start_crash(
         }
     }
     for detector in &mut state.detectors {
-        detector.observers.scorer.node_crashed(node, pairs, state.now);
+        detector.observers.scorer.node_crashed(node, pair_count, state.now);
         detector.observer_crashed(node_index, state.now);
     }
 
@@ -170,20 +172,20 @@ fn end_crash(
 ) {
     let state = &mut run.state;
     let node_index = state.node_order.index_of(node);
-    let is_up = state.node_states[node_index].restart();
+    let is_up = state.node_states[node_index].end_crash();
     if !is_up {
         return;
     }
     record_end(state, fault);
 
     let observers = state.counted_observers_of(node);
-    let pairs = state.counted_pairs_of(node);
+    let pair_count = state.counted_pairs_of(node);
     let is_member = state.setup.cluster.is_member(node);
     for scorer in scorers(&mut state.detectors) {
         if is_member && state.setup.startup > Span::ZERO {
             scorer.startup_began(node, state.now);
         }
-        scorer.node_restarted(node, pairs, &observers, state.now);
+        scorer.node_restarted(node, pair_count, &observers, state.now);
     }
 
     // The new process remembers nothing of the old one.
@@ -216,7 +218,7 @@ fn start_independent(
             run.receive_queues.slow_down(state, node_index, fault.id, distribution)
         }
         (FaultEffect::ClockDrift { ppm }, Some(node)) => {
-            set_drift(state, node, fault.id, Some(*ppm))
+            change_drift(state, node, fault.id, DriftChange::Starts { ppm: *ppm })
         }
         // A surge only needs its record, from which the requests of clients follow.
         _ => (),
@@ -239,22 +241,23 @@ fn end_independent(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, fa
             let node_index = state.node_order.index_of(node);
             run.receive_queues.end_slow_down(state, node_index, fault.id)
         }
-        (FaultEffect::ClockDrift { .. }, Some(node)) => set_drift(state, node, fault.id, None),
+        (FaultEffect::ClockDrift { .. }, Some(node)) => {
+            change_drift(state, node, fault.id, DriftChange::Ends)
+        }
         _ => (),
     }
 }
 
-/// A fault begins to change the rate of a clock by `ppm`, or ends if that is `None`. Timers that
-/// are already set do not move.
-fn set_drift(
+/// Changes the rate of a clock. Timers that are already set do not move.
+fn change_drift(
     state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeId,
     id: FaultId,
-    ppm: Option<f64>,
+    change: DriftChange,
 ) {
     let node_index = state.node_order.index_of(node);
-    let drifts = state.faults.clocks.set_drift(node_index, id, ppm);
-    state.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
+    let is_drifting = state.faults.clocks.change_drift(node_index, id, change);
+    state.node_states[node_index].set(NodeFlag::ClockDrifts, is_drifting);
     let rate = state.faults.clocks.rate(node_index);
 
     // Deadlines follow the clock of their observer, so a check can be due earlier now.
@@ -264,7 +267,7 @@ fn set_drift(
         for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
             state.agenda.schedule_check(detector.id, indices, Some(time));
         }
-        // A node that is down keeps its table, but must not check it.
+        // A node that is down keeps its table of heartbeats, but must not check it.
         if is_up {
             let check = detector.tables.reschedule_check(&detector.observers, node_index, now);
             state.agenda.schedule_table_check(detector.id, node_index, check);

@@ -87,7 +87,8 @@ pub(super) fn end_absence(
         scorer.absence_ended(node, state.now);
     }
 
-    // These two crashes keep the old process down. The new one starts when no crash is left.
+    // The old process is kept down by the crash of its planned stop, and perhaps by that of a
+    // restart action. The new one starts when no crash is left.
     end_fault(run, FaultId::Action(node));
     end_fault(run, FaultId::Stop(node));
 
@@ -158,7 +159,7 @@ pub(super) fn member_started(
         && let Some(limit) = policy.start_within
         && limit < startup
     {
-        let step = MembershipStep::TooSlow(state.now);
+        let step = MembershipStep::TooSlow { started: state.now };
         state.schedule(state.now + limit, ScheduledEvent::Membership(node, step));
     }
 
@@ -194,8 +195,9 @@ pub(super) fn handle_step(
                 application_started(run, node);
             }
         }
-        MembershipStep::TooSlow(started) => {
-            if ready_at == Some(started + state.setup.startup)
+        MembershipStep::TooSlow { started } => {
+            let is_latest_start = ready_at == Some(started + state.setup.startup);
+            if is_latest_start
                 && absence.is_none()
                 && let Some(restarts) = &mut run.restarts
             {
@@ -245,9 +247,9 @@ fn announce_leave(
     if !state.faults.absences.contains(node) || !state.node_states[node_index].is_up() {
         return;
     }
-    let is_delayed = state.delay_io(node_index, announcement);
+    let is_delayed = state.delay_if_io_stopped(node_index, announcement);
     if !is_delayed {
-        run.act(node_index, |topology, node, context| topology.leave(node, context));
+        run.act(node_index, |topology, memory, context| topology.leave(memory, context));
         run.notify_observers();
     }
 }

@@ -9,7 +9,7 @@ use hbsim_base::units::{Span, Time};
 
 use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::node_state::NodeFlag;
-use super::periodic_timers::PeriodicTimer;
+use super::periodic_timers::{PeriodicTimer, Placement};
 use super::sending;
 use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
@@ -32,8 +32,9 @@ pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
     pub sender_index: NodeIndex,
     /// The channel on which the message arrived, or else 0.
     pub channel: u8,
-    /// How many messages the node has sent while handling this event.
-    sent_messages: u32,
+    /// Numbers the messages that the node sends in this event, so that each gets its own random
+    /// latency and loss.
+    next_position: u32,
     state: &'s mut SimulationState<'a, T, D>,
     tcp: &'s mut Connections<T>,
 }
@@ -53,7 +54,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
             sender: me,
             sender_index: node_index,
             channel: 0,
-            sent_messages: 0,
+            next_position: 0,
             state,
             tcp,
         }
@@ -78,7 +79,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
             #[inline(always)]
             |detector, pair, now| {
                 if is_late && !detector.counts_late_replies() {
-                    return None;
+                    return None; // The deadline stays, so it needs no new check.
                 }
                 detector.heartbeat_received(pair, channel, requested_at, sent, now)
             },
@@ -131,13 +132,13 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let sent = PackedTime(self.state.now);
         let from = self.node_index;
         let to = self.index_of(to);
-        let position = self.sent_messages;
-        self.sent_messages += 1;
+        let position = self.next_position;
+        self.next_position += 1;
+        let is_answer = self.sender_index != from;
 
         if self.state.optimizations.delivers_directly && self.state.network.is_plain() {
             sending::send_plain(self.state, InFlight { sent, from, to, message }, position);
-        } else if self.sender_index == from && self.state.node_states[from].has(NodeFlag::IoBlocked)
-        {
+        } else if !is_answer && self.state.node_states[from].has(NodeFlag::IoBlocked) {
             // The output of the process is blocked. That does not apply to an answer to another
             // node: a blocked process handles no message, so the answer comes from its host.
             sending::hold_back(self.state, InFlight { sent, from, to, message });
@@ -152,7 +153,7 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn send_with_position(&mut self, position: u32, to: NodeId, message: T::Message) {
-        self.sent_messages = position;
+        self.next_position = position;
         self.send(to, message);
     }
 
@@ -174,7 +175,8 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let periodic_timer = PeriodicTimer { node_index, generation, interval, missed, timer };
 
         let first = self.real_time_at(first);
-        if let Some(number) = self.state.agenda.periodic_timers.add(first, periodic_timer) {
+        let placement = self.state.agenda.periodic_timers.add(first, periodic_timer);
+        if let Placement::Separate(number) = placement {
             self.state.schedule(first, ScheduledEvent::PeriodicTimer(number));
         }
     }

@@ -1,7 +1,13 @@
 //! The true state of a node, which protocols cannot see: whether it is up, and which faults affect
 //! it.
+//!
+//! The *generation* of a node counts its crashes, and so tells its processes apart. A timer that
+//! was set in generation 0 is ignored if it expires after a restart, in generation 1.
 
 use crate::protocol::PauseScope;
+
+/// The generation of the process that starts with the run.
+pub(super) const FIRST_GENERATION: u32 = 0;
 
 /// The generation is stored above this many bits of flags.
 const GENERATION_SHIFT: u32 = 32;
@@ -11,8 +17,7 @@ const GENERATION_SHIFT: u32 = 32;
 pub(crate) struct NodeState {
     /// Messages sent and received since the warm-up.
     pub message_count: u64,
-    /// The bytes that these messages have beyond the usual size. Most topologies have none, and so
-    /// no work for them.
+    /// The bytes that these messages have beyond the usual size. Zero in most topologies.
     pub extra_bytes: u64,
     /// The generation in the upper half, the flags in the lower half. The usual case "same
     /// generation and no flag set" is one comparison.
@@ -69,7 +74,8 @@ impl NodeState {
     /// Whether no flag is set.
     #[inline]
     pub(crate) fn is_unimpaired(&self) -> bool {
-        self.generation_and_flags as u32 == 0
+        let flags = self.generation_and_flags as u32;
+        flags == 0
     }
 
     /// Whether `flag` is set.
@@ -80,12 +86,15 @@ impl NodeState {
 
     /// Sets or clears `flag`.
     pub(crate) fn set(&mut self, flag: NodeFlag, value: bool) {
-        self.generation_and_flags &= !(flag as u64);
-        self.generation_and_flags |= u64::from(value) * flag as u64;
+        if value {
+            self.generation_and_flags |= flag as u64;
+        } else {
+            self.generation_and_flags &= !(flag as u64);
+        }
     }
 
     /// The pause that keeps the process from sending and receiving, if there is one.
-    pub(crate) fn stops_io(&self) -> Option<PauseScope> {
+    pub(crate) fn pause_that_stops_io(&self) -> Option<PauseScope> {
         [PauseScope::Process, PauseScope::Io].into_iter().find(|scope| self.has((*scope).into()))
     }
 
@@ -96,7 +105,7 @@ impl NodeState {
     }
 
     /// A crash fault starts. Returns true if the node was up.
-    pub(crate) fn crash(&mut self, refuses_connections: bool) -> bool {
+    pub(crate) fn start_crash(&mut self, refuses_connections: bool) -> bool {
         self.active_crashes += 1;
         self.set(NodeFlag::RefusesConnections, refuses_connections);
         self.set(NodeFlag::Down, true);
@@ -109,7 +118,7 @@ impl NodeState {
 
     /// A crash fault ends. Returns true if the node restarts, because no other crash fault is
     /// active.
-    pub(crate) fn restart(&mut self) -> bool {
+    pub(crate) fn end_crash(&mut self) -> bool {
         self.active_crashes -= 1;
         let is_up = self.active_crashes == 0;
         if is_up {
@@ -144,15 +153,15 @@ mod tests {
     #[test]
     fn a_node_restarts_when_all_crash_faults_have_ended() {
         let mut node_state = NodeState::default();
-        assert!(node_state.crash(false) && !node_state.crash(true));
+        assert!(node_state.start_crash(false) && !node_state.start_crash(true));
         assert!(
             !node_state.is_up()
                 && node_state.has(NodeFlag::RefusesConnections)
                 && node_state.generation() == 1
         );
-        assert!(!node_state.restart() && !node_state.is_up());
+        assert!(!node_state.end_crash() && !node_state.is_up());
         assert!(
-            node_state.restart() && node_state.is_unimpaired_in(1),
+            node_state.end_crash() && node_state.is_unimpaired_in(1),
             "the host no longer refuses connections"
         );
     }

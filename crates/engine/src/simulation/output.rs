@@ -53,13 +53,13 @@ pub(super) fn collect<T: FullTopology>(
     traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
 
     // A failure that lasts beyond the run is judged by the observers that the node has now.
-    let mut observers = BTreeMap::new();
+    let mut observers_by_node = BTreeMap::new();
     for detector in &state.detectors {
         for node in detector.observers.scorer.open_failures() {
-            observers.entry(node).or_insert_with(|| state.counted_observers_of(node));
+            observers_by_node.entry(node).or_insert_with(|| state.counted_observers_of(node));
         }
     }
-    let failed_nodes = Vec::from_iter(observers);
+    let failed_nodes = Vec::from_iter(observers_by_node);
 
     let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
     let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
@@ -82,6 +82,7 @@ pub(super) fn collect<T: FullTopology>(
             events: counters.events,
             counted_messages: counters.counted_messages,
             history,
+            // A run that records events has only one detector.
             event_log: std::mem::take(&mut event_log),
             digest,
         });

@@ -1,4 +1,7 @@
 //! Paused processes, and the events that wait until they resume.
+//!
+//! Overlapping pauses act as one. With one from 10 s to 30 s and another from 20 s to 40 s, a
+//! message that arrives at 15 s waits until 40 s.
 
 use std::collections::BTreeSet;
 
@@ -25,11 +28,12 @@ pub(super) struct PausedNode<E> {
     active_faults: Vec<FaultId>,
     /// The events that wait, each with the time at which it was due.
     pub delayed_events: Vec<(Time, E)>,
-    /// The periodic timers with `MissedTimers::One` that have expired during the pause.
+    /// The periodic timers with `MissedTimers::One` that have expired during the pause. Only the
+    /// first expiry of each is among the `delayed_events`.
     expired_timers: BTreeSet<TimerPosition>,
 }
 
-/// Identifies a periodic timer, by its position in the ring or its number outside.
+/// Identifies a periodic timer, by where `periodic_timers` keeps it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum TimerPosition {
     Ring(usize),
@@ -104,12 +108,11 @@ impl<E> PausedNodes<E> {
         }
     }
 
-    /// Records that a periodic timer expires. Returns false if it has already expired in this
-    /// pause, and true otherwise, also if the node is not paused.
+    /// Records that a periodic timer expires. Returns whether the expiry is new, which means that
+    /// no earlier one of this timer is recorded here.
     pub(super) fn record_expiry(&mut self, node_index: NodeIndex, timer: TimerPosition) -> bool {
-        self.by_node
-            .get_mut(&node_index)
-            .is_none_or(|paused_node| paused_node.expired_timers.insert(timer))
+        let Some(paused_node) = self.by_node.get_mut(&node_index) else { return true };
+        paused_node.expired_timers.insert(timer)
     }
 }
 

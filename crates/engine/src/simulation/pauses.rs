@@ -45,7 +45,7 @@ const STALLED_PROCESS: &FaultEffect = &FaultEffect::Pause(PauseEffect {
 /// The pause of a node that has left at its stall limit.
 const BLOCKED_IO: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
-/// Returns false if nothing changes, because the node is down or this part is paused already.
+/// Returns false if nothing changes, because the node is down or has a pause of this scope already.
 pub(super) fn start_pause(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
@@ -79,10 +79,10 @@ pub(super) fn end_pause(
 ) {
     let state = &mut run.state;
     let node_index = state.node_order.index_of(node);
-    let Some(paused_node) = remove_pause(state, node_index, fault.id, scope) else { return };
+    let Some(ended_pause) = remove_pause(state, node_index, fault.id, scope) else { return };
 
     record_end(state, fault);
-    resume(run, node_index, scope, paused_node);
+    resume(run, node_index, scope, ended_pause);
 }
 
 /// Returns false if nothing changes, because the node is down or hangs already.
@@ -100,7 +100,8 @@ pub(super) fn start_hang(
     add_pause(state, node_index, fault.id, stall);
     let hangs = state.faults.hangs.entry(node).or_default();
     hangs.insert(fault.id);
-    if hangs.len() > 1 {
+    let was_hung = hangs.len() > 1;
+    if was_hung {
         return false;
     }
 
@@ -125,7 +126,7 @@ pub(super) fn end_hang(
 ) {
     let state = &mut run.state;
     let node_index = state.node_order.index_of(node);
-    let paused_node = remove_pause(state, node_index, fault.id, PauseScope::Application);
+    let ended_pause = remove_pause(state, node_index, fault.id, PauseScope::Application);
     let hangs = state.faults.hangs.entry(node).or_default();
     let was_last = hangs.remove(&fault.id) && hangs.is_empty();
     if !was_last {
@@ -137,12 +138,12 @@ pub(super) fn end_hang(
     for scorer in scorers(&mut state.detectors) {
         scorer.close_failure(node, &observers, state.now);
         // No hang is left, so if the application does not resume, a stall holds it.
-        let still_stalls = paused_node.is_none();
+        let still_stalls = ended_pause.is_none();
         scorer.record(node, Status::Paused(PauseScope::Application), still_stalls, state.now);
     }
     set_frozen(state, node, false);
-    if let Some(paused_node) = paused_node {
-        resume(run, node_index, PauseScope::Application, paused_node);
+    if let Some(ended_pause) = ended_pause {
+        resume(run, node_index, PauseScope::Application, ended_pause);
     }
 }
 
@@ -165,10 +166,10 @@ fn remove_pause<T: FullTopology>(
     id: FaultId,
     scope: PauseScope,
 ) -> Option<PausedNode<EventOf<T>>> {
-    let mut paused_node = state.faults.paused(scope).resume(node_index, id)?;
+    let mut ended_pause = state.faults.paused(scope).resume(node_index, id)?;
     if scope == PauseScope::Io {
         // If the whole process is paused, too, the events go on waiting for that pause.
-        state.faults.paused_processes.take_over(node_index, &mut paused_node);
+        state.faults.paused_processes.take_over(node_index, &mut ended_pause);
     }
 
     state.node_states[node_index].set(scope.into(), false);
@@ -176,10 +177,10 @@ fn remove_pause<T: FullTopology>(
     if scope == PauseScope::Process {
         for detector in &mut state.detectors {
             let pause_guards = &mut detector.observers.pause_guards;
-            pause_guards.observer_resumed(node_index, paused_node.since, state.now);
+            pause_guards.observer_resumed(node_index, ended_pause.since, state.now);
         }
     }
-    Some(paused_node)
+    Some(ended_pause)
 }
 
 /// A hang begins or ends. If the application of a member also runs its protocol, the hang *freezes*
@@ -261,7 +262,7 @@ pub(super) fn stall_limit_reached(
     }
 
     // A node that cannot send now gets this event again when it resumes.
-    let is_delayed = state.delay_io(node_index, ScheduledEvent::StallLimit(node_index));
+    let is_delayed = state.delay_if_io_stopped(node_index, ScheduledEvent::StallLimit(node_index));
     if is_delayed {
         return;
     }

@@ -10,6 +10,7 @@
 
 use hbsim_base::units::{Span, Time};
 
+use super::node_state::FIRST_GENERATION;
 use crate::node_order::NodeIndex;
 use crate::protocol::MissedTimers;
 
@@ -19,8 +20,8 @@ pub(super) struct PeriodicTimers<T> {
     interval: Span,
     /// What happens to timers in the ring that expire while their process is paused.
     missed: MissedTimers,
-    /// Whether timers must keep their positions in the ring, because a paused node refers to them.
-    pub keeps_positions: bool,
+    /// See [`Self::set_keeps_positions`].
+    keeps_positions: bool,
     /// Sorted by phase once the run has started.
     ring: Vec<RingTimer<T>>,
     /// Whether the ring takes no further timers.
@@ -31,9 +32,9 @@ pub(super) struct PeriodicTimers<T> {
     cursor: usize,
     /// The start of the current round.
     round_start: Time,
-    /// Timers outside the ring; `free` lists the unused positions.
+    /// Timers outside the ring, by number; `free_numbers` lists the unused entries.
     separate: Vec<PeriodicTimer<T>>,
-    free: Vec<u32>,
+    free_numbers: Vec<u32>,
 }
 
 /// A timer in the ring.
@@ -50,11 +51,19 @@ struct RingTimer<T> {
 #[derive(Clone, Copy)]
 pub(super) struct PeriodicTimer<T> {
     pub node_index: NodeIndex,
-    /// The generation of the node that set the timer.
+    /// How often the node had crashed when it set the timer. The next crash ends the timer.
     pub generation: u32,
     pub interval: Span,
     pub missed: MissedTimers,
     pub timer: T,
+}
+
+/// Where a new timer is kept.
+#[derive(Debug, PartialEq)]
+pub(super) enum Placement {
+    Ring,
+    /// The timer has this number. The caller must put its first expiry into the event queue.
+    Separate(u32),
 }
 
 impl<T: Copy> PeriodicTimers<T> {
@@ -69,16 +78,15 @@ impl<T: Copy> PeriodicTimers<T> {
             cursor: 0,
             round_start: Time::ZERO,
             separate: Vec::new(),
-            free: Vec::new(),
+            free_numbers: Vec::new(),
         }
     }
 
     /// Memory needed per timer, at most.
     pub(super) const BYTES_PER_TIMER: usize = size_of::<PeriodicTimer<T>>();
 
-    /// Adds a timer that first expires at `first`. Returns its number if it is separate; the caller
-    /// then puts it into the event queue.
-    pub(super) fn add(&mut self, first: Time, periodic_timer: PeriodicTimer<T>) -> Option<u32> {
+    /// Adds a timer that first expires at `first`.
+    pub(super) fn add(&mut self, first: Time, periodic_timer: PeriodicTimer<T>) -> Placement {
         let PeriodicTimer { node_index, interval, missed, timer, .. } = periodic_timer;
         let phase = first.since_start();
         let fits_ring =
@@ -87,19 +95,23 @@ impl<T: Copy> PeriodicTimers<T> {
             self.interval = interval;
             self.missed = missed;
             self.ring.push(RingTimer { phase, node_index: Some(node_index), timer });
-            return None;
+            return Placement::Ring;
         }
-
-        if let Some(number) = self.free.pop() {
-            self.separate[number as usize] = periodic_timer;
-            return Some(number);
-        }
-        self.separate.push(periodic_timer);
-        Some((self.separate.len() - 1) as u32)
+        Placement::Separate(self.add_separate(periodic_timer))
     }
 
-    /// Makes all timers separate. Must be called before any timer is added.
-    pub(super) fn disable_ring(&mut self) {
+    /// Adds a timer outside the ring, and returns its number.
+    pub(super) fn add_separate(&mut self, periodic_timer: PeriodicTimer<T>) -> u32 {
+        if let Some(number) = self.free_numbers.pop() {
+            self.separate[number as usize] = periodic_timer;
+            return number;
+        }
+        self.separate.push(periodic_timer);
+        (self.separate.len() - 1) as u32
+    }
+
+    /// Makes all timers separate that are added from now on.
+    pub(super) fn close_ring(&mut self) {
         self.is_ring_closed = true;
     }
 
@@ -130,9 +142,16 @@ impl<T: Copy> PeriodicTimers<T> {
         taken
     }
 
-    /// The position in the ring of the timer that was taken last.
+    /// Dropping empty entries moves the later timers to other positions. A paused node remembers
+    /// its missed timers by position, so nothing may be dropped while there is such a node.
+    pub(super) fn set_keeps_positions(&mut self, keeps_positions: bool) {
+        self.keeps_positions = keeps_positions;
+    }
+
+    /// The position in the ring of the timer that [`Self::take_next`] has just returned. It is
+    /// valid until the next timer is taken, and beyond that while positions are kept.
     pub(super) fn last_taken(&self) -> usize {
-        // At the start of a round, that is the final timer of the round before.
+        // If the timer has ended a round, it is the last entry, even if others were dropped then.
         self.cursor.checked_sub(1).unwrap_or(self.ring.len() - 1)
     }
 
@@ -144,13 +163,12 @@ impl<T: Copy> PeriodicTimers<T> {
 
     /// The timer at this position in the ring, in the form of a separate timer.
     pub(super) fn ring_timer(&self, position: usize, node_index: NodeIndex) -> PeriodicTimer<T> {
-        let timer = self.ring[position].timer;
         PeriodicTimer {
             node_index,
-            generation: 0,
+            generation: FIRST_GENERATION,
             interval: self.interval,
             missed: self.missed,
-            timer,
+            timer: self.ring[position].timer,
         }
     }
 
@@ -162,7 +180,7 @@ impl<T: Copy> PeriodicTimers<T> {
 
     /// Removes the separate timer with this number.
     pub(super) fn remove_separate(&mut self, number: u32) {
-        self.free.push(number);
+        self.free_numbers.push(number);
     }
 
     fn next_round(&mut self) {
@@ -182,7 +200,7 @@ mod tests {
     fn timer_of(node: u32, interval: u64) -> PeriodicTimer<char> {
         PeriodicTimer {
             node_index: NodeIndex(node),
-            generation: 0,
+            generation: FIRST_GENERATION,
             interval: Span::from_nanos(interval),
             missed: MissedTimers::One,
             timer: 'b',
@@ -204,7 +222,10 @@ mod tests {
     fn timers_in_the_ring_expire_by_phase_then_in_the_order_added() {
         let mut periodic_timers = PeriodicTimers::new();
         for (node, phase) in [(0, 7), (1, 3), (2, 7), (3, 0)] {
-            assert_eq!(periodic_timers.add(Time::from_nanos(phase), timer_of(node, 10)), None);
+            assert_eq!(
+                periodic_timers.add(Time::from_nanos(phase), timer_of(node, 10)),
+                Placement::Ring
+            );
         }
         periodic_timers.start();
         let expected = [
@@ -238,25 +259,28 @@ mod tests {
     #[test]
     fn timers_that_do_not_fit_the_ring_are_separate_and_their_numbers_are_reused() {
         let mut periodic_timers = PeriodicTimers::new();
-        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(0, 10)), None);
+        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(0, 10)), Placement::Ring);
         assert_eq!(
             periodic_timers.add(Time::from_nanos(1), timer_of(1, 20)),
-            Some(0),
+            Placement::Separate(0),
             "another interval"
         );
         assert_eq!(
             periodic_timers.add(Time::from_nanos(10), timer_of(2, 10)),
-            Some(1),
+            Placement::Separate(1),
             "not in the first interval"
         );
         periodic_timers.start();
         assert_eq!(
             periodic_timers.add(Time::from_nanos(1), timer_of(3, 10)),
-            Some(2),
+            Placement::Separate(2),
             "after the start"
         );
         periodic_timers.remove_separate(1);
-        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(4, 10)), Some(1));
+        assert_eq!(
+            periodic_timers.add(Time::from_nanos(1), timer_of(4, 10)),
+            Placement::Separate(1)
+        );
         assert_eq!(periodic_timers.separate_timer(1).node_index, NodeIndex(4));
     }
 

@@ -61,7 +61,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
         let node_index = in_flight.to;
         let count_from = state.setup.count_from;
         let generation = state.node_states[node_index].generation();
-        let extra_delay = self.processing_delay(state, node_index);
+        let extra_delay = self.extra_delay(state, node_index);
         let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
 
         match receive_queue.admit(arrived, state.now, count_from, extra_delay, (channel, in_flight))
@@ -70,12 +70,12 @@ impl<T: FullTopology> ReceiveQueues<T> {
                 state.log_message(channel, &in_flight, MessageStep::Queued);
                 state.report_missing(&in_flight, MissingReason::Queued);
             }
-            Admission::Handling(done) => {
+            Admission::Handling(done_at) => {
                 // Even without a queue, a slow node can handle a heartbeat too late.
                 if extra_delay > Span::ZERO {
                     state.report_missing(&in_flight, MissingReason::Queued);
                 }
-                state.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
+                state.schedule(done_at, ScheduledEvent::MessageHandled { node_index, generation });
             }
             Admission::Dropped => {
                 state.log_message(channel, &in_flight, MessageStep::QueueFull);
@@ -89,28 +89,28 @@ impl<T: FullTopology> ReceiveQueues<T> {
     }
 
     /// How much longer faults make a node need for the message that it handles now.
-    fn processing_delay(
+    fn extra_delay(
         &self,
         state: &SimulationState<'_, T, impl Detector>,
         node_index: NodeIndex,
     ) -> Span {
-        let Some(distributions) = self.slow_nodes.get(&node_index) else {
-            return Span::ZERO;
-        };
+        let Some(distributions) = self.slow_nodes.get(&node_index) else { return Span::ZERO };
         let node_stream = state.node_order.random_stream_id(node_index);
         let streams = state.setup.random_streams.of(RandomPurpose::ProcessingDelay);
 
         let mut sum = Span::ZERO;
         for (fault_id, distribution) in distributions {
-            let FaultId::Planned(number) = fault_id else {
+            let FaultId::Planned(fault_number) = fault_id else {
                 unreachable!("only the plan slows nodes down")
             };
-            // Each occurrence of each fault needs its own random numbers. The occurrence goes into
-            // the highest bits of the time, which rarely change.
-            let fault = number & !OCCURRENCE_BITS;
-            let occurrence = number & OCCURRENCE_BITS;
+            // Each occurrence of each fault needs its own random numbers. The fault (upper half)
+            // and the node (lower half) select the stream. The time and the occurrence select the
+            // index in it: reversed, the occurrence lies in the high bits that times rarely use.
+            let scenario_fault_bits = fault_number & !OCCURRENCE_BITS;
+            let occurrence = fault_number & OCCURRENCE_BITS;
             let index = state.now.nanos() ^ occurrence.reverse_bits();
-            let delay = distribution.sample(&mut streams.at(fault | node_stream, index));
+            let delay =
+                distribution.sample(&mut streams.at(scenario_fault_bits | node_stream, index));
             sum = Span::from_nanos(sum.nanos().saturating_add(delay.nanos())).min(Span::LONGEST);
         }
         sum
@@ -207,11 +207,11 @@ pub(super) fn finish_handling(
     let EventLoop { state, receive_queues, .. } = run;
     let event = ScheduledEvent::MessageHandled { node_index, generation };
     let has_crashed = state.node_states[node_index].generation() != generation;
-    if has_crashed || state.delay_io(node_index, event) {
+    if has_crashed || state.delay_if_io_stopped(node_index, event) {
         return;
     }
 
-    let extra_delay = receive_queues.processing_delay(state, node_index);
+    let extra_delay = receive_queues.extra_delay(state, node_index);
     let Some(queue) = receive_queues.by_node.get_mut(&node_index) else { return };
     let finished = queue.finish(state.now, state.setup.count_from, extra_delay);
     let Some(((channel, in_flight), next_done)) = finished else { return };

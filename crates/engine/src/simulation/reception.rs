@@ -11,7 +11,7 @@ use super::node_state::NodeFlag;
 use super::sending::packet_from_host;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
-use crate::network::{Delivery, MissingReason};
+use crate::network::{Delivery, FIRST_CHANNEL, MissingReason};
 use crate::protocol::{
     ConnectionEvent, Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope,
 };
@@ -25,8 +25,8 @@ pub(super) fn message_reached_host<T: FullTopology>(
     arrived: Time,
 ) {
     let state = &mut run.state;
-    // Only a message that has not waited yet must go behind the requests of clients.
-    if arrived == state.now
+    let has_waited = arrived != state.now;
+    if !has_waited
         && let Some(busy_nodes) = &mut run.busy_nodes
         && busy_nodes.delay_message(state, channel, in_flight)
     {
@@ -42,7 +42,7 @@ pub(super) fn message_reached_host<T: FullTopology>(
         return;
     }
 
-    // The host itself answers one kind of message in some topologies, even during a pause.
+    // The kernel of the host answers a TCP health check by itself, even during a pause.
     let is_for_host =
         state.properties.process.host_message == Some(T::message_kind(&in_flight.message));
     let is_for_application = state.needs_application(&in_flight.message);
@@ -51,13 +51,16 @@ pub(super) fn message_reached_host<T: FullTopology>(
     // refused.
     let connects_to_port =
         state.setup.network.connections.is_per_request && (is_for_host || is_for_application);
-    let startup = || FaultId::Startup(state.node_order.node_at(in_flight.to));
-    if connects_to_port && state.faults.by_id.contains_key(&startup()) {
+    let is_starting = || {
+        let startup = FaultId::Startup(state.node_order.node_at(in_flight.to));
+        state.faults.by_id.contains_key(&startup)
+    };
+    if connects_to_port && is_starting() {
         state.lose_message(channel, &in_flight, MessageStep::ReceiverDown);
         return send_refusal(state, in_flight);
     }
 
-    if !is_for_host && let Some(scope) = receiver.stops_io() {
+    if !is_for_host && let Some(scope) = receiver.pause_that_stops_io() {
         wait_for_paused_receiver(state, channel, in_flight, scope);
     } else if is_for_application && receiver.has(NodeFlag::ApplicationPaused) {
         wait_for_paused_receiver(state, channel, in_flight, PauseScope::Application);
@@ -92,7 +95,10 @@ pub(super) fn send_refusal<T: FullTopology>(
 
     let InFlight { from: sender, to: refuser, message, .. } = in_flight;
     let kind = T::message_kind(&message);
-    if let Delivery::Arrives(latency) = packet_from_host(state, refuser, sender, kind, 0) {
+    let previous_attempts = 0;
+    if let Delivery::Arrives(latency) =
+        packet_from_host(state, refuser, sender, kind, previous_attempts)
+    {
         state.record_in_flight(refuser, sender, state.now + latency);
         state.schedule(state.now + latency, ScheduledEvent::ConnectionRefused(in_flight));
     }
@@ -117,11 +123,11 @@ pub(super) fn process_refusal<T: FullTopology>(
     let state = &mut run.state;
     let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
     let is_up = state.node_states[from].is_up();
-    if !is_up || state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
+    if !is_up || state.delay_if_io_stopped(from, ScheduledEvent::ConnectionRefused(in_flight)) {
         return;
     }
 
-    state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
+    state.log_message(FIRST_CHANNEL, &in_flight, MessageStep::ConnectionRefused);
     let refuser = state.node_order.node_at(to);
     run.act(from, |topology, node, context| {
         topology.on_connection(node, context, refuser, ConnectionEvent::Refused { sent, message })

@@ -34,12 +34,12 @@ impl<'a> Restarts<'a> {
         &mut self,
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     ) {
-        for node in single_detector(&mut state.detectors).observers.scorer.restarts.take_verdicts()
-        {
+        let scorer = &mut single_detector(&mut state.detectors).observers.scorer;
+        for node in scorer.restarts.take_verdicts() {
             let is_restarting = self
                 .kill_times
                 .get(&node)
-                .is_some_and(|time| state.now < *time + self.policy.takes);
+                .is_some_and(|kill_time| state.now < *kill_time + self.policy.takes);
             if state.setup.cluster.is_member(node) && !is_restarting && !is_spared(state, node) {
                 self.plan(state, node);
             }
@@ -52,9 +52,9 @@ impl<'a> Restarts<'a> {
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
         node: NodeId,
     ) {
-        let time = state.now + self.policy.after;
-        self.kill_times.insert(node, time);
-        state.schedule(time, ScheduledEvent::Restart(node, RestartStep::Kill));
+        let kill_time = state.now + self.policy.after;
+        self.kill_times.insert(node, kill_time);
+        state.schedule(kill_time, ScheduledEvent::Restart(node, RestartStep::Kill));
     }
 
     /// A node leaves, so the remaining steps of its restart do nothing.
@@ -71,20 +71,22 @@ pub(super) fn handle_step(
     step: RestartStep,
 ) {
     let Some(restarts) = &mut run.restarts else { return };
-    let Some(killed_at) = restarts.kill_times.get_mut(&node) else { return };
+    let Some(kill_time) = restarts.kill_times.get_mut(&node) else { return };
     let policy = restarts.policy;
     let state = &mut run.state;
     let now = state.now;
 
     // Steps that are left over from an earlier restart are recognized by their times.
-    let is_due = |delay: Span| now == *killed_at + delay;
+    let is_due_after = |delay: Span| now == *kill_time + delay;
     let is_spared = is_spared(state, node);
     let scorer = &mut single_detector(&mut state.detectors).observers.scorer;
     let is_valid = match step {
-        RestartStep::Kill => is_due(Span::ZERO),
-        RestartStep::Start => is_due(policy.takes),
+        RestartStep::Kill => is_due_after(Span::ZERO),
+        RestartStep::Start => is_due_after(policy.takes),
         RestartStep::KillAgain => {
-            policy.again_after.is_some_and(is_due) && !is_spared && scorer.is_marked_down(node)
+            policy.again_after.is_some_and(is_due_after)
+                && !is_spared
+                && scorer.is_marked_down(node)
         }
     };
     if !is_valid {
@@ -95,7 +97,7 @@ pub(super) fn handle_step(
     }
 
     // Both other steps kill the node, which begins a new restart.
-    *killed_at = now;
+    *kill_time = now;
     let is_repeated = matches!(step, RestartStep::KillAgain);
     scorer.node_killed(node, is_repeated, now);
     state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
@@ -118,7 +120,8 @@ fn end_crashes(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, node: 
     }
 }
 
-/// Whether a node is away as planned, or within its initial delay.
+/// Whether no verdict may restart a node: it is away as planned, or it has just started and its
+/// observers do not check it yet (the initial delay).
 fn is_spared(
     state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeId,

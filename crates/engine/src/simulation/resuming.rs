@@ -1,5 +1,9 @@
 //! What a node does when a pause ends: it handles the events that have waited, in the order of
 //! [`ResumeStep`].
+//!
+//! For example, a monitor with a timeout of 3 s is paused for 5 s. With `MessagesFirst`, it reads
+//! the waiting heartbeats before it checks its deadlines. With `TimersFirst`, it checks first, and
+//! finds that all nodes have been silent for too long.
 
 use hbsim_base::units::Time;
 
@@ -27,26 +31,25 @@ pub(super) fn resume<T: FullTopology>(
     };
 
     if scope == PauseScope::Process {
-        let pause = run.state.now - since;
+        let pause_length = run.state.now - since;
         run.act(node_index, |topology, node, context| {
-            topology.on_resumed(node, context, pause, resume_order)
+            topology.on_resumed(node, context, pause_length, resume_order)
         });
 
-        // The pause has stopped the application, too, but the node can only leave now that it runs.
+        // A member leaves the cluster if its application has not worked for `stall_limit`. This
+        // pause has stopped the application, too, but the node can only leave now that it runs.
         let stall_limit = run.state.properties.process.stall_limit;
         if run.state.node_order.is_member(node_index)
-            && stall_limit.is_some_and(|limit| pause >= limit)
+            && stall_limit.is_some_and(|limit| pause_length >= limit)
         {
             leave_at_stall_limit(run, node_index);
         }
     } else if scope == PauseScope::Application {
-        // The stall is over, so the node sends heartbeats again.
+        // A stalled application can have silenced the heartbeats by a second pause: see `pauses`.
         let node = run.state.node_order.node_at(node_index);
         end_fault(run, FaultId::Silence(node));
     }
 
-    // The order matters. An observer that checks its deadlines before it reads the waiting
-    // heartbeats can suspect healthy nodes.
     handle_delayed_events(run, &delayed_events, resume_order, ResumeStep::BeforeChecks);
     if scope == PauseScope::Process {
         run_missed_checks(run, node_index, since);
@@ -113,9 +116,7 @@ enum ResumeStep {
 }
 
 fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
-    use ScheduledEvent::{
-        Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer,
-    };
+    use ScheduledEvent::*;
     match (event, order) {
         (
             Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. },

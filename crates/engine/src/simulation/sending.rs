@@ -1,4 +1,7 @@
 //! A node sends a message: the network delivers it after a latency, or loses it.
+//!
+//! A message can have a *payload*, such as a list of members. That is stored once, and counts its
+//! references: each copy of the message holds one until it is handled or lost.
 
 use hbsim_base::units::Span;
 
@@ -7,7 +10,7 @@ use super::state::SimulationState;
 use super::tcp::{self, Connections};
 use crate::event_log::MessageStep;
 use crate::network::packets::exceeds_datagram;
-use crate::network::{Delivery, MessageKey, MissingReason, SendAttempt, Transport};
+use crate::network::{Delivery, FIRST_CHANNEL, MessageKey, MissingReason, SendAttempt, Transport};
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, FullTopology, PauseScope};
 
@@ -27,8 +30,8 @@ pub(super) fn send_plain<T: FullTopology>(
 
     let link = state.link(in_flight.from, in_flight.to);
     match state.network.deliver(link, message_key, state.bytes_on_link(&in_flight.message)) {
-        Delivery::Arrives(delay) => schedule_arrival(state, 0, in_flight, delay),
-        Delivery::Lost => lose_in_network(state, 0, in_flight),
+        Delivery::Arrives(latency) => schedule_arrival(state, FIRST_CHANNEL, in_flight, latency),
+        Delivery::Lost => lose_in_network(state, FIRST_CHANNEL, in_flight),
     }
 }
 
@@ -44,10 +47,10 @@ pub(super) fn send_with_extras<T: FullTopology>(
     let kind = T::message_kind(&in_flight.message);
     let message_key = MessageKey { time: state.now, kind, position };
 
-    for channel in 0..state.network.channels() {
+    for channel in 0..state.network.channel_count() {
         count_sent(state, &in_flight);
-        let bytes = state.bytes_of(&in_flight.message);
-        state.count_between_regions([in_flight.from, in_flight.to], 1, bytes);
+        let counted_bytes = state.bytes_of(&in_flight.message);
+        state.count_between_regions([in_flight.from, in_flight.to], 1, counted_bytes);
         state.log_message(channel, &in_flight, MessageStep::Sent);
         add_payload_reference(state, &in_flight);
 
@@ -66,7 +69,7 @@ pub(super) fn send_with_extras<T: FullTopology>(
         let bytes = state.bytes_on_link(&in_flight.message);
         let attempt = SendAttempt { ends: [from, to], link, channel, previous_attempts: 0, bytes };
         match state.network.attempt(attempt, message_key) {
-            Delivery::Arrives(delay) => schedule_arrival(state, channel, in_flight, delay),
+            Delivery::Arrives(latency) => schedule_arrival(state, channel, in_flight, latency),
             Delivery::Lost => lose_in_network(state, channel, in_flight),
         }
     }
@@ -90,10 +93,11 @@ pub(super) fn depart<T: FullTopology>(
     connections: &mut Connections<T>,
     in_flight: InFlight<T::Message>,
 ) {
-    if !state.delay_io(in_flight.from, ScheduledEvent::Departure(in_flight)) {
+    if !state.delay_if_io_stopped(in_flight.from, ScheduledEvent::Departure(in_flight)) {
         // All messages that were held back leave at the same time, but need different random
         // numbers. So the time at which each was held back serves as its position.
-        let position = in_flight.sent.0.nanos() as u32;
+        let PackedTime(held_back_at) = in_flight.sent;
+        let position = held_back_at.nanos() as u32;
         let sent = PackedTime(state.now);
         send_with_extras(state, connections, InFlight { sent, ..in_flight }, position);
         // Sending has added its own references. This ends the one of `hold_back`.
@@ -116,8 +120,13 @@ pub(super) fn packet_from_host(
     }
 
     let link = state.link(from, to);
-    let attempt =
-        SendAttempt { ends, link, channel: 0, previous_attempts, bytes: SendAttempt::ONE_PACKET };
+    let attempt = SendAttempt {
+        ends,
+        link,
+        channel: FIRST_CHANNEL,
+        previous_attempts,
+        bytes: SendAttempt::ONE_PACKET,
+    };
     state.network.attempt(attempt, MessageKey { time: state.now, kind, position: 0 })
 }
 
@@ -126,9 +135,9 @@ fn schedule_arrival<T: FullTopology>(
     state: &mut SimulationState<'_, T, impl Detector>,
     channel: u8,
     in_flight: InFlight<T::Message>,
-    delay: Span,
+    latency: Span,
 ) {
-    let arrival = state.now + delay;
+    let arrival = state.now + latency;
     // The fast path must know which messages are still on their way.
     state.record_in_flight(in_flight.from, in_flight.to, arrival);
     if arrival <= state.setup.end {

@@ -103,8 +103,8 @@ pub struct RestartPolicy {
     pub takes: Span,
     /// If the node is still marked down this long after it was killed, it is killed again.
     pub(crate) again_after: Option<Span>,
-    /// Whether a new process that fails its checks is killed, too. A fenced machine must be back
-    /// first.
+    /// Whether a new process that fails its checks is killed, too. True for the action
+    /// `restart`. With `fence`, the machine must be back first.
     pub(crate) repeats: bool,
     /// If set, no verdict restarts a node while its application starts. Instead, the node is
     /// restarted if its start takes longer than this.
@@ -116,12 +116,16 @@ pub struct RestartPolicy {
 /// What all detectors of a run share with the event loop.
 pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFacts {
     let RunSetup { cluster, network, faults, random_streams, end, .. } = *setup;
-    let phase_of = |member| match properties.speed.phase_interval {
+
+    // For speed, members are stored in the order of their heartbeats: see `node_order`. If all get
+    // the same rank, they stay in the order of their numbers.
+    let rank_of = |member| match properties.speed.phase_interval {
         Some(interval) => random_phase(member, interval, random_streams).nanos(),
         None => 0,
     };
-    let mut facts = RunFacts::new(NodeOrder::new(cluster, phase_of));
+    let mut facts = RunFacts::new(NodeOrder::new(cluster, rank_of));
 
+    // A topology may watch only a sample of the members, which stands for all.
     if properties.speed.follows_sample {
         let links_of =
             |member| Vec::from_iter(network.overrides.iter().map(|links| links.ends_at(member)));
@@ -141,7 +145,8 @@ pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFac
 
 /// When a member sends its heartbeats in each interval.
 fn random_phase(member: NodeId, interval: Span, random_streams: RandomStreams) -> Span {
-    interval.fraction(random_streams.of(RandomPurpose::Phase).at(u64::from(member.0), 0).fraction())
+    let mut random = random_streams.of(RandomPurpose::Phase).at(u64::from(member.0), 0);
+    interval.fraction(random.fraction())
 }
 
 /// Creates one detector of a run, together with its scorer.
@@ -150,7 +155,7 @@ pub(super) fn failure_detector<D: Detector>(
     properties: &Properties,
     facts: &RunFacts,
     id: DetectorId,
-    settings: &MonitoringPolicy<D>,
+    policy: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
     let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
     let mut scorer = Scorer::new(cluster, properties, Rc::clone(&facts.followed), count_from);
@@ -167,7 +172,7 @@ pub(super) fn failure_detector<D: Detector>(
     }
 
     let mut detector = FailureDetector::new(
-        settings,
+        policy,
         facts.clone(),
         properties,
         network.channel_count(),

@@ -22,7 +22,7 @@ use crate::event_log::{Event, MessageInfo, MessageStep};
 use crate::monitoring::{DetectorId, FailureDetector, evidence};
 use crate::network::partitions::Partitions;
 use crate::network::tcp::TcpMemory;
-use crate::network::{Link, MissingReason, NetworkState, SendAttempt, Transport};
+use crate::network::{FIRST_CHANNEL, Link, MissingReason, NetworkState, SendAttempt, Transport};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::message_counts::MessageCounts;
 use crate::outcome::peak_load::PeakLoad;
@@ -219,7 +219,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         // Among simultaneous events, timers in the ring are ordered differently from those in the
         // queue, so the same seed could otherwise give other results with and without a log.
         if allows_fast_path {
-            state.agenda.periodic_timers.disable_ring();
+            state.agenda.periodic_timers.close_ring();
         }
         state
     }
@@ -247,8 +247,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// The share of the run that is done. The fast path can be ahead of the clock.
     pub(super) fn share_done(&self) -> f64 {
         let links = self.detectors[0].pair_count().max(1);
-        let counted = self.counters.counted_link_seconds / links as f64;
-        (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
+        let seconds_per_link = self.counters.counted_link_seconds / links as f64;
+        (self.now.seconds().max(seconds_per_link) / self.setup.end.seconds()).min(1.0)
     }
 
     pub(super) fn uses_fast_path(&self) -> bool {
@@ -353,8 +353,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     }
 
     /// If the process is paused or cannot send and receive, delays an event and returns true.
-    pub(super) fn delay_io(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let Some(scope) = self.node_states[node_index].stops_io() else { return false };
+    pub(super) fn delay_if_io_stopped(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
+        let Some(scope) = self.node_states[node_index].pause_that_stops_io() else { return false };
         self.delay(node_index, scope, event);
         true
     }
@@ -375,9 +375,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// Turns the shortcuts that pauses rule out on or off, after a pause has begun or ended.
     pub(super) fn pauses_changed(&mut self) {
-        // A paused process remembers its missed timers by their positions in the ring.
-        self.agenda.periodic_timers.keeps_positions =
+        let can_miss_timers =
             !self.faults.paused_io.is_empty() || !self.faults.paused_processes.is_empty();
+        self.agenda.periodic_timers.set_keeps_positions(can_miss_timers);
         self.update_direct_delivery();
     }
 
@@ -463,9 +463,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         messages: u32,
         extra_bytes: u64,
     ) {
-        let state = &mut self.node_states[node];
-        state.message_count += times.len() as u64 * u64::from(messages);
-        state.extra_bytes += times.len() as u64 * extra_bytes;
+        let node_state = &mut self.node_states[node];
+        node_state.message_count += times.len() as u64 * u64::from(messages);
+        node_state.extra_bytes += times.len() as u64 * extra_bytes;
         self.counters.peak_load.count(node, times, messages);
     }
 
@@ -548,7 +548,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// The transport of a link, on its first channel.
     #[inline]
     pub(super) fn transport(&self, from: NodeIndex, to: NodeIndex) -> Transport {
-        self.network.transport(self.node_order.nodes_at([from, to]), 0)
+        self.network.transport(self.node_order.nodes_at([from, to]), FIRST_CHANNEL)
     }
 
     /// Identifies the random streams that decide the latency and loss of messages on this link.

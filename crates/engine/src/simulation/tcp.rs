@@ -36,7 +36,7 @@ use crate::network::tcp::{
     Direction, Endpoint, Packet, Segment, SegmentState, Stall, TcpConnections, expiry,
     handshake_timeout, retransmission_timeout,
 };
-use crate::network::{Delivery, MessageKey, MissingReason, SendAttempt, Transport};
+use crate::network::{Delivery, FIRST_CHANNEL, MessageKey, MissingReason, SendAttempt, Transport};
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, FullTopology, MessageRole, NodeId, Topology};
 
@@ -115,7 +115,7 @@ pub(super) fn handle_event(
         // The kernel does this even while the process is paused.
         TcpEvent::Retransmit(direction) => tcp.retransmit(direction),
         // The remaining events are up to the client, so they wait while it is paused.
-        _ if tcp.state.delay_io(client.node, ScheduledEvent::Tcp(id, event)) => (),
+        _ if tcp.state.delay_if_io_stopped(client.node, ScheduledEvent::Tcp(id, event)) => (),
         TcpEvent::GiveUp => connecting::give_up_if_stuck(run, id),
         TcpEvent::Connect => connecting::reconnect(&mut tcp),
     }
@@ -205,11 +205,11 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         }
         let loses_acknowledgement = self.state.network.loses_acknowledgement(attempt, message_key);
         let departure = if self.state.network.is_degraded(channel) {
-            added_delay::departure(self, direction, latency)
+            added_delay::plan_departure(self, direction, latency)
         } else {
             self.state.now
         };
-        self.continue_at(
+        self.schedule_traffic(
             departure + latency,
             TcpEvent::Arrival { direction, packet, loses_acknowledgement },
         );
@@ -295,7 +295,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             };
             let retransmit_at = kernel_timer(self.state, sender, timeout);
             stall.retransmit_at = Some(retransmit_at);
-            self.continue_at(retransmit_at, TcpEvent::Retransmit(direction));
+            self.schedule_traffic(retransmit_at, TcpEvent::Retransmit(direction));
         }
 
         // A stuck handshake holds up the messages of both directions.
@@ -375,7 +375,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
             self.miss_acknowledgement(direction, MissingReason::Blocked);
         } else if loses_acknowledgement {
             self.miss_acknowledgement(direction, MissingReason::Lost);
-        } else if self.connection.stream(direction).stall.take().is_some() {
+        } else if let Some(_ended_stall) = self.connection.stream(direction).stall.take() {
             self.transmit(direction, SendTrigger::Acknowledgement);
         }
     }
@@ -431,7 +431,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
     }
 
     /// Schedules an event that can lead to messages in both directions.
-    fn continue_at(&mut self, time: Time, event: TcpEvent) {
+    fn schedule_traffic(&mut self, time: Time, event: TcpEvent) {
         let [client, server] = self.indices(Direction::ToServer);
         self.state.record_in_flight(client, server, time);
         self.state.record_in_flight(server, client, time);
@@ -511,7 +511,7 @@ pub(super) fn is_ready_for_request<T: FullTopology>(
     server: NodeIndex,
 ) -> bool {
     let ends = [endpoint(state, client), endpoint(state, server)];
-    let key = ConnectionKey { ends, channel: 0, carries_heartbeats: true };
+    let key = ConnectionKey { ends, channel: FIRST_CHANNEL, carries_heartbeats: true };
     state.node_states[server].is_up()
         && connections.is_idle(key)
         && !discovery::has_old_address(state, key)

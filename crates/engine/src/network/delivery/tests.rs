@@ -129,10 +129,10 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
     let mut with_channels = Network::uniform(LOSSY);
     with_channels.channels = vec![LOSSY; 2];
     assert!(!network_state(&with_channels).is_plain());
-    assert_eq!(network_state(&with_channels).channels(), 2);
+    assert_eq!(network_state(&with_channels).channel_count(), 2);
     let network = Network::uniform(LOSSY);
     let mut network_state = network_state(&network);
-    assert_eq!(network_state.channels(), 1);
+    assert_eq!(network_state.channel_count(), 1);
     let degradation = Degradation {
         channel: None,
         links: DegradedLinks::ToAndFrom(Vec::new()),

@@ -23,7 +23,7 @@ use crate::simulation::state::SimulationState;
 /// When a packet leaves that is ready now, and will travel for `latency`. Also updates what its
 /// sender knows of the delay.
 #[cold]
-pub(super) fn departure(
+pub(super) fn plan_departure(
     tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>,
     direction: Direction,
     latency: Span,
@@ -42,28 +42,28 @@ pub(super) fn departure(
     }
 
     let is_handshake = !tcp.connection.phase.has_connected();
-    let delay = &mut tcp.state.tcp_memory.delays.entry(key).or_default()[direction as usize];
+    let learned = &mut tcp.state.tcp_memory.delays.entry(key).or_default()[direction as usize];
     if is_handshake {
         // The handshake measures the round trip, so the delay is no surprise.
-        delay.silence = now..now;
-        delay.expected = added_round_trip;
+        learned.silence = now..now; // Empty.
+        learned.expected = added_round_trip;
         return now;
     }
 
     // Until the late acknowledgement is back, the sender learns nothing from further packets.
-    let awaits_late_acknowledgement = now < delay.silence.end;
+    let awaits_late_acknowledgement = now < learned.silence.end;
     if awaits_late_acknowledgement {
-        return if delay.silence.contains(&now) { delay.silence.end } else { now };
+        return if learned.silence.contains(&now) { learned.silence.end } else { now };
     }
 
-    let timeout = delay.expected + rto;
+    let timeout = learned.expected + rto;
     if added_round_trip > timeout {
         // The acknowledgement is taken to have the same latency as the packet, but for the fault.
         let latency_without_fault = latency - added_there;
-        let acknowledged = now + latency + latency_without_fault + added_back;
-        delay.silence = now + timeout..acknowledged;
+        let acknowledged_at = now + latency + latency_without_fault + added_back;
+        learned.silence = (now + timeout)..acknowledged_at;
     }
-    delay.expected = added_round_trip;
+    learned.expected = added_round_trip;
     now
 }
 

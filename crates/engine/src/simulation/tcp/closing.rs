@@ -1,5 +1,8 @@
 //! The host of a crashed process closes its TCP connections, so that observers notice the crash at
 //! once.
+//!
+//! The message to each observer takes the steps `send`, `arrive` and `process`. If the network
+//! loses or blocks it, `retry` schedules another `send`.
 
 use super::connecting::reconnect_delay;
 use super::kernel_timer;
@@ -23,7 +26,7 @@ impl ConnectionClose {
         subject: NodeIndex,
     ) {
         let observers = if state.properties.elects_leader {
-            // Followers watch their leader without the detector.
+            // Followers watch their leader by their own timers, so the detector does not know them.
             let crashed = state.node_order.node_at(subject);
             state.setup.cluster.all_members().filter(|member| *member != crashed).collect()
         } else {
@@ -52,6 +55,7 @@ impl ConnectionClose {
         match packet_from_host(state, subject, observer, CLOSE_KIND, self.previous_attempts) {
             Delivery::Arrives(latency) => {
                 let delay = match state.setup.network.connections.on_disconnect {
+                    // The observer only reacts when it tries to connect again.
                     DisconnectPolicy::Probe => latency + reconnect_delay(state, observer, subject),
                     DisconnectPolicy::Ignore | DisconnectPolicy::Suspect => latency,
                 };
@@ -84,7 +88,7 @@ impl ConnectionClose {
         let state = &mut run.state;
         let IndexPair { observer, subject } = self.pair;
         let is_up = state.node_states[observer].is_up();
-        if !is_up || state.delay_io(observer, ScheduledEvent::ConnectionClosed(self)) {
+        if !is_up || state.delay_if_io_stopped(observer, ScheduledEvent::ConnectionClosed(self)) {
             return;
         }
 
@@ -92,9 +96,9 @@ impl ConnectionClose {
         if policy == DisconnectPolicy::Suspect {
             state.suspect_at_once(self.pair, self.crashed_at.0);
         }
-        let subject = state.node_order.node_at(subject);
+        let crashed = state.node_order.node_at(subject);
         run.act(observer, |topology, node, context| {
-            topology.on_connection(node, context, subject, ConnectionEvent::Closed(policy))
+            topology.on_connection(node, context, crashed, ConnectionEvent::Closed(policy))
         });
         run.notify_observers();
     }

@@ -45,16 +45,17 @@ pub(super) fn open_for_request(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Det
 #[inline]
 pub(super) fn continue_handshake<T: FullTopology>(
     tcp: &mut Tcp<'_, '_, T, impl Detector>,
-    arrived: Direction,
+    step_direction: Direction,
 ) -> Option<ConnectionEvent<T::Message>> {
-    if arrived == Direction::ToServer {
+    if step_direction == Direction::ToServer {
         // The kernel answers, even if the process is paused.
         tcp.send_handshake(Direction::ToClient);
         return None;
     }
 
     let has_greeted = tcp.connection.phase == ConnectionPhase::Greeting;
-    let must_greet = tcp.connection.unanswered_since.is_some() && !has_greeted;
+    let gave_up_on_reply = tcp.connection.unanswered_since.is_some();
+    let must_greet = gave_up_on_reply && !has_greeted;
     tcp.connection.establish(tcp.state.now);
     if must_greet {
         await_reply(tcp);
@@ -68,15 +69,15 @@ pub(super) fn continue_handshake<T: FullTopology>(
     }
 
     let [client, _] = tcp.indices(Direction::ToServer);
-    let client = &tcp.state.node_states[client];
-    if !client.is_up() {
+    let client_state = &tcp.state.node_states[client];
+    if !client_state.is_up() {
         return None;
     }
     if !has_greeted {
         return Some(ConnectionEvent::Opened);
     }
     // A paused client is not told, because it sends its next heartbeat anyway when it resumes.
-    client.stops_io().is_none().then_some(ConnectionEvent::Reopened)
+    client_state.pause_that_stops_io().is_none().then_some(ConnectionEvent::Reopened)
 }
 
 /// The client sends a request or a greeting. Its deadline counts from the first without a reply.
@@ -122,7 +123,8 @@ pub(super) fn give_up_if_stuck(
         return plan_to_give_up(&mut tcp);
     }
 
-    if tcp.connection.unanswered_since.is_some() {
+    let awaits_reply = tcp.connection.unanswered_since.is_some();
+    if awaits_reply {
         discovery::redirect_after_timeout(tcp.state, tcp.connection.key);
         if phase == ConnectionPhase::Open {
             // A reply is late. The replies are lost, but the requests stay on the abandoned
@@ -133,8 +135,12 @@ pub(super) fn give_up_if_stuck(
             tcp = Tcp { connection: successor, state: &mut run.state };
         }
     }
+    close_and_plan_reconnect(&mut tcp);
+}
 
-    // The newest message in each direction waits for the next handshake, and the others are lost.
+/// The newest message in each direction waits for the next handshake, and the others are lost.
+fn close_and_plan_reconnect(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>) {
+    let now = tcp.state.now;
     tcp.connection.renew(ConnectionPhase::Closed);
     for direction in Direction::BOTH {
         let stream = tcp.connection.stream(direction);
@@ -147,7 +153,7 @@ pub(super) fn give_up_if_stuck(
 
     let [client, server] = tcp.indices(Direction::ToServer);
     let delay = reconnect_delay(tcp.state, client, server);
-    tcp.continue_at(now + delay, TcpEvent::Connect);
+    tcp.schedule_traffic(now + delay, TcpEvent::Connect);
 }
 
 /// How long a client waits now before it connects again.

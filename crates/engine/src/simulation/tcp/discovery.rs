@@ -69,7 +69,8 @@ fn discovery(
         return Discovery::NoSuccessorYet;
     }
 
-    // A client that has started after its server knows the right address.
+    // A client that has started after its server knows the right address. The scorers of all
+    // detectors record the same starts, so the first one will do.
     let scorer = &state.detectors[0].observers.scorer;
     let takeover = scorer.last_started(state.node_order.node_at(server.node));
     if takeover <= scorer.last_started(state.node_order.node_at(client.node)) {
@@ -81,5 +82,6 @@ fn discovery(
     let streams = state.setup.random_streams.of(RandomPurpose::Discovery);
     let mut random =
         streams.at(state.link(client.node, server.node).stream_id(), server.generation.into());
-    Discovery::At(takeover + mean.scaled(-libm::log1p(-random.fraction())))
+    let standard_exponential = -libm::log1p(-random.fraction());
+    Discovery::At(takeover + mean.scaled(standard_exponential))
 }
