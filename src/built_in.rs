@@ -299,7 +299,8 @@ impl BuiltIn {
     /// The products that a preset describes: `kubernetes` and `k8s`.
     pub(crate) fn products(&self) -> impl Iterator<Item = &'static str> {
         let first_word = self.name().split('-').take(1);
-        let others = OTHER_PRODUCT_NAMES.iter().filter(|(_, start)| self.name().starts_with(start));
+        let others =
+            OTHER_PRODUCT_NAMES.iter().filter(|(_, prefix)| self.name().starts_with(prefix));
         first_word.chain(others.map(|(product, _)| *product))
     }
 
@@ -385,8 +386,8 @@ pub(crate) fn all_names() -> impl Iterator<Item = &'static str> {
     scenarios_and_sweeps().map(BuiltIn::name)
 }
 
-/// What each exercise teaches. Students read the file of an exercise, where a lesson would give the
-/// solution away.
+/// What each exercise teaches. The lessons are kept apart, because in the file of an exercise they
+/// would give its solution away.
 const LESSONS: &str = include_str!("../scenarios/exercises/lessons.md");
 
 /// The paragraphs for somebody who has solved the exercise of this name. The last one names the

@@ -8,8 +8,12 @@
 //! The *current* setting is the user's. The *chosen* one is the recommendation, or else the setting
 //! nearest to the goals.
 //!
-//! The result is *in doubt* if the goals depend on something that the real system does, but the
-//! preset does not simulate. [`Advice::is_in_doubt`] has the two cases.
+//! A search ends in one of three ways:
+//!
+//! - The chosen setting misses the goals. The answer says so, and offers the options.
+//! - It meets them in the simulation, but they depend on something that is not simulated
+//!   ([`Advice::is_in_doubt`]). The setting is shown and written, but the goals count as missed.
+//! - It meets them beyond doubt ([`Advice::is_recommendation`]).
 
 mod changes;
 mod charts;
@@ -28,13 +32,13 @@ use hbsim_sim::scenario::{Affected, Scenario};
 use super::cascade::CascadeRisk;
 use super::count::Count;
 use super::curves::{HarmCurve, OtherTimeout};
-use super::goals::{GoalKind, SurvivalGoal};
+use super::goals::SurvivalGoal;
 use super::node_fault::NodeFault;
 use super::recommendation::Tuning;
 use super::review::Breakdown;
 use crate::answers::setup::{evidence_text, list_text};
 use crate::answers::{caveats, conditions_notes, write_scenario};
-use changes::{changes_text, lacks_settings, lines_to_paste};
+use changes::{changes_text, is_unconfigurable_system, lines_to_paste};
 use options::options;
 use warnings::{assumptions, basis_of_count, warnings};
 
@@ -48,12 +52,12 @@ pub(crate) struct Advice {
     /// The false positives of that setting.
     pub count: Count,
     /// The command that counts false positives over a longer time.
-    pub sweep: String,
+    pub sweep_command: String,
     pub cascade: Option<CascadeRisk>,
     /// Whether stalls stop the heartbeats only because the scenario does not say otherwise.
     pub assumes_worse_stall: bool,
     /// Whether `--over` has limited the search.
-    pub has_chosen_values: bool,
+    pub has_values_from_user: bool,
     pub curves: Vec<HarmCurve>,
     pub other_timeouts: Vec<OtherTimeout>,
 }
@@ -100,7 +104,7 @@ impl Advice {
                 caveats(scenario, assumptions(self)),
                 Section::new(
                     "To count false positives over a longer time",
-                    [Block::Lines(self.sweep.clone())],
+                    [Block::Lines(self.sweep_command.clone())],
                 ),
             ],
             footer,
@@ -117,7 +121,7 @@ impl Advice {
     /// scenario becomes `recommended.toml`, even if that result is in doubt.
     pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> io::Result<()> {
         folder.write("result.json", &report.to_json())?;
-        folder.write("settings.csv", &report.to_csv(true))?;
+        folder.write("settings.csv", &report.to_csv(/* all_columns */ true))?;
         if !self.tuning.meets_goals {
             return Ok(());
         }
@@ -140,11 +144,11 @@ impl Advice {
     }
 
     fn is_changed(&self) -> bool {
-        !self.tuning.chosen.setting.assignments.is_empty()
+        !self.tuning.chosen.setting.is_current()
     }
 
     fn has_lines_to_paste(&self) -> bool {
-        self.tuning.meets_goals && self.is_changed() && !lacks_settings(&self.scenario)
+        self.tuning.meets_goals && self.is_changed() && !is_unconfigurable_system(&self.scenario)
     }
 
     /// Whether the goals depend on something that is not simulated. A preset lists such things,
@@ -213,7 +217,7 @@ impl Advice {
         // An `excluded` setting meets the goals, but may not be recommended.
         let excluded = &self.tuning.compromises.excluded;
         let which = match excluded {
-            _ if self.has_chosen_values => "setting among the values of --over",
+            _ if self.has_values_from_user => "setting among the values of --over",
             Some(excluded) if excluded.is_inadvisable() => "advisable setting",
             Some(_) => "setting within the limits of --keep",
             None => "setting",
@@ -236,11 +240,13 @@ impl Advice {
         let mut survived = Vec::new();
         for (&fault, &length) in &review.longest_survived {
             if length == 0.0 {
-                // "an outage" becomes "no outage".
-                let (_article, word) = noun(fault).split_once(' ').unwrap_or_default();
-                survived.push(format!("no {word}"));
+                survived.push(format!("no {}", noun(fault)));
             } else if length.is_finite() {
-                survived.push(format!("{} of {}", noun(fault), format_seconds(length)));
+                survived.push(format!(
+                    "{} of {}",
+                    noun_with_article(fault),
+                    format_seconds(length)
+                ));
             }
         }
         if survived.is_empty() {
@@ -283,7 +289,7 @@ impl Advice {
         }
     }
 
-    /// `both goals`, and their margin.
+    /// For example, `both goals, with a margin of 20 %`.
     fn met_goals_text(&self) -> String {
         let Tuning { goals, chosen, .. } = &self.tuning;
         let text = match goals.count() {
@@ -292,18 +298,8 @@ impl Advice {
             _ => "all goals",
         };
 
-        // A shortfall below 1 beats the goal. A margin is a share of the goal, which is the
-        // denominator of one shortfall and the numerator of the other:
-        //
-        //     detected in 24 s, goal 30 s:  shortfall 24/30,  margin 1 - 24/30 = 20 %
-        //     survives 12 s,    goal 10 s:  shortfall 10/12,  margin 12/10 - 1 = 20 %
-        let detection_margin =
-            chosen.shortfall(GoalKind::Detection, goals).map(|factor| 1.0 - factor);
-        let survival_margin =
-            chosen.shortfall(GoalKind::Survival, goals).map(|factor| 1.0 / factor - 1.0);
-        let smaller_margin = detection_margin.into_iter().chain(survival_margin).reduce(f64::min);
         let wanted = percent(goals.margin);
-        match smaller_margin {
+        match chosen.smallest_margin(goals) {
             // Single precision hides rounding errors, which could make 20 % seem less than 20 %.
             Some(margin) if (margin as f32) < goals.margin as f32 => {
                 format!("{text}, but with a margin below {wanted}")
@@ -332,19 +328,28 @@ impl Advice {
     }
 }
 
-/// What a sentence calls a fault: an article and one word.
+/// What a sentence calls a fault.
 fn noun(fault: NodeFault) -> &'static str {
     match fault {
-        NodeFault::Kill | NodeFault::DeadMachine => "a crash",
-        NodeFault::Pause => "a pause",
-        NodeFault::Stall => "a stall",
-        NodeFault::Outage => "an outage",
-        NodeFault::Slow => "a delay",
-        NodeFault::Start => "a start",
+        NodeFault::Kill | NodeFault::DeadMachine => "crash",
+        NodeFault::Pause => "pause",
+        NodeFault::Stall => "stall",
+        NodeFault::Outage => "outage",
+        NodeFault::Slow => "delay",
+        NodeFault::Start => "start",
     }
+}
+
+fn noun_with_article(fault: NodeFault) -> String {
+    let article = if fault == NodeFault::Outage { "an" } else { "a" };
+    format!("{article} {}", noun(fault))
 }
 
 /// `a pause of 12 s`
 fn fault_text(goal: SurvivalGoal) -> String {
-    format!("{} of {}", goal.fault.map_or("faults", noun), format_seconds(goal.length.seconds()))
+    format!(
+        "{} of {}",
+        goal.fault.map_or("faults".to_owned(), noun_with_article),
+        format_seconds(goal.length.seconds())
+    )
 }

@@ -1,4 +1,8 @@
 //! Tries whether one false positive takes other nodes down.
+//!
+//! If a node is declared dead, the other nodes get its requests. In a *cascade*, that overloads
+//! them until they are declared dead, too. To provoke one, these runs pause a single node, first
+//! just long enough to be noticed, and then for up to a minute more.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::{MinMax, Span};
@@ -15,6 +19,7 @@ const RUNS: u32 = 20;
 /// The pauses outlast the detection by so many seconds. The longer a node is away, the more
 /// requests pile up at the others.
 const FURTHER_SECONDS: [f64; 5] = [0.0, 5.0, 15.0, 30.0, 60.0];
+const UNLIMITED_BACKLOG: u32 = u32::MAX;
 const PAUSED_NODE: NodeId = NodeId(0);
 /// From the start of the pause, a run lasts for at least this many times the node's absence: the
 /// pause and the way back into service. Backlogs only grow while the node is away.
@@ -45,11 +50,11 @@ impl CascadeRisk {
         workers: Workers<'_>,
     ) -> Result<Option<CascadeRisk>, Error> {
         let Some(clients) = scenario.clients else { return Ok(None) };
-        // Unless the scenario limits the backlog, any number of requests can wait. But clients
-        // without a capacity or with a breaker never get a backlog, so nothing piles up.
         let assumes_backlog = clients.backlog.is_none();
-        let clients = clients.with_backlog(clients.backlog.or(Some(u32::MAX)));
-        if clients.backlog.is_none() || detection_s.is_infinite() {
+        let clients = clients.with_backlog(clients.backlog.or(Some(UNLIMITED_BACKLOG)));
+        // `with_backlog` gives no backlog to clients without a capacity or with a circuit breaker.
+        let can_pile_up = clients.backlog.is_some();
+        if !can_pile_up || detection_s.is_infinite() {
             return Ok(None);
         }
 
@@ -64,7 +69,8 @@ impl CascadeRisk {
 
             let mut cascades = 0;
             let mut lasting_collapses = 0;
-            for record in workers.until(RUNS as usize, simulate, |_| false)? {
+            let never_stop_early = |_: &_| false;
+            for record in workers.until(RUNS as usize, simulate, never_stop_early)? {
                 if has_cascade(&record.outcome) {
                     cascades += 1;
                 }
@@ -102,7 +108,7 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     // After the pause, the node must be trusted again (`recovery`), an action may restart it, and
     // the clients need time until their requests succeed again.
     let delay = scenario.clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
-    let away = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
+    let absence = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
 
     // The pause begins after the warm-up, in a random phase of all periodic work. Heartbeats
     // and checks go through all their phases in one `cycle`, and `push_pull` is the time between
@@ -116,7 +122,7 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
             Span::from_seconds(pause_s),
         )],
         warmup: min,
-        duration: max + Span::from_seconds(LENGTHS_OF_ABSENCE * away + TIME_TO_RECOVER_S),
+        duration: max + Span::from_seconds(LENGTHS_OF_ABSENCE * absence + TIME_TO_RECOVER_S),
         ..scenario.clone()
     }
 }

@@ -1,4 +1,6 @@
-//! The false positives of a setting are counted in a plain run, and never estimated. Estimates of
+//! Counts the false positives of the chosen setting, and plans a sweep that counts for longer.
+//!
+//! They are counted in *plain* runs, like those of `hbsim run`, and never estimated. Estimates of
 //! rare ones have blind spots, and a search for the shortest timeout finds exactly those.
 
 use hbsim_base::config::Assignment;
@@ -78,30 +80,17 @@ impl FollowUpSweep {
                 && fault.period().is_none()
                 && !fault.implementation().affects_observers(&scenario.cluster())
         };
-        let own_faults = scenario.own_faults().len();
-        if own_faults > 0 && scenario.own_faults().iter().all(is_one_off_crash) {
+        let own_fault_count = scenario.own_faults().len();
+        if own_fault_count > 0 && scenario.own_faults().iter().all(is_one_off_crash) {
             set.push(Assignment::new("faults", "[]"));
-            scenario.faults.drain(..own_faults);
+            scenario.faults.drain(..own_fault_count);
         }
 
-        // Take the longest duration that is affordable.
-        let mut duration = Assignment::new("duration", scenario.duration);
-        for text in LONG_DURATIONS {
-            let longer = text.parse().expect("a duration");
-            let cost = RunCost::of(&Scenario { duration: longer, ..scenario.clone() });
-            // One message of gossip brings the heartbeats of many nodes.
-            let heartbeats = cost.pairs * longer.seconds() / setting.interval().seconds();
-            let is_affordable = cost.messages.max(heartbeats) * f64::from(runs) < MOST_MESSAGES
-                && cost.memory_bytes < MOST_BYTES;
-            if longer > scenario.duration && is_affordable {
-                duration = Assignment::new("duration", text);
-            }
-        }
-
+        let duration = longest_affordable_duration(&scenario, setting, runs);
         for assignment in &setting.assignments {
             set.push(Assignment::parse("--set", assignment).expect("it has been applied"));
         }
-        let axis = match once_and_twice(settings, setting) {
+        let axis = match timeout_and_its_double(settings, setting) {
             Some(timeouts) => {
                 set.push(duration);
                 timeouts
@@ -112,9 +101,26 @@ impl FollowUpSweep {
     }
 }
 
+/// The longest of [`LONG_DURATIONS`] within the limits, but at least the scenario's own duration.
+fn longest_affordable_duration(scenario: &Scenario, setting: &Setting, runs: u32) -> Assignment {
+    let mut longest = Assignment::new("duration", scenario.duration);
+    for text in LONG_DURATIONS {
+        let duration = text.parse().expect("a duration");
+        let cost = RunCost::of(&Scenario { duration, ..scenario.clone() });
+        // One message of gossip brings the heartbeats of many nodes.
+        let heartbeats = cost.pairs * duration.seconds() / setting.interval().seconds();
+        let is_affordable = cost.messages.max(heartbeats) * f64::from(runs) < MOST_MESSAGES
+            && cost.memory_bytes < MOST_BYTES;
+        if duration > scenario.duration && is_affordable {
+            longest = Assignment::new("duration", text);
+        }
+    }
+    longest
+}
+
 /// The key of the timeout, with its value in a setting and twice that value, as an argument of
 /// `--sweep`: `detector.timeout=9s,18s`. `None` if twice the value is not valid.
-fn once_and_twice(settings: &Settings, setting: &Setting) -> Option<Assignment> {
+fn timeout_and_its_double(settings: &Settings, setting: &Setting) -> Option<Assignment> {
     // If a detector counts misses, its margin is only a part of the timeout. So double the misses.
     // Any other key stays as it is.
     let key = settings.timeouts.key.replace("detector.margin", "detector.misses");
@@ -126,6 +132,6 @@ fn once_and_twice(settings: &Settings, setting: &Setting) -> Option<Assignment> 
 
     let [once, twice] = [value, 2.0 * value].map(|value| precise_number(value) + unit);
     let longer = [&setting.assignments[..], &[format!("{key}={twice}")]].concat();
-    let is_valid = value > 0.0 && settings.with(&longer).is_ok();
+    let is_valid = value > 0.0 && settings.scenario_with(&longer).is_ok();
     is_valid.then(|| Assignment::new(&key, format!("{once},{twice}")))
 }

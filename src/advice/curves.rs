@@ -72,7 +72,7 @@ pub(crate) fn other_timeouts(
         }
         let detection = reviewer.detection(&setting, Effort::ROUGH, NodeFault::DeadMachine)?;
 
-        let scenario = settings.with(&setting.assignments)?;
+        let scenario = settings.scenario_with(&setting.assignments)?;
         let trials = Trials::new(&scenario, Effort::ROUGH, workers);
         let mut survived = Vec::new();
         for fault in OtherTimeout::FAULTS {

@@ -94,7 +94,7 @@ impl Goals {
     }
 
     /// Whether the user's goal for survival names this fault.
-    pub(super) fn names(&self, fault: NodeFault) -> bool {
+    pub(super) fn names_fault(&self, fault: NodeFault) -> bool {
         self.survival.is_some_and(|goal| goal.fault == Some(fault))
     }
 
@@ -117,7 +117,7 @@ impl Goals {
     /// The goal for the detection time, or else one without a limit. Either way, it says which
     /// statistic the answer shows.
     pub(crate) fn detection_or_default(&self) -> DetectionGoal {
-        self.detection.unwrap_or(DetectionGoal::NONE)
+        self.detection.unwrap_or(DetectionGoal::UNLIMITED)
     }
 }
 
@@ -145,7 +145,7 @@ const STATISTICS: [(&str, Statistic); 5] = [
 
 impl DetectionGoal {
     /// What is shown if there is no goal.
-    const NONE: DetectionGoal = DetectionGoal {
+    const UNLIMITED: DetectionGoal = DetectionGoal {
         detected_by: DetectedBy::Authority,
         statistic: Statistic::Quantile(0.99),
         limit: Span::LONGEST,
@@ -155,8 +155,9 @@ impl DetectionGoal {
     fn read(text: &str) -> Result<DetectionGoal, String> {
         let example = "write it like \"< 30s\", \"mean < 5s\" or \"p999 < 1m\"";
         let (left, right) = split_comparison(text);
-        let mut goal = DetectionGoal::NONE;
+        let mut goal = DetectionGoal::UNLIMITED;
 
+        // The last word before `<` is the statistic, and the one before that names the observers.
         let mut words = left.split_whitespace().rev();
         if let Some(word) = words.next() {
             goal.statistic = look_up(word, &STATISTICS, "a statistic")?;
@@ -303,7 +304,7 @@ fn look_up<T: Copy>(word: &str, known: &[(&'static str, T)], what: &str) -> Resu
 
 /// The word for a value; empty if it has none, like the default observers.
 fn word_for<T: Copy + PartialEq>(value: T, known: &[(&'static str, T)]) -> &'static str {
-    known.iter().find(|(_, known)| *known == value).map_or("", |(name, _)| name)
+    known.iter().find(|(_, candidate)| *candidate == value).map_or("", |(name, _)| name)
 }
 
 #[cfg(test)]

@@ -8,6 +8,8 @@ use hbsim_sim::scenario::Scenario;
 
 /// If one of this many members is silent, the others hardly lack the news that it would pass on.
 const MEMBERS_PER_SILENT_ONE: u32 = 10;
+/// If a quorum leaves fewer observers than this to spare, a few silent members can block it.
+const SPARE_OBSERVERS: u32 = MEMBERS_PER_SILENT_ONE / 2;
 /// If no more than this share of the other members must confirm a suspicion, enough of them are
 /// left while some are silent.
 const CONFIRMATIONS_EASILY_REACHED: f64 = 0.5;
@@ -18,13 +20,14 @@ pub(super) fn independent_members(scenario: &Scenario) -> u32 {
     // A silent member cannot vote. That matters if a verdict needs most of the observers.
     let needs_each_peer = match scenario.topology_model().detection {
         DetectionModel::Observers { observers, quorum, .. } => {
-            cluster.monitors == 0 && observers < quorum + MEMBERS_PER_SILENT_ONE / 2
+            cluster.monitors == 0 && observers < quorum + SPARE_OBSERVERS
         }
         DetectionModel::Probes { others, confirmations, .. } => {
             f64::from(confirmations) > CONFIRMATIONS_EASILY_REACHED * f64::from(others)
         }
         _ => false,
     };
+    // A limit on verdicts couples the members, and so does load that moves between them.
     if needs_each_peer || scenario.limits_verdicts() || scenario.load().is_some() {
         return 1;
     }

@@ -41,7 +41,7 @@ pub(super) fn interval_ladder(
 
     let nearest = if cheap_enough > current {
         values().find(|&value| value >= cheap_enough && axis.is_round(value))
-    } else if axis.is_chosen {
+    } else if axis.is_from_user {
         values().rfind(|&value| value <= current)
     } else {
         Some(current)
@@ -52,8 +52,8 @@ pub(super) fn interval_ladder(
 
     // The limits do not apply to values that the user has chosen.
     let shorter =
-        values().rev().filter(|&value| value < first && (axis.is_chosen || value >= shortest));
-    let longer = values().filter(|&value| value > first && (axis.is_chosen || value <= longest));
+        values().rev().filter(|&value| value < first && (axis.is_from_user || value >= shortest));
+    let longer = values().filter(|&value| value > first && (axis.is_from_user || value <= longest));
 
     // Thin them out to usual values that are at least a factor of 2 apart. The lower end of the
     // axis stays even if it is unusual, and so do all values of a short list of `--over`.
@@ -61,7 +61,7 @@ pub(super) fn interval_ladder(
     for value in shorter.chain(longer) {
         let is_apart = ladder.iter().all(|&other| value.max(other) >= 2.0 * value.min(other));
         let is_usual = USUAL_INTERVALS.contains(&leading_digits(value));
-        if axis.is_list() || value == smallest || (is_apart && is_usual) {
+        if axis.is_short_list_from_user() || value == smallest || (is_apart && is_usual) {
             ladder.push(value);
         }
     }
@@ -98,7 +98,8 @@ pub(super) fn raised_limits(settings: &Settings, goals: &Goals) -> Vec<String> {
     changes
 }
 
-/// By which factors the parameters of two settings differ, as a sum of logarithms.
+/// By which factors the parameters of two settings differ, as a sum of logarithms. If one
+/// parameter is doubled and another is halved, the distance is 2 · ln 2.
 pub(super) fn distance(setting: &Setting, other: &Setting) -> f64 {
     setting
         .scenario_without_conditions

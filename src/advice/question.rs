@@ -26,7 +26,7 @@ const MANY_HEARTBEATS: f64 = 1000.0;
 /// because it would take minutes.
 const MOST_MESSAGES: f64 = 5e8;
 /// On the fast path, about this many times more messages take as long.
-const WITH_FAST_PATH: f64 = 4.0;
+const FAST_PATH_SPEEDUP: f64 = 4.0;
 
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
@@ -74,7 +74,7 @@ impl Question {
         unrestricted.allows_warnings = true;
         let full_key = |key: &str| match full_path(&document, key) {
             Ok(path) => Ok(path),
-            // The search finds the setting of a real system that stands for this key.
+            // Fall back on hbsim's own key, for which a parameter of the real system may stand.
             Err(reason) => main_key(key).map(str::to_owned).ok_or(Error::invalid(reason)),
         };
         for key in keep {
@@ -90,33 +90,33 @@ impl Question {
 
     /// Chooses a setting, and counts its false positives. The caller provides two things that only
     /// `commands` can do: `plain_runs` simulates and stores ordinary runs of a scenario, and
-    /// `sweep_command` writes the command line of the follow-up sweep.
+    /// `command_of_sweep` writes the command line of the follow-up sweep.
     pub(crate) fn answer<S: Steps>(
         &self,
         steps: &mut S,
         plain_runs: impl FnOnce(&mut S, &Scenario) -> Result<CellResult, Error>,
-        sweep_command: impl FnOnce(FollowUpSweep) -> String,
+        command_of_sweep: impl FnOnce(FollowUpSweep) -> String,
     ) -> Result<Advice, Error> {
         let mut reviewer = Reviewer::new(&self.settings, &self.goals, steps);
         let tuning = tune(&mut reviewer, &self.unrestricted)?;
         let chosen = &tuning.chosen;
-        let scenario = self.settings.with(&chosen.setting.assignments)?;
+        let scenario = self.settings.scenario_with(&chosen.setting.assignments)?;
 
         let cascade = steps.step(&scenario, |workers| {
             CascadeRisk::find(&scenario, chosen.detection.value, workers)
         })?;
         let count = Count::of(&plain_runs(steps, &scenario)?);
-        let sweep =
-            sweep_command(FollowUpSweep::of(&self.settings, &chosen.setting, &scenario, &count));
+        let sweep_command =
+            command_of_sweep(FollowUpSweep::of(&self.settings, &chosen.setting, &scenario, &count));
 
         Ok(Advice {
             tuning,
             scenario,
             count,
-            sweep,
+            sweep_command,
             cascade,
             assumes_worse_stall: stalls::leaves_stalls_open(&self.settings),
-            has_chosen_values: self.settings.has_chosen_values(),
+            has_values_from_user: self.settings.has_values_from_user(),
             curves: Vec::new(),
             other_timeouts: Vec::new(),
         })
@@ -127,19 +127,19 @@ impl Question {
 /// timeout, or for the fault that is to be survived, and that wait can cover very many heartbeats.
 fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Error> {
     let scale = scenario.time_scale();
-    let fault = goals.longest_fault().unwrap_or_default().seconds();
-    let wait = scale.longest_timeout.max(fault);
+    let longest_fault = goals.longest_fault().unwrap_or_default().seconds();
+    let wait = scale.longest_timeout.max(longest_fault);
     let heartbeats = wait / scale.gap;
 
     let has_fast_path =
         scenario.topology_properties().speed.has_exchanges && scenario.restart_policy().is_none();
-    let most_messages = MOST_MESSAGES * if has_fast_path { WITH_FAST_PATH } else { 1.0 };
+    let most_messages = MOST_MESSAGES * if has_fast_path { FAST_PATH_SPEEDUP } else { 1.0 };
     if heartbeats < MANY_HEARTBEATS || Trials::messages_of_table(scenario, wait) < most_messages {
         return Ok(());
     }
 
     let is_logged = goals.logged.iter().any(|goal| goal.length.seconds() == wait);
-    let (what, remedy) = if fault <= scale.longest_timeout {
+    let (what, remedy) = if longest_fault <= scale.longest_timeout {
         ("the time until a verdict", "shorten the timeout")
     } else if is_logged {
         ("the longest fault in the logs", "cut it out of the log")

@@ -81,9 +81,10 @@ pub(crate) fn tune(
         chosen.cluster_works() && chosen.misses(goals).is_empty() && !chosen.has_riskier_takeover;
     // Two things overrule that review. The current setting may not be among the values of `--over`.
     // And with an inadvisable compromise, the goals count as missed even if another was chosen.
-    let is_current = chosen.setting.assignments.is_empty();
+    let is_current = chosen.setting.is_current();
     let is_ruled_out = is_current && !allows_current;
-    let meets_goals = passes_review && !is_ruled_out && compromises.inadvisable().is_none();
+    let meets_goals =
+        passes_review && !is_ruled_out && compromises.inadvisable_with_takeover().is_none();
 
     // If both are the same setting, the chosen one has the more complete table.
     let current = if is_current { chosen.clone() } else { current };
@@ -104,14 +105,15 @@ pub(crate) struct Compromises {
 
 impl Compromises {
     /// The `excluded` setting, if it is inadvisable and the monitor can be replaced.
-    fn inadvisable(&self) -> Option<&Review> {
+    fn inadvisable_with_takeover(&self) -> Option<&Review> {
         self.excluded.as_ref().filter(|one| one.takeover.is_some() && one.is_inadvisable())
     }
 
     /// The first compromise that is nearer to the goals than the current setting. An inadvisable
     /// one comes first, so that its table shows how harmful it makes a takeover.
     fn first_nearer_than(&self, current: &Review, goals: &Goals) -> Option<&Review> {
-        let candidates = [self.inadvisable(), self.faster.as_ref(), self.slower.as_ref()];
+        let candidates =
+            [self.inadvisable_with_takeover(), self.faster.as_ref(), self.slower.as_ref()];
         candidates.into_iter().flatten().find(|one| one.is_nearer_than(current, goals))
     }
 }

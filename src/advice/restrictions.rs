@@ -4,7 +4,7 @@
 //! |----------|-----------------------|----------------------------------------|
 //! | none     |                       | the usual values, as far as they help  |
 //! | `--keep` | [`Axis::is_fixed`]    | only the current value                 |
-//! | `--over` | [`Axis::is_chosen`]   | only the user's values                 |
+//! | `--over` | [`Axis::is_from_user`]| only the user's values                 |
 //!
 //! `--over` can name any key. Unless that is the interval, it takes the place of the timeout. So
 //! after `--over topology.fanout=2,3`, the axis `timeouts` has fanouts.
@@ -14,7 +14,7 @@ use hbsim_base::error::{Error, printable};
 use hbsim_base::units::Span;
 
 use super::lines::interval_ladder;
-use crate::analysis::settings::axis::{Axis, rounded};
+use crate::analysis::settings::axis::{Axis, without_float_error};
 use crate::analysis::settings::{INTERVAL, Settings, own_axes, value_of};
 
 /// Applies `--keep`: the search will not vary this key or parameter.
@@ -23,19 +23,21 @@ pub(super) fn keep(settings: &mut Settings, key: &str) -> Result<(), Error> {
     let key = parameters.iter().find(|one| one.stands_for(key)).map_or(key, |one| &one.name);
 
     // What can be kept: the parameters of a real system, or else hbsim's own keys.
-    let mut names = Vec::from_iter(parameters.iter().map(|one| one.name.clone()));
-    if names.is_empty() {
-        names.extend(own_axes(&settings.current).map(|axis| axis.key));
-        names.extend(settings.other_axes().into_iter().map(|axis| axis.key));
+    let mut keepable_keys = Vec::from_iter(parameters.iter().map(|one| one.name.clone()));
+    if keepable_keys.is_empty() {
+        keepable_keys.extend(own_axes(&settings.current).map(|axis| axis.key));
+        keepable_keys.extend(settings.other_axes().into_iter().map(|axis| axis.key));
     }
 
     if is_interval_key(settings, key) {
         settings.intervals.fix();
     } else if settings.timeouts.key == key || settings.current.is_timeout_key(key) {
         settings.timeouts.fix();
-    } else if names.iter().all(|name| name != key) {
+    } else if keepable_keys.iter().all(|name| name != key) {
         let reason = format!("--keep {}: this is not a setting that could change", printable(key));
-        return Err(Error::invalid(reason).with_help(format!("name one of {}", names.join(", "))));
+        return Err(
+            Error::invalid(reason).with_help(format!("name one of {}", keepable_keys.join(", ")))
+        );
     }
     settings.kept.push(key.to_owned());
     Ok(())
@@ -62,7 +64,7 @@ pub(super) fn restrict(settings: &mut Settings, choice: &Assignment) -> Result<(
     let first = axis.assignment(axis.values[0]);
     if !has_any_setting(settings) {
         // If the values are invalid, reading the scenario with the first one reports why.
-        settings.with(&[first])?;
+        settings.scenario_with(&[first])?;
     }
     Ok(())
 }
@@ -70,18 +72,19 @@ pub(super) fn restrict(settings: &mut Settings, choice: &Assignment) -> Result<(
 /// Whether the current values are among the values of `--over`, if that is given.
 pub(super) fn allows_current(settings: &Settings) -> bool {
     [&settings.intervals, &settings.timeouts].iter().all(|axis| {
-        !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value))
+        !axis.is_from_user || axis.current.is_some_and(|value| axis.values.contains(&value))
     })
 }
 
 /// Whether a search without goals would find a setting to try.
 fn has_any_setting(settings: &Settings) -> bool {
     /// Without goals, no limit asks for a certain interval or timeout.
-    const NO_NEED: f64 = 0.0;
+    const NO_REQUIRED_TIME: f64 = 0.0;
 
-    let intervals = interval_ladder(&settings.intervals, NO_NEED, NO_NEED, NO_NEED);
+    let intervals =
+        interval_ladder(&settings.intervals, NO_REQUIRED_TIME, NO_REQUIRED_TIME, NO_REQUIRED_TIME);
     let mut lines = intervals.into_iter().map(|interval| settings.timeout_line(interval, &[]));
-    lines.any(|line| !settings.along(&line, NO_NEED).is_empty())
+    lines.any(|line| !settings.along(&line, NO_REQUIRED_TIME).is_empty())
 }
 
 fn is_interval_key(settings: &Settings, key: &str) -> bool {
@@ -90,7 +93,7 @@ fn is_interval_key(settings: &Settings, key: &str) -> bool {
 
 /// Takes the values of `--over`: a range such as `1s..5s`, or a list such as `2,3,5`.
 fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String> {
-    if axis.is_chosen {
+    if axis.is_from_user {
         return Err(format!(
             "{} is varied already, and a search has one interval and one timeout",
             axis.key
@@ -115,11 +118,11 @@ fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String>
     let mut numbers = Vec::new();
     for word in words {
         if let Ok(number @ 0.0..1e9) = word.trim().parse::<f64>() {
-            numbers.push(rounded(number * axis.unit.unwrap_or(1.0)));
+            numbers.push(without_float_error(number * axis.unit.unwrap_or(1.0)));
         } else if axis.unit.is_some()
             && let Ok(duration) = word.trim().parse::<Span>()
         {
-            numbers.push(rounded(duration.seconds()));
+            numbers.push(without_float_error(duration.seconds()));
         } else {
             return Err(format!("`{}` is not a value of {}", printable(word), printable(key)));
         }
@@ -134,6 +137,6 @@ fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String>
     numbers.dedup();
 
     axis.values = numbers;
-    axis.is_chosen = true;
+    axis.is_from_user = true;
     Ok(())
 }

@@ -26,7 +26,7 @@ use super::trials::{Baseline, Effort, Trials};
 use crate::analysis::settings::{Setting, Settings};
 use crate::analysis::workers::Workers;
 
-/// Crashes must always be detected. Some checks cannot see the other faults.
+/// Crashes must always be detected. Other faults, such as a stall, can go unnoticed by design.
 const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
 
 /// A setting with its table. Times are in seconds.
@@ -39,7 +39,7 @@ pub(crate) struct Review {
     /// The time that is compared with the goal; see [`Reviewer::slowest_detection`].
     pub detection: Bounds,
     /// The detection time of each fault whose row was asked for.
-    pub detections: BTreeMap<NodeFault, Detection>,
+    pub detection_by_fault: BTreeMap<NodeFault, Detection>,
     /// Up to which length each fault does no harm; infinite if no length did harm.
     pub longest_survived: BTreeMap<NodeFault, f64>,
     pub takeover: Option<Takeover>,
@@ -83,6 +83,16 @@ impl Review {
             GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
         };
         Some(if self.cluster_works() { factor } else { f64::INFINITY })
+    }
+
+    /// The share by which it beats the goal for detection or that for survival, whichever is less.
+    /// `None` without these goals.
+    pub(super) fn smallest_margin(&self, goals: &Goals) -> Option<f64> {
+        // Detected in 24 s with a goal of 30 s: the shortfall is 24/30, and the margin 20 %.
+        let detection = self.shortfall(GoalKind::Detection, goals).map(|factor| 1.0 - factor);
+        // Survives 12 s with a goal of 10 s: the shortfall is 10/12, and the margin 20 %.
+        let survival = self.shortfall(GoalKind::Survival, goals).map(|factor| 1.0 / factor - 1.0);
+        detection.into_iter().chain(survival).reduce(f64::min)
     }
 
     /// Whether this setting improves on a goal that `other` misses, and misses no goal by more.
@@ -150,7 +160,7 @@ enum Cell {
     Takeover,
 }
 
-/// Has cells simulated, and remembers them by their setting and their effort.
+/// Simulates cells on demand, and caches them by their setting and their effort.
 pub(crate) struct Reviewer<'a, S> {
     pub settings: &'a Settings,
     pub goals: &'a Goals,
@@ -177,7 +187,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             baseline: self.baseline(setting)?,
             breakdown: self.breakdown(setting, effort)?,
             detection: self.slowest_detection(setting, effort)?,
-            detections: BTreeMap::new(),
+            detection_by_fault: BTreeMap::new(),
             longest_survived: BTreeMap::new(),
             takeover: self.takeover(setting)?,
             has_riskier_takeover: self.has_riskier_takeover(setting)?,
@@ -188,22 +198,25 @@ impl<'a, S: Steps> Reviewer<'a, S> {
                 continue;
             }
             if extra_rows.contains(&fault) && fault.needs_detection() {
-                review.detections.insert(fault, self.detection(setting, effort, fault)?);
+                review.detection_by_fault.insert(fault, self.detection(setting, effort, fault)?);
             }
-            let goal = goals.length_of(fault);
-            if !goal.is_zero() || (extra_rows.contains(&fault) && fault.is_survivable()) {
-                review.longest_survived.insert(fault, self.longest_survived(setting, fault, goal)?);
+            let required_length = goals.length_of(fault);
+            if !required_length.is_zero() || (extra_rows.contains(&fault) && fault.is_survivable())
+            {
+                review
+                    .longest_survived
+                    .insert(fault, self.longest_survived(setting, fault, required_length)?);
             }
         }
         Ok(review)
     }
 
-    /// The longest harmless length of a fault. `goal` is the length that must be survived, or zero.
+    /// The longest harmless length of a fault. `required_length` is zero if no goal is about it.
     fn longest_survived(
         &mut self,
         setting: &Setting,
         fault: NodeFault,
-        goal: Span,
+        required_length: Span,
     ) -> Result<f64, Error> {
         // In a cluster that is down already, a fault finds nothing to harm.
         if breakdown_without_faults(self.baseline(setting)?).is_some() {
@@ -213,8 +226,8 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         // Trials are random, so new ones could contradict those that have judged the goal. To rule
         // that out, begin with these: the goal with its margin, and if that does harm, without it.
         let mut known = KnownLengths::default();
-        if !goal.is_zero() {
-            for length in [goal.scaled(1.0 + self.goals.margin), goal] {
+        if !required_length.is_zero() {
+            for length in [required_length.scaled(1.0 + self.goals.margin), required_length] {
                 if self.is_harmless_up_to(setting, Effort::FULL, fault, length)? {
                     known.harmless = length.seconds();
                     break;
@@ -368,7 +381,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             Cell::IsHarmlessUpTo(fault, _) | Cell::LongestSurvived(fault) => {
                 stalls::worse_case(self.settings, setting, fault)?
             }
-            _ => self.settings.with(&setting.assignments)?,
+            _ => self.settings.scenario_with(&setting.assignments)?,
         };
         let result = self
             .steps

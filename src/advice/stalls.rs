@@ -10,7 +10,9 @@ const HEARTBEATS_BY: &str = "cluster.heartbeats_by";
 
 /// Whether the scenario is the user's own, and does not say who sends or answers heartbeats.
 pub(super) fn leaves_stalls_open(settings: &Settings) -> bool {
-    settings.current.evidence.is_empty()
+    // Only the preset of a real system states the evidence on which it is based.
+    let is_users_own = settings.current.evidence.is_empty();
+    is_users_own
         && settings.current.stall_noticed_after().is_none()
         && settings.document.at(HEARTBEATS_BY).is_none()
 }
@@ -26,5 +28,5 @@ pub(super) fn worse_case(
     if fault == NodeFault::Stall && leaves_stalls_open(settings) {
         assignments.push(format!("{HEARTBEATS_BY}=application"));
     }
-    settings.with(&assignments)
+    settings.scenario_with(&assignments)
 }

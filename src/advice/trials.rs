@@ -46,7 +46,7 @@ pub(crate) const TIMER_ERROR: f64 = 0.03;
 const MOST_TRIALS_PER_RUN: usize = 50;
 
 /// The nodes of one role, such as all monitors or all followers.
-type Role = [FaultTarget];
+type NodesOfRole = [FaultTarget];
 
 /// What all trials of one scenario have in common.
 pub(crate) struct Trials<'a> {
@@ -89,6 +89,8 @@ impl<'a> Trials<'a> {
         Trials { scenario, effort, series, scale, warmup, reaction, permanent }
     }
 
+    /// Simulates one run without an injected fault, for at least as many heartbeats as the effort
+    /// has trials.
     pub(crate) fn baseline(&self) -> Result<Baseline, Error> {
         let length = self.longest_fault().max(self.effort.trials as f64 * self.scale.gap);
         let run = Run::new(self, self.series.next_id(), length, &[]);
@@ -119,17 +121,18 @@ impl<'a> Trials<'a> {
         const BATCHES_IN_TABLE: f64 = 6.0;
 
         let duration = Span::from_seconds(REACTIONS_IN_LONGEST_FAULT * reaction);
-        let of_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).messages;
-        of_run * Effort::FULL.trials as f64 * BATCHES_IN_TABLE
+        let messages_per_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).messages;
+        messages_per_run * Effort::FULL.trials as f64 * BATCHES_IN_TABLE
     }
 
     /// The nodes that can have a fault, by role and with the members first. Leading and following
     /// are roles, too.
     fn roles(&self, fault: NodeFault) -> Vec<Vec<FaultTarget>> {
         let cluster = self.scenario.cluster();
-        let nodes = match fault {
+        // Members have the lowest ids. Only pauses and outages also hit the nodes above them.
+        let node_count = match fault {
             NodeFault::Pause | NodeFault::Outage => cluster.nodes(),
-            // Without an action, nothing interrupts a start.
+            // Without `actions.restart`, nothing interrupts a start.
             NodeFault::Start if self.scenario.restart_policy().is_none() => return Vec::new(),
             _ => cluster.members,
         };
@@ -140,7 +143,8 @@ impl<'a> Trials<'a> {
                 roles.push(vec![FaultTarget::Leader]);
                 roles.push((0..cluster.members - 1).map(FaultTarget::Follower).collect());
             } else {
-                let of_role = (0..nodes).map(NodeId).filter(|node| cluster.role(*node) == role);
+                let of_role =
+                    (0..node_count).map(NodeId).filter(|node| cluster.role(*node) == role);
                 roles.push(of_role.map(FaultTarget::Node).collect());
             }
         }
@@ -149,7 +153,7 @@ impl<'a> Trials<'a> {
     }
 
     /// How many trials of a role share a run, which saves its warm-up.
-    fn trials_per_run(&self, role: &Role) -> usize {
+    fn trials_per_run(&self, role: &NodesOfRole) -> usize {
         match role[0] {
             FaultTarget::Node(node) if self.scenario.cluster().is_member(node) => {
                 (independent_members(self.scenario) as usize).min(MOST_TRIALS_PER_RUN)
@@ -160,7 +164,7 @@ impl<'a> Trials<'a> {
 
     /// The longest fault in which a node keeps its role. A longer fault of a monitor causes a
     /// [`takeover`].
-    fn longest_in_role(&self, role: &Role) -> f64 {
+    fn longest_in_role(&self, role: &NodesOfRole) -> f64 {
         match (role[0], self.scenario.monitor_replaced_after()) {
             (FaultTarget::Node(node), Some(limit)) if !self.scenario.cluster().is_member(node) => {
                 limit.seconds() / (1.0 + TIMER_ERROR)

@@ -7,7 +7,7 @@ use hbsim_base::error::Error;
 
 /// After this many trials, the search stops aiming and only halves. Halving alone would have got
 /// through 500 timeouts by then. Most searches need two trials.
-const MAX_STEPS: usize = 10;
+const MAX_AIMED_TRIALS: usize = 10;
 
 /// Finds the position of the first of these ascending values that is large enough. If none is, the
 /// result is `values.len()`.
@@ -16,7 +16,7 @@ const MAX_STEPS: usize = 10;
 /// An excess of zero ends the search. Trials are expensive, so each aims at the point where the
 /// line through the last two results meets the goal (the secant method). Where that is impossible,
 /// the search halves the remaining values.
-pub(crate) fn boundary(
+pub(crate) fn first_large_enough(
     values: &[f64],
     first_guess: f64,
     mut excess_at: impl FnMut(usize) -> Result<f64, Error>,
@@ -42,7 +42,7 @@ pub(crate) fn boundary(
             Some((last_value, last_excess)) => (excess - last_excess) / (value - last_value),
             None => 1.0,
         };
-        let can_aim = slope > 0.0 && slope.is_finite() && tried.len() < MAX_STEPS;
+        let can_aim = slope > 0.0 && slope.is_finite() && tried.len() < MAX_AIMED_TRIALS;
         let guess = value - excess / slope;
         position = if can_aim && guess.is_finite() {
             remaining.start + nearest(&values[remaining.clone()], guess)
@@ -56,9 +56,9 @@ pub(crate) fn boundary(
     Ok(remaining.start)
 }
 
-/// The position of the timeout next to a guess.
-pub(super) fn nearest(timeouts: &[f64], guess: f64) -> usize {
-    timeouts.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()
+/// The position of the value that is nearest to a guess. The values must ascend.
+pub(super) fn nearest(values: &[f64], guess: f64) -> usize {
+    values.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()
 }
 
 #[cfg(test)]
@@ -75,13 +75,13 @@ mod tests {
             ("another slope", |timeout| 4.0 * timeout, 3),
             ("always too slow", |timeout| timeout + 30.0, 2),
             ("always too fast", |timeout| timeout / 10.0, 3),
-            ("in steps", |timeout| 7.0 * (timeout / 7.0).ceil(), MAX_STEPS),
+            ("in steps", |timeout| 7.0 * (timeout / 7.0).ceil(), MAX_AIMED_TRIALS),
             ("never detected", |timeout| if timeout > 30.0 { f64::INFINITY } else { timeout }, 5),
         ];
         let timeouts = Vec::from_iter((1..=100).map(f64::from));
         for (name, time, max_steps) in cases {
             let mut steps = 0;
-            let found = boundary(&timeouts, 50.0, |position| {
+            let found = first_large_enough(&timeouts, 50.0, |position| {
                 steps += 1;
                 Ok(time(timeouts[position]) - 20.0)
             });

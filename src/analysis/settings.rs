@@ -27,7 +27,7 @@ use hbsim_base::units::{Span, precise_number, round_with};
 use hbsim_sim::scenario::{ParameterRole, Scenario};
 use hbsim_sim::theory::is_overloaded;
 
-use crate::analysis::search::boundary;
+use crate::analysis::search::first_large_enough;
 use axis::Axis;
 
 pub(crate) const INTERVAL: &str = "topology.interval";
@@ -55,7 +55,7 @@ pub(crate) struct Settings {
 #[derive(Clone)]
 pub(crate) struct Line {
     pub axis: Axis,
-    /// `None` keeps the interval.
+    /// In seconds; `None` keeps the current interval.
     pub interval: Option<f64>,
     /// Further changes that all settings of the line have.
     pub fixed: Vec<String>,
@@ -73,7 +73,7 @@ impl Line {
 pub(crate) struct Setting {
     /// The changes to the scenario, as for `--set`.
     pub assignments: Vec<String>,
-    /// For reading its values. [`Settings::with`] gives the scenario to simulate.
+    /// For reading its values. [`Settings::scenario_with`] gives the scenario to simulate.
     pub scenario_without_conditions: Scenario,
     /// Its value on the axis of its line, by which a search aims. Zero on a fixed axis, whose line
     /// has no other setting.
@@ -83,6 +83,11 @@ pub(crate) struct Setting {
 }
 
 impl Setting {
+    /// Whether it is the user's setting, without any change.
+    pub(crate) fn is_current(&self) -> bool {
+        self.assignments.is_empty()
+    }
+
     pub(crate) fn interval(&self) -> Span {
         self.scenario_without_conditions.heartbeat_timing().interval
     }
@@ -170,8 +175,8 @@ impl Settings {
     }
 
     /// Whether the user has listed the values to try.
-    pub(crate) fn has_chosen_values(&self) -> bool {
-        self.intervals.is_chosen || self.timeouts.is_chosen
+    pub(crate) fn has_values_from_user(&self) -> bool {
+        self.intervals.is_from_user || self.timeouts.is_from_user
     }
 
     pub(crate) fn timeout_line(&self, interval: Option<f64>, fixed: &[String]) -> Line {
@@ -181,7 +186,7 @@ impl Settings {
     /// A line for each other value that may change. With `--over`, there are none.
     pub(crate) fn other_lines(&self, fixed: &[String]) -> Vec<Line> {
         let mut axes = self.other_axes();
-        axes.retain(|axis| !self.is_kept(&axis.key) && !self.has_chosen_values());
+        axes.retain(|axis| !self.is_kept(&axis.key) && !self.has_values_from_user());
         axes.into_iter().map(|axis| Line { axis, ..Line::only(fixed.to_vec()) }).collect()
     }
 
@@ -197,7 +202,7 @@ impl Settings {
         self.current
             .parameters
             .iter()
-            // Those with a role are the interval and the timeout, and those with words no numbers.
+            // A parameter with a role is the interval or the timeout. One with words is no number.
             .filter(|one| one.role.is_none() && one.value.is_some() && one.words.is_empty())
             .map(Axis::of_parameter)
             .collect()
@@ -206,10 +211,10 @@ impl Settings {
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
     /// time of `needed` seconds.
     pub(crate) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
-        /// A line ends at this multiple of the current timeout, or of `USUAL_FAULT` if longer.
+        /// A line ends at this multiple of the current timeout, or of `USUAL_FAULT_S` if longer.
         const LARGEST_FACTOR: f64 = 32.0;
         /// The seconds that the usual faults of a machine last.
-        const USUAL_FAULT: f64 = 4.0;
+        const USUAL_FAULT_S: f64 = 4.0;
         /// A line reaches at least this multiple of `needed`: about 5.7.
         const FACTOR_BEYOND_NEEDED: f64 = 4.0 * SQRT_2;
 
@@ -220,7 +225,7 @@ impl Settings {
         }
 
         let current = self.current.time_scale();
-        let usual_limit = LARGEST_FACTOR * current.longest_timeout.max(USUAL_FAULT);
+        let usual_limit = LARGEST_FACTOR * current.longest_timeout.max(USUAL_FAULT_S);
         let limit = usual_limit.max(FACTOR_BEYOND_NEEDED * needed);
 
         let mut settings = Vec::new();
@@ -231,12 +236,12 @@ impl Settings {
             let new = setting.scenario_without_conditions.time_scale();
             let seconds = if line.axis.unit.is_some() { setting.value } else { 0.0 };
             let longest = seconds.max(new.longest_timeout).max(new.recovery - current.recovery);
-            if longest > limit && !line.axis.is_chosen {
+            if longest > limit && !line.axis.is_from_user {
                 break;
             }
 
             // The single setting on a fixed axis only counts if it changes something else.
-            let changes_nothing = value.is_none() && setting.assignments.is_empty();
+            let changes_nothing = value.is_none() && setting.is_current();
             if !changes_nothing
                 && self.is_usable(&setting)
                 && self.took_effect(&setting, line, value)
@@ -312,8 +317,8 @@ impl Settings {
     fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
         // The current value needs no assignment, unless the interval changes, because a timeout
         // can depend on the interval.
-        let is_current = line.interval.is_none() && value == line.axis.current;
-        let assignments = self.assignments(line, if is_current { None } else { value });
+        let is_current_value = line.interval.is_none() && value == line.axis.current;
+        let assignments = self.assignments(line, if is_current_value { None } else { value });
         Ok(Setting {
             scenario_without_conditions: self.read(&self.without_conditions, &assignments)?,
             assignments,
@@ -332,11 +337,11 @@ impl Settings {
         // Some timeouts consist of several keys. With an interval of 1 s, for example, a detector
         // that counts misses gets a timeout of 3.5 s as 3 misses and a margin of 500 ms.
         if let Some(value) = value {
-            let Axis { key, is_chosen, .. } = &line.axis;
+            let Axis { key, is_from_user, .. } = &line.axis;
             let timeout = Span::from_seconds(value);
             let interval = line.interval.map(Span::from_seconds);
             // If the user has chosen `--over detector.margin=…`, only the margin is meant.
-            match self.current.keys_of_timeout(key, timeout, interval, *is_chosen, self.round) {
+            match self.current.keys_of_timeout(key, timeout, interval, *is_from_user, self.round) {
                 Some(keys) => assignments.extend(keys),
                 None => assignments.push(line.axis.assignment(value)),
             }
@@ -386,7 +391,7 @@ impl Settings {
     }
 
     /// The complete scenario with changes, including its conditions.
-    pub(crate) fn with(&self, assignments: &[String]) -> Result<Scenario, Error> {
+    pub(crate) fn scenario_with(&self, assignments: &[String]) -> Result<Scenario, Error> {
         self.read(&self.document, assignments)
     }
 
@@ -407,7 +412,8 @@ pub(crate) fn position_of_first(
 ) -> Result<usize, Error> {
     let values = Vec::from_iter(line.iter().map(|one| one.value));
     let first_guess = 0.0;
-    boundary(&values, first_guess, |position| {
+    first_large_enough(&values, first_guess, |position| {
+        // An infinite excess gives the search nothing to aim at, so it bisects.
         Ok(if is_enough(&line[position])? { f64::INFINITY } else { f64::NEG_INFINITY })
     })
 }

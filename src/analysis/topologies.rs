@@ -26,9 +26,9 @@ pub(crate) use variant::Variant;
 /// problem. SWIM is only compared on request, because its time grows with the square of the nodes.
 pub(crate) const USUAL_TOPOLOGIES: [&str; 4] = ["centralized", "pull", "gossip", "hierarchical"];
 
-/// A timeout stays if its detection time is this close. With packet loss, false positives change
-/// in steps at multiples of the interval, so the noise of short runs must not move it across one.
-const CLOSE_ENOUGH: f64 = 0.03;
+/// A timeout stays if its detection time is within this share of the goal. With packet loss, false
+/// positives jump at each multiple of the interval, and noise must not move a timeout across one.
+const TOLERANCE: f64 = 0.03;
 
 /// Short runs in which one node stays dead last this many times as long, so that a slow detection
 /// does not count as none.
@@ -91,12 +91,12 @@ impl Goal {
     ) -> Result<Calibration, Error> {
         // Try one timeout, and correct it by as much as its detection time misses the goal.
         let mut timeout = variant.timeout_near(self.first_timeout);
-        if let Some(first) = timeout {
+        if let Some(first_timeout) = timeout {
             let (scenario, _) = variant.with_timeout(timeout)?;
             if let Some(detection) = detection_time(&scenario, workers)?
-                && (detection - self.detection).abs() > CLOSE_ENOUGH * self.detection
+                && (detection - self.detection).abs() > TOLERANCE * self.detection
             {
-                timeout = variant.timeout_near(first + self.detection - detection);
+                timeout = variant.timeout_near(first_timeout + self.detection - detection);
             }
         }
 
@@ -107,7 +107,7 @@ impl Goal {
 }
 
 fn detection_time(scenario: &Scenario, workers: Workers<'_>) -> Result<Option<f64>, Error> {
-    Ok(simulate(short_runs(scenario, 1.0), workers)?.value(Metric::DetectedMean))
+    Ok(simulate(short_runs(scenario, /* longer_by */ 1.0), workers)?.value(Metric::DetectedMean))
 }
 
 /// The node without which most crashes stay undetected. It tries the first node of each role.
@@ -116,10 +116,14 @@ fn worst_dead_node(scenario: &Scenario, workers: Workers<'_>) -> Result<Option<D
     for role in NodeRole::ALL {
         let Some(id) = scenario.cluster().nodes_with_role(role).next() else { continue };
         let node = scenario.node_name(id);
-        let mut without = short_runs(scenario, LONGER_WITH_DEAD_NODE);
-        without.faults.push(FaultConfig::dead_for(id, node.clone(), without.duration));
+        let mut with_dead_node = short_runs(scenario, LONGER_WITH_DEAD_NODE);
+        with_dead_node.faults.push(FaultConfig::dead_for(
+            id,
+            node.clone(),
+            with_dead_node.duration,
+        ));
 
-        let results = simulate(without, workers)?;
+        let results = simulate(with_dead_node, workers)?;
         let crashes = results.total(Metric::Crashes);
         if crashes > 0.0 {
             let undetected = results.total(Metric::Undetected) / crashes;

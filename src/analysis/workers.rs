@@ -26,25 +26,24 @@ impl Workers<'_> {
         is_last: impl Fn(&T) -> bool + Sync,
     ) -> Result<Vec<T>, Error> {
         let next = AtomicUsize::new(0);
-        // The number of the first trial that is not needed.
-        let end = AtomicUsize::new(count);
+        let first_unneeded = AtomicUsize::new(count);
         let results = Mutex::new(BTreeMap::new());
 
         on_threads(self.threads.min(count), || {
             loop {
                 let number = next.fetch_add(1, Relaxed);
-                if number >= end.load(Relaxed) {
+                if number >= first_unneeded.load(Relaxed) {
                     return;
                 }
                 let result = trial(number);
                 if result.is_err() || result.as_ref().is_ok_and(&is_last) {
-                    end.fetch_min(number + 1, Relaxed);
+                    first_unneeded.fetch_min(number + 1, Relaxed);
                 }
                 lock(&results).insert(number, result);
             }
         });
 
         let results = std::mem::take(&mut *lock(&results));
-        results.into_values().take(end.into_inner()).collect()
+        results.into_values().take(first_unneeded.into_inner()).collect()
     }
 }

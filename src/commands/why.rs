@@ -146,7 +146,8 @@ fn diagnose(
 
     let mut settings = Settings::of(input.document()?, input.input_files())?;
     settings.allows_warnings = true;
-    let outcome_with = |changes: &[String]| repeat(incident, settings.with(changes).ok()?, control);
+    let outcome_with =
+        |changes: &[String]| repeat(incident, settings.scenario_with(changes).ok()?, control);
 
     // Users of a real system can only change its parameters.
     let has_parameters =

@@ -15,21 +15,24 @@ use crate::analysis::settings::Setting;
 use crate::answers::setup::list_text;
 
 /// The values in which a setting differs from the current one: `session.timeout.ms=38000`,
-/// `a timeout of 9 s`.
+/// `a timeout of 9 s`. If neither a parameter nor a time differs, the assignments are quoted.
 pub(super) fn changes_text(advice: &Advice, Review { setting, .. }: &Review) -> String {
-    let before = &advice.tuning.current.setting;
+    let current = &advice.tuning.current.setting;
     let changed =
-        setting.scenario_without_conditions.parameters_unlike(&before.scenario_without_conditions);
-    let mut texts = Vec::from_iter(changed.filter_map(|(parameter, _)| parameter.assignment()));
-    if texts.is_empty() {
-        // No parameter of a real system changes, so name the times that do.
-        texts = times_in_words(setting);
-        texts.retain(|text| !times_in_words(before).contains(text));
+        setting.scenario_without_conditions.parameters_unlike(&current.scenario_without_conditions);
+    let changed_parameters =
+        Vec::from_iter(changed.filter_map(|(parameter, _)| parameter.assignment()));
+    if !changed_parameters.is_empty() {
+        return list_text(&changed_parameters);
     }
 
-    if !texts.is_empty() {
-        list_text(&texts)
-    } else if setting.assignments.is_empty() {
+    let mut changed_times = times_in_words(setting);
+    changed_times.retain(|text| !times_in_words(current).contains(text));
+    if !changed_times.is_empty() {
+        return list_text(&changed_times);
+    }
+
+    if setting.is_current() {
         "your settings".to_owned()
     } else {
         setting.assignments.join(" and ")
@@ -42,19 +45,19 @@ pub(super) fn lines_to_paste(advice: &Advice, Review { setting, .. }: &Review) -
     let scenario = &setting.scenario_without_conditions;
     let changed =
         scenario.parameters_unlike(&advice.tuning.current.setting.scenario_without_conditions);
-    let mut lines = if setting.assignments.is_empty() {
+    let mut lines = if setting.is_current() {
         scenario.lines_to_paste()
     } else {
         scenario.lines_of(changed.map(|(parameter, _)| parameter))
     };
 
     // A change for which the real system has no parameter becomes an option for hbsim.
-    for set in &setting.assignments {
-        if !scenario.parameters.iter().any(|one| set.starts_with(&one.name)) {
-            lines.push(if set.contains('"') {
-                format!("--set '{set}'")
+    for assignment in &setting.assignments {
+        if !scenario.parameters.iter().any(|one| assigns_to(assignment, &one.name)) {
+            lines.push(if assignment.contains('"') {
+                format!("--set '{assignment}'")
             } else {
-                format!("--set {set}")
+                format!("--set {assignment}")
             });
         }
     }
@@ -67,7 +70,7 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
     let Setting { scenario_without_conditions: scenario, assignments, .. } = setting;
     let mut changed_deadlines = Vec::new();
     for (key, value) in scenario.other_deadlines() {
-        if assignments.iter().any(|set| set.starts_with(key)) {
+        if assignments.iter().any(|assignment| assigns_to(assignment, key)) {
             changed_deadlines.push(format!("{key}={}", in_one_unit(value)));
         }
     }
@@ -77,9 +80,10 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
 
     // The time until a verdict can include those deadlines. If nothing else changes, a new timeout
     // would look like a second change that the user has to make.
-    let is_deadline =
-        |set: &String| scenario.other_deadlines().any(|(key, _)| set.starts_with(key));
-    let changes_only_deadlines = !assignments.is_empty() && assignments.iter().all(is_deadline);
+    let is_deadline = |assignment: &String| {
+        scenario.other_deadlines().any(|(key, _)| assigns_to(assignment, key))
+    };
+    let changes_only_deadlines = !setting.is_current() && assignments.iter().all(is_deadline);
     if !changes_only_deadlines {
         let timeout = format_seconds(timeout_of_system(scenario).seconds());
         texts.push(format!("a timeout of {timeout}"));
@@ -87,14 +91,21 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
     [texts, changed_deadlines].concat()
 }
 
+fn assigns_to(assignment: &str, key: &str) -> bool {
+    assignment.starts_with(key)
+}
+
 /// Whether it is a real system in which users can change nothing.
-pub(super) fn lacks_settings(scenario: &Scenario) -> bool {
-    !scenario.evidence.is_empty() && scenario.parameters.is_empty()
+pub(super) fn is_unconfigurable_system(scenario: &Scenario) -> bool {
+    // Only the preset of a real system states the evidence on which it is based.
+    let is_real_system = !scenario.evidence.is_empty();
+    is_real_system && scenario.parameters.is_empty()
 }
 
 /// The time that users would call the timeout. That is the timeout parameter of a real system if it
 /// makes up more than half of the silence until a verdict, and otherwise that whole silence.
 pub(super) fn timeout_of_system(scenario: &Scenario) -> Span {
+    // This detector states its timeout itself, counted from the first probe without a reply.
     if let DetectorKind::Unanswered(detector) = &scenario.detector.kind {
         return detector.timeout;
     }

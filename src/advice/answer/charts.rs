@@ -1,4 +1,4 @@
-//! What other timeouts and longer faults would do.
+//! The two charts of `tune`. `advice::curves` runs the trials for their points.
 
 use hbsim_base::units::sort_by_number;
 use hbsim_report::chart::{Chart, Curve, Drawing, VerticalLine};
@@ -8,17 +8,19 @@ use crate::advice::curves::{HarmCurve, OtherTimeout};
 use crate::advice::node_fault::NodeFault;
 use crate::answers::charts::{number_axis, round_for_chart, time_axis};
 
+/// Each timeout is a vertical line at its detection time. The curves cross it at the longest pause
+/// and the longest outage that it survives.
 pub(super) fn trade_off_chart(advice: &Advice) -> Option<Chart> {
     if advice.other_timeouts.is_empty() {
         return None;
     }
     let chosen = &advice.tuning.chosen;
-    let detection = chosen.detections[&NodeFault::DeadMachine].time.value;
+    let chosen_detection = chosen.detection_by_fault[&NodeFault::DeadMachine].time.value;
 
     let mut curves = Vec::new();
     for (position, fault) in OtherTimeout::FAULTS.into_iter().enumerate() {
         let Some(&survived) = chosen.longest_survived.get(&fault) else { continue };
-        let mut points = vec![[detection, survived]];
+        let mut points = vec![[chosen_detection, survived]];
         points.extend(
             advice.other_timeouts.iter().map(|one| [one.detection, one.survived[position]]),
         );
@@ -28,7 +30,7 @@ pub(super) fn trade_off_chart(advice: &Advice) -> Option<Chart> {
     }
 
     let mut vertical_lines = vec![VerticalLine {
-        at: detection,
+        at: chosen_detection,
         until: None,
         label: table::name_of_chosen(advice).to_owned(),
     }];
@@ -52,6 +54,7 @@ pub(super) fn trade_off_chart(advice: &Advice) -> Option<Chart> {
     ))
 }
 
+/// For the chosen setting, how often a fault does harm if it exceeds the survived length.
 pub(super) fn harm_chart(advice: &Advice) -> Option<Chart> {
     if advice.curves.is_empty() {
         return None;

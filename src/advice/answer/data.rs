@@ -1,4 +1,7 @@
-//! The result of a search for other programs.
+//! The result of `tune` as JSON and CSV.
+//!
+//! Both describe up to six [`named_settings`], such as `recommendation` and `current`. JSON has an
+//! object for each of them, and CSV a row.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +13,7 @@ use serde::Serialize;
 use super::Advice;
 use super::changes::{lines_to_paste, timeout_of_system};
 use super::options::offered_detection_goal;
-use super::warnings::warnings_of;
+use super::warnings::objections_to;
 use crate::advice::cascade::CascadeRisk;
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
@@ -59,7 +62,7 @@ struct JsonDetection {
     value: Number,
     low: Number,
     high: Number,
-    /// The upper end, rounded up as in the text.
+    /// A goal that the setting would meet: `high`, rounded up as in the text.
     offer: Number,
 }
 
@@ -70,8 +73,8 @@ struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 /// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
 fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16] {
     let survived = |fault| review.longest_survived.get(&fault).copied();
-    let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
-    // Only the chosen setting has plain runs.
+    let detected = |fault| review.detection_by_fault.get(&fault).map(|one| one.time.value);
+    // False positives are only counted for the chosen setting.
     let count = review.has_same_setting_as(&advice.tuning.chosen).then_some(&advice.count);
     [
         ("false_positives", count.map(|count| count.false_positives.value)),
@@ -97,10 +100,10 @@ fn figures(advice: &Advice, review: &Review) -> [(&'static str, Option<f64>); 16
 /// `recommendation`, or only the `best` if it misses a goal or is in doubt.
 fn named_settings(advice: &Advice) -> [(&'static str, Option<&Review>); 6] {
     let Tuning { chosen, current, compromises, .. } = &advice.tuning;
-    let meets_goals = advice.is_recommendation();
+    let is_recommended = advice.is_recommendation();
     [
-        ("recommendation", meets_goals.then_some(chosen)),
-        ("best", (!meets_goals).then_some(chosen)),
+        ("recommendation", is_recommended.then_some(chosen)),
+        ("best", (!is_recommended).then_some(chosen)),
         ("current", Some(current)),
         ("faster", compromises.faster.as_ref()),
         ("slower", compromises.slower.as_ref()),
@@ -121,7 +124,7 @@ pub(super) fn object(advice: &Advice) -> impl Serialize {
         settings: settings.into(),
         cascade: advice.cascade,
         findings: advice.count.findings.iter().map(|finding| finding.mark()).collect(),
-        sweep: &advice.sweep,
+        sweep: &advice.sweep_command,
         notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
     }
 }
@@ -150,7 +153,7 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
             goal: goals.detection.map(|goal| goal.to_string()),
             met: review
                 .shortfall(GoalKind::Detection, goals)
-                .map(|factor| factor <= 1.0 && !advice.is_in_doubt()),
+                .map(|shortfall| shortfall <= 1.0 && !advice.is_in_doubt()),
             value,
             low,
             high,
@@ -159,15 +162,15 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
         figures: numbers,
         misses: review.misses(goals),
         problem: review.breakdown.map(|breakdown| advice.breakdown_text(breakdown)),
-        warnings: warnings_of(advice, review),
+        warnings: objections_to(advice, review),
     }
 }
 
 pub(super) fn data_table(advice: &Advice) -> DataTable {
     let goals = &advice.tuning.goals;
     let mut columns = ["setting", "interval_s", "timeout_s"].map(str::to_owned).to_vec();
-    let detection = format!("detection_s_{}", goals.detection_or_default().label());
-    columns.extend(["", "_low", "_high"].map(|suffix| detection.replace(' ', "_") + suffix));
+    let detection_column = format!("detection_s_{}", goals.detection_or_default().label());
+    columns.extend(["", "_low", "_high"].map(|suffix| detection_column.replace(' ', "_") + suffix));
     columns.extend(figures(advice, &advice.tuning.chosen).map(|(name, _)| name.to_owned()));
 
     let mut rows = Vec::new();

@@ -4,7 +4,7 @@
 use hbsim_base::units::{round_with, short_duration};
 
 use super::changes::changes_text;
-use super::warnings::warnings_of;
+use super::warnings::objections_to;
 use super::{Advice, table};
 use crate::advice::goals::GoalKind;
 use crate::advice::recommendation::{Compromises, Tuning};
@@ -17,25 +17,28 @@ const DIGITS_OF_TIMES: i32 = 3;
 pub(super) fn options(advice: &Advice) -> Vec<String> {
     let goals = &advice.tuning.goals;
     let mut options = Vec::new();
-    for other in compromises(&advice.tuning) {
-        let mut price = Vec::new();
-        for kind in other.misses(goals) {
-            let figure = table::figure_for_goal(advice, kind, other);
-            price.push(match kind {
+    for compromise in compromises(&advice.tuning) {
+        let mut drawbacks = Vec::new();
+        for kind in compromise.misses(goals) {
+            let figure = table::figure_for_goal(advice, kind, compromise);
+            drawbacks.push(match kind {
                 GoalKind::Detection => {
-                    format!("a detection time of {}", short_duration(offered_detection_goal(other)))
+                    format!(
+                        "a detection time of {}",
+                        short_duration(offered_detection_goal(compromise))
+                    )
                 }
                 GoalKind::Survival => format!("harm by faults above {figure}"),
                 GoalKind::Messages => format!("messages of {figure}"),
             });
         }
-        let changes = changes_text(advice, other);
-        if price.is_empty() {
+        let changes = changes_text(advice, compromise);
+        if drawbacks.is_empty() {
             options.push(format!("Option: {changes} would meet the goals."));
         } else {
-            options.push(format!("Option: accept {}, with {changes}.", price.join(" and ")));
+            options.push(format!("Option: accept {}, with {changes}.", drawbacks.join(" and ")));
         }
-        for warning in warnings_of(advice, other) {
+        for warning in objections_to(advice, compromise) {
             options.push(format!("Warning: {warning}."));
         }
     }
@@ -49,8 +52,8 @@ fn compromises(tuning: &Tuning) -> Vec<&Review> {
         return Vec::new();
     }
 
-    // If the monitor can be replaced, `tune` can make an inadvisable setting the chosen one. The
-    // answer and the table have then said all about it, so it is not repeated as an option.
+    // `tune` can choose an inadvisable setting, to show how it behaves in a takeover by another
+    // monitor. The answer has then said all about it, so it is not repeated as an option.
     let is_explained = |one: &Review| {
         one.has_same_setting_as(&tuning.chosen) && one.takeover.is_some() && one.is_inadvisable()
     };

@@ -7,7 +7,7 @@ use hbsim_sim::scenario::Scenario;
 
 use super::changes::timeout_of_system;
 use super::warnings::upper_limit_of_zero_count;
-use super::{Advice, noun};
+use super::{Advice, noun_with_article};
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
 use crate::advice::recommendation::Tuning;
@@ -28,6 +28,7 @@ pub(super) fn goals_table(advice: &Advice) -> ReportTable {
     } else if advice.tuning.goals.count() > 0 {
         headings.push("goal");
     }
+    // Each row has four cells. Those without a heading are cut off.
     let rows = goal_rows(advice).into_iter().map(|row| row[..headings.len()].to_vec());
     ReportTable::new(&headings, rows.collect())
 }
@@ -49,7 +50,10 @@ fn goal_rows(advice: &Advice) -> Vec<Row> {
         let subject = if advice.scenario.is_unmeasured_preset() { "the model " } else { "" };
         let is_missed = !chosen.cluster_works() || chosen.survival_shortfall(goal) > 1.0;
         rows.push([
-            format!("{subject}survives {} of", goal.fault.map_or("a silence", noun)),
+            format!(
+                "{subject}survives {} of",
+                goal.fault.map_or("a silence".to_owned(), noun_with_article)
+            ),
             length_text(chosen.longest_survived_for(goal)),
             goal_cell(advice, &format_seconds(goal.length.seconds()), is_missed),
             length_text(current.longest_survived_for(goal)),
@@ -167,7 +171,7 @@ pub(super) fn faults_table(advice: &Advice) -> ReportTable {
         let name = match fault {
             NodeFault::Kill if merges_crashes => continue,
             NodeFault::DeadMachine if merges_crashes => "killed or switched off",
-            // Without an action, nothing interrupts a start.
+            // Without `actions.restart`, nothing interrupts a start.
             NodeFault::Start if advice.scenario.restart_policy().is_none() => continue,
             _ => row_name(fault),
         };
@@ -188,7 +192,7 @@ fn detection_cell(advice: &Advice, fault: NodeFault) -> String {
         return "not simulated".to_owned();
     }
     let chosen = &advice.tuning.chosen;
-    let Some(detection) = chosen.detections.get(&fault) else { return String::new() };
+    let Some(detection) = chosen.detection_by_fault.get(&fault) else { return String::new() };
     // Whether a stall is detected depends on who sends the heartbeats, which the scenario may not
     // say. But if a failure goes undetected, such as a hang, the measured result is shown.
     let detects_failures = chosen.detection.value.is_finite();
@@ -267,7 +271,7 @@ pub(super) fn row_name(fault: NodeFault) -> &'static str {
     }
 }
 
-/// Shortens a long name of a parameter to its last part, if that is clear enough.
+/// Shortens a long name of a parameter to the part after its last dot, if that is unambiguous.
 fn short_name<'a>(name: &'a str, scenario: &Scenario) -> &'a str {
     let last_part = name.rsplit('.').next().unwrap_or(name);
     // Kafka's names end in their unit, as `session.timeout.ms` does.

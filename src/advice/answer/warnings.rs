@@ -6,7 +6,7 @@
 use hbsim_base::units::{counted, format_number, percent, round_with, short_duration};
 use hbsim_sim::results::DetectedBy;
 
-use super::changes::lacks_settings;
+use super::changes::is_unconfigurable_system;
 use super::{Advice, fault_text};
 use crate::advice::cascade::CascadeRisk;
 use crate::advice::count::Count;
@@ -31,7 +31,7 @@ pub(super) fn warnings(advice: &Advice) -> Vec<String> {
     }
     warnings.extend(advice.count.findings.iter().map(|finding| finding.sentence()));
     warnings.extend(advice.cascade.map(cascade_warning));
-    for warning in warnings_of(advice, chosen) {
+    for warning in objections_to(advice, chosen) {
         warnings.push(format!("Warning: {warning}."));
     }
 
@@ -44,21 +44,21 @@ pub(super) fn warnings(advice: &Advice) -> Vec<String> {
             list_text(&faults)
         ));
     }
-    let has_limited_nodes = scenario.clients.is_some_and(|clients| clients.capacity.is_some());
-    if scenario.members.capacity.is_some() || has_limited_nodes {
+    let has_request_capacity = scenario.clients.is_some_and(|clients| clients.capacity.is_some());
+    if scenario.members.capacity.is_some() || has_request_capacity {
         warnings.push(
             "Trials are short, so they cannot see a slow collapse from overload. To look for \
              one, add the fault to the scenario and simulate a long run."
                 .to_owned(),
         );
     }
-    if *meets_goals && chosen.detections[&NodeFault::Pause].undetected == 1.0 {
+    if *meets_goals && chosen.detection_by_fault[&NodeFault::Pause].undetected == 1.0 {
         warnings.push("This check cannot see a frozen process.".to_owned());
     }
-    if goals.names(NodeFault::Stall) {
+    if goals.names_fault(NodeFault::Stall) {
         warnings.extend(assumption_about_stalls(advice));
     }
-    if goals.names(NodeFault::Start) && scenario.restart_policy().is_none() {
+    if goals.names_fault(NodeFault::Start) && scenario.restart_policy().is_none() {
         warnings.push("Without actions.restart, nothing interrupts a start.".to_owned());
     }
     if goals.detection_or_default().detected_by != DetectedBy::Authority {
@@ -74,7 +74,7 @@ pub(super) fn warnings(advice: &Advice) -> Vec<String> {
             _ => format!("Not simulated: {}.", scenario.ignored_settings().join(", ")),
         });
     }
-    if advice.is_changed() && lacks_settings(scenario) {
+    if advice.is_changed() && is_unconfigurable_system(scenario) {
         warnings.push("The real system has no settings for these values.".to_owned());
     }
     for position in scenario.one_off_faults() {
@@ -85,7 +85,7 @@ pub(super) fn warnings(advice: &Advice) -> Vec<String> {
 }
 
 /// What speaks against one setting, as parts of a sentence.
-pub(super) fn warnings_of(advice: &Advice, review: &Review) -> Vec<String> {
+pub(super) fn objections_to(advice: &Advice, review: &Review) -> Vec<String> {
     let mut warnings = lines::warnings(&review.setting);
     if lines::has_few_heartbeats(&review.setting, &advice.tuning.current.setting) {
         warnings.push("the timeout covers fewer than 3 heartbeats".to_owned());
@@ -128,10 +128,10 @@ fn slow_nodes_warning(advice: &Advice) -> Option<String> {
 fn false_positives_warning(advice: &Advice) -> String {
     let Count { false_positives, runs, simulated_s, .. } = advice.count;
     let which = if advice.is_changed() { "the changed" } else { "these" };
-    let runs = if runs == 1 { "a plain run" } else { "plain runs" };
+    let runs_text = if runs == 1 { "a plain run" } else { "plain runs" };
     let count = counted(false_positives.value, "false positive");
     let time = short_duration(simulated_s);
-    format!("Warning: with {which} settings, {runs} had {count} in {time}.")
+    format!("Warning: with {which} settings, {runs_text} had {count} in {time}.")
 }
 
 fn cascade_warning(risk: CascadeRisk) -> String {
@@ -177,7 +177,7 @@ pub(super) fn assumptions(advice: &Advice) -> Vec<String> {
         );
     }
     // If the goal is about a stall, the assumption is among the warnings instead.
-    if advice.assumes_worse_stall && !advice.tuning.goals.names(NodeFault::Stall) {
+    if advice.assumes_worse_stall && !advice.tuning.goals.names_fault(NodeFault::Stall) {
         assumptions.extend(assumption_about_stalls(advice));
     }
     assumptions.push(basis_of_count(advice));

@@ -20,8 +20,8 @@ use crate::advice::goals::GoalKind;
 use crate::advice::lines;
 use crate::advice::review::{Reviewer, Steps};
 use crate::advice::trials::Effort;
-use crate::analysis::search::boundary;
-use crate::analysis::settings::{Setting, position_of_first};
+use crate::analysis::search::first_large_enough;
+use crate::analysis::settings::{Line, Setting, position_of_first};
 
 /// One search for a setting. The reviewer remembers all results, so a second search repeats no
 /// trial.
@@ -56,7 +56,8 @@ impl<S: Steps> Search<'_, '_, S> {
         let full_margin = self.space.goals.margin;
         let timeout_key = &self.space.settings.timeouts.key;
         let groups = self.space.groups_of_lines();
-        let stages = groups.chunk_by(|_, next_group| next_group[0].axis.key == *timeout_key);
+        let varies_timeout = |group: &[Line]| group[0].axis.key == *timeout_key;
+        let stages = groups.chunk_by(|_, next_group| varies_timeout(next_group));
 
         let mut without_margin = Vec::new();
         for stage in stages {
@@ -65,12 +66,14 @@ impl<S: Steps> Search<'_, '_, S> {
                 let mut with_full_margin = Vec::new();
                 for line in group {
                     // If a line fails with one margin, a larger one is not worth trying.
-                    let all = self.space.settings_along(line);
-                    let Some(proposal) = self.propose(&all, 0.0)? else { continue };
+                    let candidates = self.space.settings_along(line);
+                    let Some(proposal) = self.propose(&candidates, 0.0)? else { continue };
                     without_margin.push(proposal);
-                    let Some(proposal) = self.propose(&all, full_margin / 2.0)? else { continue };
+                    let Some(proposal) = self.propose(&candidates, full_margin / 2.0)? else {
+                        continue;
+                    };
                     with_half_margin.push(proposal);
-                    let Some(proposal) = self.propose(&all, full_margin)? else { continue };
+                    let Some(proposal) = self.propose(&candidates, full_margin)? else { continue };
                     with_full_margin.push(proposal);
                 }
                 if let Some(found) = self.smallest_confirmed(with_full_margin)? {
@@ -111,15 +114,15 @@ impl<S: Steps> Search<'_, '_, S> {
     }
 
     /// Looks for a setting along one line that meets the goals with this margin, in a few trials.
-    fn propose(&mut self, all: &[Setting], margin: f64) -> Result<Option<Proposal>, Error> {
-        let mut settings = all.to_vec();
+    fn propose(&mut self, candidates: &[Setting], margin: f64) -> Result<Option<Proposal>, Error> {
+        let mut settings = candidates.to_vec();
         if margin > 0.0 {
             settings.retain(|one| self.space.is_natural(one));
         }
 
         // Put the suggestion first. After it come the settings that `confirm` falls back on.
         if let Aim::LongestWithin(limit) = self.space.aim
-            && !has_same_timeout(all)
+            && !has_same_timeout(candidates)
         {
             // The longest value that is fast enough, and then the shorter ones.
             settings.truncate(self.count_fast_enough(&settings, (1.0 - margin) * limit)?);
@@ -149,9 +152,9 @@ impl<S: Steps> Search<'_, '_, S> {
     /// How many of these ascending settings seem to detect a failure within `limit`.
     fn count_fast_enough(&mut self, settings: &[Setting], limit: f64) -> Result<usize, Error> {
         let timeouts = Vec::from_iter(settings.iter().map(Setting::longest_timeout));
-        // `boundary` finds the first position at which the closure is no longer negative.
+        // The position of the first setting that reaches the limit is the number of faster ones.
         let first_guess = limit;
-        boundary(&timeouts, first_guess, |position| {
+        first_large_enough(&timeouts, first_guess, |position| {
             Ok(self.detection_time(&settings[position], Effort::ROUGH)? - limit)
         })
     }
@@ -213,16 +216,16 @@ impl<S: Steps> Search<'_, '_, S> {
         let mut fastest = None;
         let mut time_to_beat = CLEAR_FACTOR * self.space.current.detection.value;
         for line in self.space.groups_of_lines().iter().flatten() {
-            let mut all = self.space.settings_along(line);
-            all.retain(|one| one.is_round);
+            let mut candidates = self.space.settings_along(line);
+            candidates.retain(|one| one.is_round);
 
             // Take the longest value that is fast enough, or else the shortest of the line.
-            let count = self.count_fast_enough(&all, cautious_limit)?;
-            let Some(setting) = all.get(count.saturating_sub(1)) else { continue };
+            let fast_enough = self.count_fast_enough(&candidates, cautious_limit)?;
+            let Some(setting) = candidates.get(fast_enough.saturating_sub(1)) else { continue };
             if self.reviewer.breakdown(setting, Effort::ROUGH)?.is_some() {
                 continue;
             }
-            if count > 0 {
+            if fast_enough > 0 {
                 return Ok(Some(setting.clone()));
             }
             let time = self.detection_time(setting, Effort::ROUGH)?;

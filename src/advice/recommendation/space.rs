@@ -66,34 +66,34 @@ impl<'a> SearchSpace<'a> {
     pub(super) fn groups_of_lines(&self) -> Vec<Vec<Line>> {
         let settings = self.settings;
         let intervals = self.intervals();
-        let raised = lines::raised_limits(settings, self.goals);
-        let timeouts_with = |interval| vec![settings.timeout_line(interval, &raised)];
-        let mut others = settings.other_lines(&raised);
+        let raised_limits = lines::raised_limits(settings, self.goals);
+        let timeouts_with = |interval| vec![settings.timeout_line(interval, &raised_limits)];
+        let mut other_lines = settings.other_lines(&raised_limits);
 
-        let mut groups = vec![vec![Line::only(raised.clone())]];
+        let mut groups = vec![vec![Line::only(raised_limits.clone())]];
         match self.aim {
             Aim::LongestWithin(_) => {
                 groups.extend(intervals.iter().copied().map(timeouts_with));
-                others.retain(|line| !self.settings_along(line).is_empty());
+                other_lines.retain(|line| !self.settings_along(line).is_empty());
                 for interval in intervals {
-                    for line in &others {
+                    for line in &other_lines {
                         groups.push(vec![Line { interval, ..line.clone() }]);
                     }
                 }
             }
             Aim::ShortestSafe => {
                 let (preferred, further) = intervals.split_first().expect("there is an interval");
-                groups.push([timeouts_with(*preferred), others].concat());
+                groups.push([timeouts_with(*preferred), other_lines].concat());
                 groups.extend(further.iter().copied().map(timeouts_with));
             }
         }
 
-        // If `--over` names timeouts, the last line varies nothing.
-        let mut last = Line::only(raised);
-        if !settings.timeouts.is_chosen {
-            last.axis = settings.intervals.clone();
+        // If `--over` names timeouts, a line that keeps the timeout must not vary the interval.
+        let mut interval_line = Line::only(raised_limits);
+        if !settings.timeouts.is_from_user {
+            interval_line.axis = settings.intervals.clone();
         }
-        groups.push(vec![last]);
+        groups.push(vec![interval_line]);
         groups
     }
 
@@ -128,14 +128,14 @@ impl<'a> SearchSpace<'a> {
     pub(super) fn settings_along(&self, line: &Line) -> Vec<Setting> {
         let detection = self.goals.detection.map(|goal| goal.limit);
         let longest_goal = detection.max(self.goals.longest_fault()).unwrap_or_default();
-        let mut all = self.settings.along(line, longest_goal.seconds());
-        all.retain(|one| !self.wastes_heartbeats(one));
+        let mut candidates = self.settings.along(line, longest_goal.seconds());
+        candidates.retain(|one| !self.wastes_heartbeats(one));
 
         // Values that the user has listed with --over are tried even if they seem useless.
-        if line.axis.is_chosen {
-            return all;
+        if line.axis.is_from_user {
+            return candidates;
         }
-        if has_same_timeout(&all) && !self.could_other_deadline_help() {
+        if has_same_timeout(&candidates) && !self.could_other_deadline_help() {
             return Vec::new();
         }
 
@@ -144,9 +144,9 @@ impl<'a> SearchSpace<'a> {
         if let Aim::ShortestSafe = self.aim {
             let current = self.current.setting.longest_timeout();
             let shortest = current.min(detection.map_or(f64::INFINITY, Span::seconds));
-            all.retain(|one| one.is_round && one.longest_timeout() >= shortest);
+            candidates.retain(|one| one.is_round && one.longest_timeout() >= shortest);
         }
-        all
+        candidates
     }
 
     /// Whether a setting has a shorter interval, and needlessly many heartbeats per timeout.

@@ -42,7 +42,7 @@ pub(crate) struct Detection {
 pub(crate) fn measure(
     trials: Trials<'_>,
     fault: NodeFault,
-    by: DetectedBy,
+    detected_by: DetectedBy,
     statistic: Statistic,
     thresholds: &[f64],
 ) -> Result<Detection, Error> {
@@ -52,10 +52,11 @@ pub(crate) fn measure(
     });
     let role = trials.roles(fault).remove(0);
     let wait = trials.time_unnoticed(fault) + trials.scale.cycle + trials.reaction;
-    let mut measurement = Measurement { trials, fault, role, by, recurring, wait };
+    let mut measurement = Measurement { trials, fault, role, detected_by, recurring, wait };
 
     if measurement.is_blind()? {
-        return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
+        let never = Bounds::from(None);
+        return Ok(Detection { time: never, undetected: 1.0 });
     }
 
     let has_stale_news = measurement.has_stale_news()?;
@@ -79,7 +80,7 @@ struct Measurement<'a> {
     fault: NodeFault,
     /// The members, or the leader if they elect one.
     role: Vec<FaultTarget>,
-    by: DetectedBy,
+    detected_by: DetectedBy,
     /// The scenario's recurring faults stay, because they delay real verdicts, too.
     recurring: Vec<FaultConfig>,
     /// How long a run waits for the verdicts at first.
@@ -91,7 +92,7 @@ impl Measurement<'_> {
     /// recurring faults, because a false positive could pass for a detection.
     fn is_blind(&self) -> Result<bool, Error> {
         let runs = ENOUGH_RUNS.div_ceil(self.trials.trials_per_run(&self.role));
-        let detected = self.trials.series.try_until_true(runs, |id| {
+        let detected = self.trials.series.position_of_first_true(runs, |id| {
             let times = self.detection_times(Run::quiet(&self.trials, id))?;
             Ok(times.into_iter().any(f64::is_finite))
         })?;
@@ -101,7 +102,7 @@ impl Measurement<'_> {
     /// After a false positive, nodes tell each other that the node is alive. TCP can deliver such
     /// *stale news* minutes later, and so revive a node that has died since.
     fn has_stale_news(&self) -> Result<bool, Error> {
-        // The pilot uses up a number in every scenario, also where it need not be simulated.
+        // The id is taken even if no pilot is needed, because the seeds of later runs follow it.
         let id = self.trials.series.next_id();
         let scenario = self.trials.scenario;
         if !scenario.network.has_tcp() || !scenario.topology_properties().heartbeats.are_relayed {
@@ -132,7 +133,7 @@ impl Measurement<'_> {
             // Trials come in whole runs, so the last batch may have done some of this one.
             let missing_trials = batch - trials_done % batch;
             let new_runs = missing_trials.div_ceil(per_run);
-            times_by_run.extend(self.trials.series.try_all(new_runs, simulate)?);
+            times_by_run.extend(self.trials.series.simulate_all(new_runs, simulate)?);
             trials_done += new_runs * per_run;
             // A run has no times if there was no leader for its fault to hit.
             times_by_run.retain(|times| !times.is_empty());
@@ -165,7 +166,12 @@ impl Measurement<'_> {
         for length in [self.wait, self.long_wait()] {
             let output = run.simulate_until(run.start + length)?;
             let of_fault = |one: &Injection| {
-                detection_time(&output, one.target, run.time(one.during.start), self.by)
+                detection_time(
+                    &output,
+                    one.target,
+                    run.time_after_start(one.during.start),
+                    self.detected_by,
+                )
             };
             times = run.injected.iter().filter_map(of_fault).collect();
             if times.iter().all(|time| time.is_finite()) {
@@ -186,11 +192,11 @@ fn detection_time(
     output: &EngineOutput,
     target: FaultTarget,
     start: Time,
-    by: DetectedBy,
+    detected_by: DetectedBy,
 ) -> Option<f64> {
-    let seconds = |time: Option<Span>| Some(time.map_or(f64::INFINITY, Span::seconds));
+    let seconds_or_infinity = |time: Option<Span>| time.map_or(f64::INFINITY, Span::seconds);
     if let Some(crash) = output.outcome.crashes.iter().find(|crash| crash.at == start) {
-        return seconds(crash.detection(by.detection_time(crash)));
+        return Some(seconds_or_infinity(crash.detection(detected_by.detection_time(crash))));
     }
 
     // Other faults than crashes leave no record, so look for the verdict in the history.
@@ -208,7 +214,7 @@ fn detection_time(
         node
     };
     let verdict = history.marked_down(node).find(|period| period.end > start);
-    seconds(verdict.map(|verdict| verdict.start.max(start) - start))
+    Some(seconds_or_infinity(verdict.map(|verdict| verdict.start.max(start) - start)))
 }
 
 fn statistic_of(runs: &[Vec<f64>], statistic: Statistic) -> Bounds {

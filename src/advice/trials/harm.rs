@@ -9,7 +9,7 @@ use hbsim_sim::results::Outcome;
 
 use super::run::Run;
 use super::series::RunId;
-use super::{Role, TIMER_ERROR, Trials};
+use super::{NodesOfRole, TIMER_ERROR, Trials};
 use crate::advice::node_fault::NodeFault;
 
 /// How often a run has done harm, and for how many nanoseconds. The number alone would not do: a
@@ -30,7 +30,7 @@ pub(super) fn does_harm(
     trials: &Trials<'_>,
     id: RunId,
     fault: NodeFault,
-    role: &Role,
+    role: &NodesOfRole,
     length: f64,
     count: usize,
 ) -> Result<bool, Error> {
@@ -47,8 +47,8 @@ pub(super) fn does_harm(
 
     // All starts of a run have the same length, and a large cluster has few runs. Random errors of
     // the timers could then miss the extremes, so the runs take turns with them.
-    let errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
-    let startup = length * (1.0 + errors[id.number as usize % errors.len()]);
+    let timer_errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
+    let startup = length * (1.0 + timer_errors[id.number as usize % timer_errors.len()]);
     run.startup = Span::from_seconds(startup);
     if let Some(restart) = &mut run.restart {
         // A fixed time after a verdict, every start would begin in the same phase of the checks.
@@ -68,7 +68,7 @@ pub(super) fn evicted_nodes(run: Run<'_>) -> Result<u128, Error> {
 /// The false positives, and the elections against a working leader.
 fn wrong_verdicts(outcome: &Outcome) -> Harm {
     let elections = outcome.leadership.unwrap_or_default().unnecessary_elections;
-    // A node that has restarted is marked down for a moment, too.
+    // Without a false positive, downtime is no harm: a restarted node is briefly marked down, too.
     let nanos = if outcome.false_positives > 0 { outcome.false_downtime_nanos } else { 0 };
     Harm { events: (outcome.false_positives + elections).into(), nanos }
 }
@@ -79,14 +79,14 @@ fn interrupted_starts(outcome: &Outcome) -> Harm {
 }
 
 /// What the injected faults add to the harm that the same run has without them, until `end`.
-fn added_harm(end: f64, mut run: Run<'_>, harm: fn(&Outcome) -> Harm) -> Result<Harm, Error> {
-    let with_faults = harm(&run.simulate_until(end)?.outcome);
+fn added_harm(end: f64, mut run: Run<'_>, harm_in: fn(&Outcome) -> Harm) -> Result<Harm, Error> {
+    let with_faults = harm_in(&run.simulate_until(end)?.outcome);
     if with_faults.is_zero() {
         return Ok(with_faults);
     }
 
     run.injected.clear();
-    let without = harm(&run.simulate_until(end)?.outcome);
+    let without = harm_in(&run.simulate_until(end)?.outcome);
     Ok(Harm {
         events: with_faults.events.saturating_sub(without.events),
         nanos: with_faults.nanos.saturating_sub(without.nanos),

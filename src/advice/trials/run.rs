@@ -22,7 +22,7 @@ use hbsim_sim::results::EngineOutput;
 use hbsim_sim::single_run::{PlannedRun, run_planned};
 
 use super::series::RunId;
-use super::{Role, TIMER_ERROR, Trials};
+use super::{NodesOfRole, TIMER_ERROR, Trials};
 use crate::advice::node_fault::NodeFault;
 
 pub(super) struct Run<'a> {
@@ -52,12 +52,12 @@ pub(super) struct Injection {
 
 impl<'a> Run<'a> {
     /// A run that starts in a random phase of the heartbeats, of the checks, of the push-pulls, and
-    /// of the `recurring` faults. Those faults are only planned until `length` after the start, so
-    /// a run that has any must not be simulated for longer.
+    /// of the `recurring` faults. A run that has such faults must not be measured for longer than
+    /// `planned_length`, because they are only planned until then.
     pub(super) fn new(
         trials: &'a Trials<'a>,
         id: RunId,
-        length: f64,
+        planned_length: f64,
         recurring: &[FaultConfig],
     ) -> Run<'a> {
         let scenario = trials.scenario;
@@ -65,14 +65,14 @@ impl<'a> Run<'a> {
         let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
 
         // Faults at fixed times only show their long-term effect in a whole period.
-        let period =
+        let fault_period =
             recurring.iter().filter_map(FaultConfig::fixed_period).max().map_or(0.0, Span::seconds);
         let start = trials.warmup
-            + period
-            + random.fraction() * period.max(trials.scale.push_pull)
+            + fault_period
+            + random.fraction() * fault_period.max(trials.scale.push_pull)
             + random.fraction() * trials.scale.cycle;
 
-        let horizon = time_in_run(start + length);
+        let horizon = time_in_run(start + planned_length);
         let faults = [recurring, &trials.permanent].concat();
         let numbered_faults = Vec::from_iter(faults.iter().enumerate());
         Run {
@@ -97,7 +97,13 @@ impl<'a> Run<'a> {
     }
 
     /// Gives the fault to `count` nodes that are far apart, each in a phase of its own.
-    pub(super) fn inject(&mut self, fault: NodeFault, role: &Role, length: f64, count: usize) {
+    pub(super) fn inject(
+        &mut self,
+        fault: NodeFault,
+        role: &NodesOfRole,
+        length: f64,
+        count: usize,
+    ) {
         // A delay stays until the cluster has had time to react to the first late reply.
         let extension = if fault == NodeFault::Slow { self.trials.reaction } else { 0.0 };
 
@@ -108,9 +114,9 @@ impl<'a> Run<'a> {
             // Timers that all run 3 % fast act like a fault that is 3 % longer. So the length
             // varies instead of the timers.
             let from_minus_one_to_one = 2.0 * self.random.fraction() - 1.0;
-            let length = length * (1.0 + TIMER_ERROR * from_minus_one_to_one);
-            let during = begin..begin + length + extension;
-            self.injected.push(Injection { during, target, effect: fault.effect(length) });
+            let varied_length = length * (1.0 + TIMER_ERROR * from_minus_one_to_one);
+            let during = begin..begin + varied_length + extension;
+            self.injected.push(Injection { during, target, effect: fault.effect(varied_length) });
         }
     }
 
@@ -129,7 +135,7 @@ impl<'a> Run<'a> {
     }
 
     /// The time so many seconds after [`Run::start`].
-    pub(super) fn time(&self, seconds: f64) -> Time {
+    pub(super) fn time_after_start(&self, seconds: f64) -> Time {
         time_in_run(self.start + seconds)
     }
 
@@ -141,8 +147,8 @@ impl<'a> Run<'a> {
         let mut faults = self.planned.clone();
         for (fault_id, Injection { during, target, effect }) in (FIRST_ID..).zip(&self.injected) {
             let begin = FaultEvent::Begin { fault_id, target: *target, effect: effect.clone() };
-            faults.push((self.time(during.start), begin));
-            faults.push((self.time(during.end), FaultEvent::End { fault_id }));
+            faults.push((self.time_after_start(during.start), begin));
+            faults.push((self.time_after_start(during.end), FaultEvent::End { fault_id }));
         }
         faults.sort_by_key(|(time, _)| *time);
 

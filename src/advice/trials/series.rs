@@ -35,25 +35,25 @@ impl Series<'_> {
     }
 
     /// The results of `count` new runs.
-    pub(super) fn try_all<T: Send>(
+    pub(super) fn simulate_all<T: Send>(
         &self,
         count: usize,
         simulate: impl Fn(RunId) -> Result<T, Error> + Sync,
     ) -> Result<Vec<T>, Error> {
-        self.try_until(count, simulate, |_| false)
+        self.simulate_until(count, simulate, |_| false)
     }
 
     /// The position of the first of `count` new runs for which `simulate` is true.
-    pub(super) fn try_until_true(
+    pub(super) fn position_of_first_true(
         &self,
         count: usize,
         simulate: impl Fn(RunId) -> Result<bool, Error> + Sync,
     ) -> Result<Option<usize>, Error> {
-        Ok(self.try_until(count, simulate, |found| *found)?.iter().position(|found| *found))
+        Ok(self.simulate_until(count, simulate, |found| *found)?.iter().position(|found| *found))
     }
 
     /// Tries up to `count` new runs, and stops after the first result that `is_last`.
-    fn try_until<T: Send>(
+    fn simulate_until<T: Send>(
         &self,
         count: usize,
         simulate: impl Fn(RunId) -> Result<T, Error> + Sync,

@@ -9,7 +9,7 @@ use hbsim_base::statistics::ENOUGH_RUNS;
 use hbsim_base::units::round_with;
 
 use super::harm::does_harm;
-use super::{Role, TIMER_ERROR, Trials};
+use super::{NodesOfRole, TIMER_ERROR, Trials};
 use crate::advice::node_fault::NodeFault;
 
 /// What earlier trials have shown about a fault. Its longest survived length lies between the two.
@@ -91,15 +91,17 @@ pub(crate) fn harm_by_length(
         survived.max(trials.scale.longest_timeout + trials.scale.gap) / f64::from(LENGTHS_IN_CHART);
     for number in 1..=LENGTHS_IN_CHART {
         let length = survived + f64::from(number) * step;
-        let mut worst = 0;
+        let mut most_harmful_runs = 0;
         for role in trials.roles(fault) {
-            let results =
-                trials.series.try_all(runs, |id| does_harm(trials, id, fault, &role, length, 1))?;
-            worst = worst.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
+            let results = trials
+                .series
+                .simulate_all(runs, |id| does_harm(trials, id, fault, &role, length, 1))?;
+            most_harmful_runs =
+                most_harmful_runs.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
         }
 
-        points.push([length, worst as f64 / runs as f64]);
-        if worst == runs {
+        points.push([length, most_harmful_runs as f64 / runs as f64]);
+        if most_harmful_runs == runs {
             break;
         }
     }
@@ -112,7 +114,7 @@ pub(crate) fn harm_by_length(
 fn first_harmful_rung(
     trials: &Trials<'_>,
     fault: NodeFault,
-    role: &Role,
+    role: &NodesOfRole,
     longest: f64,
 ) -> Result<Option<f64>, Error> {
     /// The ladder takes about this many times fewer trials than the effort has.
@@ -121,7 +123,7 @@ fn first_harmful_rung(
     let per_run = trials.trials_per_run(role);
     let rungs = (trials.effort.trials / per_run / LADDER_DISCOUNT).max(ENOUGH_RUNS);
     let length_of = |rung: usize| longest * (rung + 1) as f64 / rungs as f64;
-    let harmful = trials.series.try_until_true(rungs, |id| {
+    let harmful = trials.series.position_of_first_true(rungs, |id| {
         does_harm(trials, id, fault, role, length_of(id.position), per_run)
     })?;
     Ok(harmful.map(length_of))
@@ -131,7 +133,7 @@ fn first_harmful_rung(
 fn any_trial_does_harm(
     trials: &Trials<'_>,
     fault: NodeFault,
-    role: &Role,
+    role: &NodesOfRole,
     length: f64,
 ) -> Result<bool, Error> {
     // All starts of a run have the same phase, so together they only count as one trial.
@@ -140,6 +142,6 @@ fn any_trial_does_harm(
     let runs = trials.effort.trials.div_ceil(per_run);
     let harmful = trials
         .series
-        .try_until_true(runs, |id| does_harm(trials, id, fault, role, length, per_run))?;
+        .position_of_first_true(runs, |id| does_harm(trials, id, fault, role, length, per_run))?;
     Ok(harmful.is_some())
 }

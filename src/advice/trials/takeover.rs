@@ -40,14 +40,14 @@ pub(crate) fn measure(trials: &Trials<'_>) -> Result<Option<Takeover>, Error> {
         Vec::from_iter(cluster.range(NodeRole::Monitor).map(NodeId).map(FaultTarget::Node));
     let length = replaced_after.seconds() + trials.reaction;
 
-    let count = (NODES_IN_TAKEOVERS / cluster.members as usize).max(FEWEST_TRIALS);
-    let evicted = trials.series.try_all(count, |id| {
+    let trial_count = (NODES_IN_TAKEOVERS / cluster.members as usize).max(FEWEST_TRIALS);
+    let evicted = trials.series.simulate_all(trial_count, |id| {
         let mut run = Run::quiet(trials, id);
         run.inject(NodeFault::Outage, &monitors, length, 1);
         harm::evicted_nodes(run)
     })?;
     Ok(Some(Takeover {
-        harmful: evicted.iter().filter(|nodes| **nodes > 0).count() as f64 / count as f64,
+        harmful: evicted.iter().filter(|nodes| **nodes > 0).count() as f64 / trial_count as f64,
         evicted: evicted.iter().sum::<u128>() as f64,
     }))
 }

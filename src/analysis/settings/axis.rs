@@ -19,12 +19,13 @@ const LONGEST_LIST: usize = 10;
 #[derive(Clone, Default)]
 pub(crate) struct Axis {
     pub key: String,
-    /// The seconds for which the number 1 stands, if the values are durations.
+    /// The seconds for which the number 1 stands, if the values are durations: 0.001 for
+    /// `session.timeout.ms`. `None` for plain numbers.
     pub unit: Option<f64>,
     /// In ascending order; durations in seconds. Without any, the key keeps its value.
     pub values: Vec<f64>,
-    /// Whether the user has chosen the values.
-    pub is_chosen: bool,
+    /// Whether the user has given the values with `--over`.
+    pub is_from_user: bool,
     /// Its value in the scenario, if that is known.
     pub current: Option<f64>,
 }
@@ -35,13 +36,15 @@ impl Axis {
         // Each value is three digits, from 100 to 990, times a power of ten. So durations run from
         // 1 ms to 9900 s, and numbers from 0.1 to 990, before they are rounded to the step.
         let decades = if unit.is_some() { -5..=1 } else { -3..=0 };
-        let step = step * unit.unwrap_or(1.0);
+        let scaled_step = step * unit.unwrap_or(1.0);
 
         let mut values = Vec::new();
         for decade in decades {
             for digits in (100..300).chain((300..1000).step_by(10)) {
                 let value = f64::from(digits) * libm::exp10(f64::from(decade));
-                values.push(rounded((value / step).round().max(1.0) * step));
+                values.push(without_float_error(
+                    (value / scaled_step).round().max(1.0) * scaled_step,
+                ));
             }
         }
         values.dedup();
@@ -56,7 +59,8 @@ impl Axis {
         let unit = parameter.unit.map(Span::seconds);
         let mut axis = Axis::new(&parameter.name, unit, parameter.step);
         axis.limit_to(parameter);
-        axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
+        axis.current =
+            parameter.value.map(|value| without_float_error(value * unit.unwrap_or(1.0)));
         axis
     }
 
@@ -64,7 +68,7 @@ impl Axis {
     pub(crate) fn limit_to(&mut self, parameter: &Parameter) {
         let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
         let unit = parameter.unit.map_or(1.0, Span::seconds);
-        self.values.retain(|value| range.contains(&rounded(value / unit)));
+        self.values.retain(|value| range.contains(&without_float_error(value / unit)));
     }
 
     /// Keeps the key from varying.
@@ -78,14 +82,14 @@ impl Axis {
     }
 
     /// Whether the user has listed so few values that all are tried.
-    pub(crate) fn is_list(&self) -> bool {
-        self.is_chosen && self.values.len() <= LONGEST_LIST
+    pub(crate) fn is_short_list_from_user(&self) -> bool {
+        self.is_from_user && self.values.len() <= LONGEST_LIST
     }
 
     /// Whether people would choose a value: 12, 25, 38 or 55, but not 12.5, 23 or 57.
     pub(crate) fn is_round(&self, value: f64) -> bool {
         let digits = leading_digits(value);
-        self.is_list()
+        self.is_short_list_from_user()
             || digits.is_multiple_of(50)
             || digits < 200 && digits.is_multiple_of(10)
             || digits < 400 && digits.is_multiple_of(20)
@@ -96,12 +100,12 @@ impl Axis {
         self.values
             .iter()
             .copied()
-            .filter(|value| self.is_chosen || leading_digits(*value).is_multiple_of(10))
+            .filter(|value| self.is_from_user || leading_digits(*value).is_multiple_of(10))
     }
 
     /// A value as the real system counts it.
     pub(crate) fn in_own_unit(&self, value: f64) -> f64 {
-        rounded(value / self.unit.unwrap_or(1.0))
+        without_float_error(value / self.unit.unwrap_or(1.0))
     }
 
     /// The change for `--set`, such as `detector.timeout=2.5s`.
@@ -111,11 +115,11 @@ impl Axis {
 }
 
 /// Removes the errors of floating-point arithmetic.
-pub(crate) fn rounded(value: f64) -> f64 {
+pub(crate) fn without_float_error(value: f64) -> f64 {
     (value * 1e9).round() / 1e9
 }
 
-/// The first three digits of a positive number.
+/// The first three digits of a positive number: 250 for 2.5 and for 0.025.
 pub(crate) fn leading_digits(value: f64) -> u32 {
     // The small addition keeps a power of ten from falling into the decade below.
     let exponent = (libm::log10(value) + 1e-9).floor();

@@ -60,7 +60,8 @@ impl Variant {
         let mut document = base.clone();
 
         // A fault cannot select the leader in a topology that has none.
-        if !["leader", "lease"].contains(&kind) {
+        let has_leader = ["leader", "lease"].contains(&kind);
+        if !has_leader {
             for path in faults_of_leader(base) {
                 document.notes.push(format!("without a leader, {path} is a random node"));
                 changes.push(Assignment::new(&path, "random:1"));
@@ -147,7 +148,7 @@ impl Variant {
         for assignment in &assignments {
             changes.push(Assignment::parse("--set", assignment)?);
         }
-        Ok((self.settings.with(&assignments)?, changes))
+        Ok((self.settings.scenario_with(&assignments)?, changes))
     }
 }
 
@@ -156,8 +157,8 @@ impl Variant {
 fn valid_timeouts(settings: &Settings) -> Vec<f64> {
     let mut timeouts = settings.timeouts.values.clone();
     timeouts.retain(|timeout| *timeout < settings.current.duration.seconds());
-    let invalid = timeouts.partition_point(|timeout| settings.with_timeout(*timeout).is_err());
-    timeouts.split_off(invalid)
+    let first_valid = timeouts.partition_point(|timeout| settings.with_timeout(*timeout).is_err());
+    timeouts.split_off(first_valid)
 }
 
 /// The paths of the keys by which faults select the leader.
