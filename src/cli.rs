@@ -56,7 +56,7 @@ struct Cli {
     command: Command,
     /// The values of `--protocol`, which many commands have.
     #[arg(skip)]
-    programs: Vec<String>,
+    protocol_commands: Vec<String>,
 }
 
 impl Cli {
@@ -67,9 +67,9 @@ impl Cli {
     fn of(matches: &ArgMatches) -> Result<Cli, clap::Error> {
         let mut cli = Cli::from_arg_matches(matches)?;
         if let Some((_, options)) = matches.subcommand()
-            && let Ok(Some(programs)) = options.try_get_many(protocol::OPTION)
+            && let Ok(Some(protocol_commands)) = options.try_get_many(protocol::OPTION)
         {
-            cli.programs = programs.cloned().collect();
+            cli.protocol_commands = protocol_commands.cloned().collect();
         }
         Ok(cli)
     }
@@ -132,14 +132,15 @@ pub fn main(session: Session) -> ExitCode {
 
     let arguments = parse_arguments();
     signals::report_system_limits();
-    // A panic is reported like any other error. Only authors of a protocol want to see its line.
+    // A panic is reported like any other error. So Rust's own message is silenced, except for
+    // authors of a protocol, who want to see the line of their panic.
     if !session.has_protocols() {
         set_hook(Box::new(|_| {}));
     }
 
     let run = |session: &Session| run_command(&arguments.command, session);
     let result = catch_unwind(AssertUnwindSafe(|| {
-        protocol::with_programs(&arguments.programs, session, run)
+        protocol::with_programs(&arguments.protocol_commands, session, run)
     }));
     ExitCode::from(match result.unwrap_or_else(|panic| Err(internal_error(panic.as_ref()))) {
         Ok(Status::Success) => 0,
@@ -149,14 +150,15 @@ pub fn main(session: Session) -> ExitCode {
 }
 
 /// The declaration of all commands, with the help arranged in groups.
-fn program() -> clap::Command {
+fn command_with_grouped_help() -> clap::Command {
     help::with_grouped_commands(Cli::with_all_options()).mut_subcommands(help::with_grouped_options)
 }
 
 fn parse_arguments() -> Cli {
-    let parse = |program: clap::Command| Cli::of(&program.try_get_matches()?);
+    let parse = |command: clap::Command| Cli::of(&command.try_get_matches()?);
     // Arranging the help would add 2 % to a short simulation, so it waits until it is needed.
-    let error = match parse(Cli::with_all_options()).or_else(|_| parse(program())) {
+    let error = match parse(Cli::with_all_options()).or_else(|_| parse(command_with_grouped_help()))
+    {
         Ok(cli) => return cli,
         Err(error) => error,
     };
@@ -190,20 +192,20 @@ fn run_command(command: &Command, session: &Session) -> Result<Status, Error> {
         Command::List(arguments) => list::list(arguments),
         Command::New(arguments) => new::new(arguments),
         Command::Why(arguments) => why::why(arguments, session),
-        Command::Help(arguments) => help::help(arguments, program()),
-        Command::Generate(file) => generate::generate(file, program()),
+        Command::Help(arguments) => help::help(arguments, command_with_grouped_help()),
+        Command::Generate(file) => generate::generate(file, command_with_grouped_help()),
     }
 }
 
 /// Prints an error and returns its exit code.
 fn fail(error: &Error) -> u8 {
-    let (start, code) = match error.kind() {
+    let (label, code) = match error.kind() {
         ErrorKind::InvalidInput | ErrorKind::MessageTooLarge => ("error: ", 2),
         ErrorKind::System => ("error: ", 3),
         ErrorKind::Incomplete => ("incomplete: ", 4),
         ErrorKind::Interrupted => ("", 130),
     };
-    print_error(start, error);
+    print_error(label, error);
     code
 }
 

@@ -72,7 +72,7 @@ fn dispatch(request: Request, session: &Session) -> Result<Report, Error> {
             why::why(scenario, *run, why::Topic::new(*wrong_opinion, *crash, *first)?, session)
         }
         Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, session),
-        Request::Check { scenario } => check(scenario, session, None)?.into_report(),
+        Request::Check { scenario } => check(scenario, session, /* clock */ None)?.into_report(),
         Request::Measure { ping, gc, base } => conditions::measure(ping, gc, base.as_ref()),
         Request::Replay { scenario, window } => replay::replay(scenario, *window, session),
         Request::Describe { scenario, axes } => describe::describe(scenario, axes, session),

@@ -66,15 +66,15 @@ pub(super) fn side_by_side(
     let changes = overrides.read()?;
     let mut scenarios = Vec::new();
     let mut stored = Vec::new();
-    let mut folders = Vec::new();
+    let mut result_folders = Vec::new();
     for source in sources {
         if ResultsFolder::contains_results(Path::new(source)) {
             reject_changes_of_results(overrides, source)?;
             let results = StoredResults::open(Path::new(source), session)?;
-            let cell = scenarios.len() as u32;
+            let position = scenarios.len() as u32;
             scenarios.push(results.scenario()?);
-            stored.push((cell, results));
-            folders.push(source.into());
+            stored.push((position, results));
+            result_folders.push(source.into());
         } else {
             for name in scenarios_in(source)? {
                 scenarios.push(read_scenario(&name, changes.clone())?);
@@ -86,9 +86,9 @@ pub(super) fn side_by_side(
     if is_dry_run {
         return options.dry_run(&job, session);
     }
-    options.execute_with(&job, session, folders, |workspace| {
-        for (cell, results) in &mut stored {
-            results.copy_runs(*cell, &mut workspace.journal)?;
+    options.execute_with(&job, session, result_folders, |workspace| {
+        for (position, results) in &mut stored {
+            results.copy_runs(*position, &mut workspace.journal)?;
         }
         Ok(())
     })
@@ -108,7 +108,7 @@ fn reject_changes_of_results(overrides: &Overrides, results: &str) -> Result<(),
 /// The scenarios in a folder or in a built-in group. Any other name is a single scenario.
 fn scenarios_in(name: &str) -> Result<Vec<String>, Error> {
     let path = Path::new(name);
-    // A folder with the name of a built-in scenario may contain its results.
+    // A built-in scenario wins over a folder of the same name, which may only hold its results.
     if path.is_dir() && built_in::find(name).is_none() {
         let failed = |error| Error::system(format!("cannot read {}: {error}", printable(name)));
         let mut names = Vec::new();

@@ -23,7 +23,7 @@ use super::printing::{OutputFormat, Status, print_cost, print_to_stderr, print_w
 use super::progress::clock;
 use super::report_file::{ChartChoice, ReportFile, create_report};
 use super::session::{Resources, with_progress};
-use crate::cli::storage::{Store, is_single_table};
+use crate::cli::storage::{Store, is_csv_file};
 use crate::commands::{AnswerSoFar, Detail, Job, Request, Session, Workspace};
 
 /// How to execute an experiment, and where the results go.
@@ -129,8 +129,8 @@ impl ExperimentOptions {
 
         // `with_progress` also catches Ctrl-C. All files are created inside it, so that an
         // interruption leaves no half-written file behind.
-        let limited = self.resources.apply_to(session);
-        let result = with_progress(limited, output.quiet, |session, display| {
+        let limited_session = self.resources.apply_to(session);
+        let result = with_progress(limited_session, output.quiet, |session, display| {
             // All files are opened first, so that a wrong path is found before the long wait.
             let mut workspace = self.workspace(session)?;
             let report_files = output.create_report_files()?;
@@ -177,7 +177,7 @@ impl ExperimentOptions {
         shard: Shard,
         session: &Session,
     ) -> Result<Status, Error> {
-        if self.output.out.as_deref().is_some_and(is_single_table) {
+        if self.output.out.as_deref().is_some_and(is_csv_file) {
             return Err(needs_folder("--shard"));
         }
         with_progress(self.resources.apply_to(session), self.output.quiet, |session, _| {
@@ -191,13 +191,14 @@ impl ExperimentOptions {
     /// Only checks that the results of a job could be stored.
     pub(super) fn check_folder(&self, job: &Job) -> Result<(), Error> {
         let inputs: Vec<_> = job.experiment.request.scenarios().iter().flat_map(paths_of).collect();
-        self.store(job).map_or(Ok(()), |store| store.check(&inputs))
+        self.store(job).map_or(Ok(()), |store| store.check_writable(&inputs))
     }
 
+    /// `None` without `--out`.
     fn store<'a>(&'a self, job: &'a Job) -> Option<Store<'a>> {
         Some(Store {
             experiment: &job.experiment,
-            folder: self.output.out.as_deref()?,
+            out: self.output.out.as_deref()?,
             resume: self.resume,
             replace: self.output.replace,
             started: Instant::now(),
@@ -255,9 +256,9 @@ impl OutputOptions {
         Ok(())
     }
 
-    /// Prepares the file of `--out`, if that names no folder.
+    /// Prepares the file of `--out`, if that is a CSV file.
     fn create_csv_file(&self, job: &Job, inputs: &[PathBuf]) -> Result<Option<OutputFile>, Error> {
-        let Some(path) = self.out.as_deref().filter(|out| is_single_table(out)) else {
+        let Some(path) = self.out.as_deref().filter(|out| is_csv_file(out)) else {
             return Ok(None);
         };
         if self.detections {
@@ -285,14 +286,14 @@ impl OutputOptions {
 
     /// Prints the answer so far, and marks it so that nobody takes it for the whole.
     fn print_interrupted(&self, so_far: AnswerSoFar) -> Result<(), Error> {
-        let mark = format!(
+        let interruption_note = format!(
             "Interrupted after {}; --replications {} repeats these numbers. {}",
             counted(so_far.runs.into(), "run"),
             so_far.runs,
-            so_far.missing()
+            so_far.missing_settings_text()
         );
         let mut report = so_far.report;
-        report.grade.insert(0, Block::Paragraph(mark.trim_end().to_owned()));
+        report.grade.insert(0, Block::Paragraph(interruption_note.trim_end().to_owned()));
         report.data.columns.push(DataColumn::new("interrupted", Presence::Always));
         for row in &mut report.data.rows {
             row.push(true.to_string());
@@ -300,7 +301,7 @@ impl OutputOptions {
 
         self.format.print(&report, self.all, self.all_columns)?;
         if self.format.is_data() {
-            print_to_stderr(mark.trim_end());
+            print_to_stderr(interruption_note.trim_end());
         }
         Ok(())
     }

@@ -41,20 +41,20 @@ pub(super) fn generate(file: &GeneratedFile, program: Command) -> Result<Status,
     }
 }
 
-fn completions(mut all: Command, shell: clap_complete::Shell) -> Result<Status, Error> {
+fn completions(mut program: Command, shell: clap_complete::Shell) -> Result<Status, Error> {
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut all, "hbsim", &mut text);
+    clap_complete::generate(shell, &mut program, "hbsim", &mut text);
     print(String::from_utf8_lossy(&text))
 }
 
-fn man(mut all: Command) -> Result<Status, Error> {
+fn man(mut program: Command) -> Result<Status, Error> {
     let mut text = Vec::new();
-    all.build();
+    program.build();
     // One page for the program, then one for each command.
-    let commands = all
+    let commands = program
         .get_subcommands()
         .filter(|command| command.get_name() != "help" && !command.is_hide_set());
-    for page in std::iter::once(&all).chain(commands) {
+    for page in std::iter::once(&program).chain(commands) {
         clap_mangen::Man::new(page.clone())
             .source(concat!("hbsim ", env!("CARGO_PKG_VERSION")))
             .render(&mut text)?;

@@ -9,7 +9,7 @@ use super::printing::{Status, print, print_report, screen};
 use crate::commands::explain_name;
 
 /// The commands by purpose. The everyday ones come first.
-const GROUPS: [(&str, &[&str]); 4] = [
+const COMMAND_GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["run", "sweep", "tune", "compare", "play"]),
     ("Find or write a scenario", &["list", "new", "show", "check"]),
     ("Understand a result", &["why", "explain", "report"]),
@@ -49,7 +49,9 @@ pub(super) fn help(arguments: &HelpArguments, mut program: Command) -> Result<St
     match words.try_fold(&mut program, |command, word| command.find_subcommand_mut(word)) {
         Some(command) if screen().has_colour => print(command.render_long_help().ansi()),
         Some(command) => print(command.render_long_help()),
-        None => print_report(&explain_name(&arguments.words.join("."))?, true),
+        None => {
+            print_report(&explain_name(&arguments.words.join("."))?, /* with_details */ true)
+        }
     }
 }
 
@@ -69,10 +71,11 @@ pub(super) fn with_grouped_options(mut command: Command) -> Command {
 
 /// Replaces clap's single list of commands.
 pub(super) fn with_grouped_commands(program: Command) -> Command {
+    // A style is switched on by `{style}`, and off by `{style:#}`.
     let header = program.get_styles().get_header();
     let literal = program.get_styles().get_literal();
     let mut groups = String::new();
-    for (title, names) in GROUPS {
+    for (title, names) in COMMAND_GROUPS {
         let _ = writeln!(groups, "{header}{title}:{header:#}");
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
             let name = command.get_name();
@@ -109,7 +112,8 @@ mod tests {
     fn the_groups_contain_each_command_once_and_in_order() {
         let program = Cli::command();
         let shown = program.get_subcommands().filter(|command| !command.is_hide_set());
-        let grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
+        let grouped: Vec<&str> =
+            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
         assert_eq!(shown.map(Command::get_name).collect::<Vec<_>>(), grouped);
     }
 }

@@ -71,7 +71,7 @@ impl ScenarioArguments {
 }
 
 impl Overrides {
-    /// The changes, in an input without a text.
+    /// An input that only has the changes. [`read_scenario`] adds the name and the text.
     pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
         let named = self.conditions.as_deref().map(read_conditions).transpose()?;
         let (ping, gc) = self.logs.read()?;
@@ -91,7 +91,10 @@ impl Overrides {
 
     /// Whether there are options besides the conditions and the logs.
     pub(super) fn changes_keys(&self) -> bool {
-        !self.sets.is_empty() || self.seed.is_some() || self.nodes.or(self.replications).is_some()
+        !self.sets.is_empty()
+            || self.seed.is_some()
+            || self.nodes.is_some()
+            || self.replications.is_some()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -119,6 +122,7 @@ fn read_logs(paths: &[String]) -> Result<Vec<InputFile>, Error> {
     let mut bytes_left = MAX_LOG_BYTES;
     for path in paths {
         let name = printable(path);
+        // One byte more than is left shows whether the logs are too large.
         let bytes = unpacked(path, bytes_left + 1)
             .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
         bytes_left = bytes_left.checked_sub(bytes.len() as u64).ok_or_else(|| {

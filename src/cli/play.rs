@@ -1,4 +1,7 @@
 //! `hbsim play`: opens the playground in a browser.
+//!
+//! The playground is a single HTML page. To start it with a scenario, a *link* such as
+//! `#/explore?scenario=first&nodes=6` is written into a copy of that page.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -12,17 +15,17 @@ use super::inputs::{Overrides, read_scenario};
 use super::printing::{Output, Status, print, print_to_stderr};
 use crate::commands::{ConditionsInput, ScenarioInput};
 
-/// The page, or nothing. See `build.rs`.
+/// The page if `build.rs` has embedded it, and otherwise empty.
 const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.html"));
 /// `packages/web/build` leaves a copy of the page under this name in the cache, so that it is found
 /// from any folder.
-const BUILT_PAGE: &str = "built.html";
+const BUILT_PAGE_FILE: &str = "built.html";
 /// A file with this text is a playground, so hbsim may open it or replace it.
 const SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim playground\"";
 /// The page opens the link that follows this text.
-const START_LINK: &str = "<meta name=\"start\" content=\"";
+const START_LINK_MARKER: &str = "<meta name=\"start\" content=\"";
 /// Where the page is published. It is empty until `Cargo.toml` has a `homepage`.
-const PUBLISHED_PAGE: &str = env!("CARGO_PKG_HOMEPAGE");
+const PUBLISHED_URL: &str = env!("CARGO_PKG_HOMEPAGE");
 /// JavaScript rounds larger numbers.
 const MAX_SEED: u64 = 999_999_999_999_999;
 
@@ -49,14 +52,18 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
 
     let Some(page) = read_page()? else {
         if arguments.out.is_none()
-            && let Some(address) = published_address(PUBLISHED_PAGE, &link)
+            && let Some(address) = published_address(PUBLISHED_URL, &link)
         {
             return print(format_args!("{address}\n"));
         }
         return Err(no_page());
     };
 
-    let page = page.replacen(START_LINK, &format!("{START_LINK}{}", link.replace('&', "&amp;")), 1);
+    let page = page.replacen(
+        START_LINK_MARKER,
+        &format!("{START_LINK_MARKER}{}", link.replace('&', "&amp;")),
+        1,
+    );
     let write =
         |path: &Path| Output::open(path, SIGNATURE, "use --out with another name")?.write(&page);
     if let Some(path) = &arguments.out {
@@ -80,7 +87,7 @@ fn read_page() -> Result<Option<String>, Error> {
     } else if !EMBEDDED_PAGE.is_empty() {
         EMBEDDED_PAGE.to_owned()
     } else if let Ok(cache) = cache_folder() {
-        fs::read_to_string(cache.join(BUILT_PAGE)).unwrap_or_default()
+        fs::read_to_string(cache.join(BUILT_PAGE_FILE)).unwrap_or_default()
     } else {
         return Ok(None);
     };
@@ -94,12 +101,12 @@ fn no_page() -> Error {
 
 /// The address of a link on the published page. `None` if no page is published, or if the link
 /// contains files: they can come from the user's logs, which must never become part of an address.
-fn published_address(page: &str, link: &str) -> Option<String> {
-    (!page.is_empty() && !link.contains("&file=")).then(|| format!("{page}{link}"))
+fn published_address(page_url: &str, link: &str) -> Option<String> {
+    (!page_url.is_empty() && !link.contains("&file=")).then(|| format!("{page_url}{link}"))
 }
 
-/// The link that opens a scenario in Explore. It contains no character that HTML would have to
-/// escape in an attribute, except for `&`.
+/// The link that opens a scenario in the playground's editor. It contains no character that HTML
+/// would have to escape in an attribute, except for `&`.
 fn link_to(input: &ScenarioInput) -> Result<String, Error> {
     let mut files = input.read_first_cell()?.files;
     if input.seed.is_some_and(|seed| seed > MAX_SEED) {

@@ -44,16 +44,16 @@ pub(super) enum OutputFormat {
 }
 
 impl OutputFormat {
-    /// `all` adds the details to a readable report, and `all_columns` does so for CSV.
+    /// `with_details` only applies to a readable report, and `all_columns` only to CSV.
     pub(super) fn print(
         self,
         report: &Report,
-        all: bool,
+        with_details: bool,
         all_columns: bool,
     ) -> Result<Status, Error> {
         match self {
-            OutputFormat::Table => print_report(report, all),
-            OutputFormat::Markdown => print(report.to_markdown(all)),
+            OutputFormat::Table => print_report(report, with_details),
+            OutputFormat::Markdown => print(report.to_markdown(with_details)),
             OutputFormat::Json => print(report.to_json()),
             OutputFormat::Csv => print(report.to_csv(all_columns)),
         }
@@ -78,7 +78,7 @@ impl ExplanationFormat {
     pub(super) fn print(self, report: &Report, quiet: bool) -> Result<Status, Error> {
         print_warnings(&report.warnings, quiet);
         match self {
-            ExplanationFormat::Text => print_report(report, false)?,
+            ExplanationFormat::Text => print_report(report, /* with_details */ false)?,
             ExplanationFormat::Json => print(report.to_json())?,
         };
         Ok(Status::of(report))
@@ -87,8 +87,8 @@ impl ExplanationFormat {
 
 /// Prints the cost even if it is too high.
 pub(super) fn print_cost(CostEstimate { report, refusal }: CostEstimate) -> Result<Status, Error> {
-    print_report(&report, false)?;
-    print_warnings(&report.warnings, false);
+    print_report(&report, /* with_details */ false)?;
+    print_warnings(&report.warnings, /* quiet */ false);
     refusal.map_or(Ok(Status::Success), Err)
 }
 
@@ -107,9 +107,8 @@ pub(super) fn print_error(label: &str, error: &Error) {
     print_to_stderr(screen.paint(ERROR, label) + &error.to_text(screen.has_colour));
 }
 
-/// Prints a report as text, and with `all` also its details.
-pub(super) fn print_report(report: &Report, all: bool) -> Result<Status, Error> {
-    print(report.on_screen(screen(), all))
+pub(super) fn print_report(report: &Report, with_details: bool) -> Result<Status, Error> {
+    print(report.on_screen(screen(), with_details))
 }
 
 /// What standard output can show. As for other programs, `NO_COLOR` and `CLICOLOR_FORCE` overrule

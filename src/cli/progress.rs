@@ -54,16 +54,16 @@ pub(super) struct ProgressDisplay {
     work_began: OnceLock<Duration>,
     /// The note about a long wait is considered only once.
     long_wait_note: Once,
-    /// The time slot in which the last line was printed. It is only `Some` if lines for another
-    /// program replace the bar.
-    last_line: Option<AtomicU64>,
+    /// Whether lines for another program replace the bar.
+    prints_lines: bool,
+    /// The time slot in which the last such line was printed.
+    last_slot: AtomicU64,
 }
 
 impl ProgressDisplay {
     pub(super) fn new(quiet: bool) -> ProgressDisplay {
         let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}")
             .expect("it is valid");
-        let last_line = env::var_os(LINES_VARIABLE).map(|_| AtomicU64::new(0));
         let bar = ProgressBar::new(BAR_STEPS).with_style(style);
         let window = Window::default();
         if quiet {
@@ -77,7 +77,8 @@ impl ProgressDisplay {
             window,
             work_began: OnceLock::new(),
             long_wait_note: Once::new(),
-            last_line,
+            prints_lines: env::var_os(LINES_VARIABLE).is_some(),
+            last_slot: AtomicU64::new(0),
         }
     }
 
@@ -123,7 +124,7 @@ impl ProgressDisplay {
         }
         let elapsed = self.bar.elapsed();
         // The remaining time is estimated from the time since the progress first rose above zero.
-        let working = match progress.share_done {
+        let time_working = match progress.share_done {
             0.0 => Duration::ZERO,
             _ => elapsed.saturating_sub(*self.work_began.get_or_init(|| elapsed)),
         };
@@ -131,18 +132,18 @@ impl ProgressDisplay {
             return Ok(());
         }
 
-        if let Some(last_line) = &self.last_line {
+        if self.prints_lines {
             // Time is divided into numbered slots, and the first update in each slot prints a line.
-            let line = (elapsed.as_secs_f64() * LINES_PER_S) as u64;
-            if last_line.swap(line, Ordering::Relaxed) != line {
+            let slot = (elapsed.as_secs_f64() * LINES_PER_S) as u64;
+            if self.last_slot.swap(slot, Ordering::Relaxed) != slot {
                 writeln!(io::stderr(), "progress: {:.3}", progress.share_done)?;
             }
         } else if !self.bar.is_hidden() {
             self.bar.set_position((progress.share_done * BAR_STEPS as f64) as u64);
-            self.bar.set_message(message(progress, elapsed, working));
-        } else if working > ESTIMATE_AFTER {
+            self.bar.set_message(message(progress, elapsed, time_working));
+        } else if time_working > ESTIMATE_AFTER {
             self.long_wait_note.call_once(|| {
-                if let Some(left) = seconds_left(progress, working)
+                if let Some(left) = seconds_left(progress, time_working)
                     && left >= LONG_WAIT_S
                 {
                     print_to_stderr(format_args!("note: about {} left", rough_duration(left)));
@@ -164,7 +165,7 @@ fn table_so_far(so_far: AnswerSoFar) -> Report {
     let runs = counted(so_far.runs.into(), "run");
     let mut blocks = vec![Block::Paragraph(format!(
         "So far, from {runs}. Ctrl-C stops here. {}",
-        so_far.missing()
+        so_far.missing_settings_text()
     ))];
     let overview = so_far.report.overview.into_iter();
     blocks.extend(overview.filter(|block| matches!(block, Block::Table(_) | Block::Facts(_))));
@@ -172,15 +173,15 @@ fn table_so_far(so_far: AnswerSoFar) -> Report {
 }
 
 /// The remaining time, measured by what was done so far.
-fn seconds_left(Progress { share_done, .. }: Progress, elapsed: Duration) -> Option<f64> {
-    (share_done > 0.0).then(|| elapsed.as_secs_f64() * (1.0 - share_done) / share_done)
+fn seconds_left(Progress { share_done, .. }: Progress, time_working: Duration) -> Option<f64> {
+    (share_done > 0.0).then(|| time_working.as_secs_f64() * (1.0 - share_done) / share_done)
 }
 
 /// The remaining time, and then the event rate, which a narrow window cuts off.
-fn message(progress: Progress, elapsed: Duration, working: Duration) -> String {
+fn message(progress: Progress, elapsed: Duration, time_working: Duration) -> String {
     let rate = progress.events as f64 / elapsed.as_secs_f64() / 1e6;
     let left =
-        seconds_left(progress, working).map(|left| format!("{} left, ", rough_duration(left)));
+        seconds_left(progress, time_working).map(|left| format!("{} left, ", rough_duration(left)));
     format!("{}{rate:.1} million events/s", left.unwrap_or_default())
 }
 

@@ -15,12 +15,12 @@ use crate::commands::Session;
 /// The name of the option.
 pub(super) const OPTION: &str = "protocol";
 /// The commands that read a scenario, or the results of one.
-const COMMANDS: [&str; 10] =
+const SUBCOMMANDS: [&str; 10] =
     ["run", "sweep", "tune", "compare", "show", "check", "why", "explain", "report", "merge"];
 
 /// Adds the option to a command that can use it.
 pub(super) fn with_option(command: Command) -> Command {
-    if !COMMANDS.contains(&command.get_name()) {
+    if !SUBCOMMANDS.contains(&command.get_name()) {
         return command;
     }
     let help = "Simulate your own protocol, which this command runs, such as \"python3 ring.py\"; \
@@ -30,15 +30,16 @@ pub(super) fn with_option(command: Command) -> Command {
     )
 }
 
-/// Runs a command with the protocols of these programs among its topologies.
+/// Starts a program for each command line, such as `python3 ring.py`, and calls `run` with a
+/// session that has their protocols among its topologies.
 pub(super) fn with_programs(
-    commands: &[String],
+    command_lines: &[String],
     mut session: Session,
     run: impl FnOnce(&Session) -> Result<Status, Error>,
 ) -> Result<Status, Error> {
     // Ctrl-C must not kill hbsim before it has ended the programs.
     let is_interrupted = Arc::new(AtomicBool::new(false));
-    if !commands.is_empty() {
+    if !command_lines.is_empty() {
         set_on_interrupt(&is_interrupted);
     }
 
@@ -49,14 +50,15 @@ pub(super) fn with_programs(
     };
 
     let mut programs = Vec::new();
-    for command in commands {
+    for command_line in command_lines {
         let unusable = |reason| {
-            let error = Error::invalid(format!("cannot use --protocol \"{command}\": {reason}"));
+            let error =
+                Error::invalid(format!("cannot use --protocol \"{command_line}\": {reason}"));
             unless_interrupted(
                 error.with_help("docs/guides/own-protocol.md shows a program that works"),
             )
         };
-        let program = Program::greet(command, &is_interrupted).map_err(unusable)?;
+        let program = Program::greet(command_line, &is_interrupted).map_err(unusable)?;
         session = session.with_kind(program.as_topology()).map_err(unusable)?;
         programs.push(program);
     }
@@ -65,7 +67,7 @@ pub(super) fn with_programs(
     for unused in programs.iter().filter(|program| !program.is_used()) {
         let name = unused.name();
         let warning = format!("the protocol {name} was not simulated; add --set topology={name}");
-        print_warnings(&[warning], false);
+        print_warnings(&[warning], /* quiet */ false);
     }
     Ok(status)
 }

@@ -72,9 +72,10 @@ pub(super) struct ChartChoice {
 impl ChartChoice {
     /// Finds the mistakes that need no simulation.
     pub(super) fn check(&self, files: &[PathBuf], metrics: &[Metric]) -> Result<(), Error> {
-        // An unsupported ending such as .png counts as a picture here. It gets its own error later.
-        let has_picture = files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
-        if !has_picture && (self.chart.is_some() || self.title.is_some()) {
+        // An unsupported ending such as .png counts as a chart here. It gets its own error later.
+        let has_chart_file =
+            files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
+        if !has_chart_file && (self.chart.is_some() || self.title.is_some()) {
             return Err(Error::invalid("--chart and --title need a file that ends in .svg")
                 .with_help("add --report chart.svg, or -o chart.svg for hbsim report"));
         }

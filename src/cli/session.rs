@@ -28,9 +28,9 @@ fn parse_memory_size(text: &str) -> Result<f64, String> {
             "`{text}` is not an amount of memory; write a number and a unit, such as 500MB or 8GB"
         )
     };
-    let digits = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
-    let (number, unit) = text.split_at(digits);
-    let factor = match unit.trim().to_ascii_uppercase().as_str() {
+    let number_end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+    let (number, unit) = text.split_at(number_end);
+    let bytes_per_unit = match unit.trim().to_ascii_uppercase().as_str() {
         "B" => 1.0,
         "KB" => 1e3,
         "MB" => 1e6,
@@ -38,7 +38,7 @@ fn parse_memory_size(text: &str) -> Result<f64, String> {
         "TB" => 1e12,
         _ => return Err(error()),
     };
-    number.parse::<f64>().map(|number| number * factor).map_err(|_| error())
+    number.parse::<f64>().map(|number| number * bytes_per_unit).map_err(|_| error())
 }
 
 impl Resources {

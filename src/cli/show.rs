@@ -42,6 +42,8 @@ pub(super) fn show(arguments: &ShowArguments, session: &Session) -> Result<Statu
     }
 }
 
+/// The text for a name. Unless a file has that name, it can also mean a built-in log or built-in
+/// conditions.
 fn scenario_text(
     name: &str,
     arguments: &ShowArguments,
@@ -65,7 +67,7 @@ fn scenario_text(
         }
     }
 
-    let input = session.with_protocols(read_scenario(name, overrides.read()?)?);
+    let input = session.add_protocols_to(read_scenario(name, overrides.read()?)?);
     if *resolved {
         return Ok(input.resolved()?.text);
     }
@@ -90,5 +92,5 @@ fn measured_conditions(overrides: &Overrides) -> Result<String, Error> {
     for remark in &report.remarks {
         print_to_stderr(&remark.text);
     }
-    Ok(report.to_text(false))
+    Ok(report.to_text(/* with_details */ false))
 }

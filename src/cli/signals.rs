@@ -26,6 +26,7 @@ pub(super) fn report_system_limits() {
         // With a handler, writing a file that is too large is an error like any other.
         let _ = flag::register(consts::SIGXFSZ, Arc::default());
         // Without memory, the process prints a message and aborts.
-        let _ = flag::register_conditional_shutdown(consts::SIGABRT, 3, Arc::new(true.into()));
+        let always = Arc::new(AtomicBool::new(true));
+        let _ = flag::register_conditional_shutdown(consts::SIGABRT, 3, always);
     }
 }

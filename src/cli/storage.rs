@@ -7,7 +7,7 @@ mod store;
 
 pub(crate) use parts::Parts;
 pub use results::StoredResults;
-pub(crate) use store::{Store, is_single_table};
+pub(crate) use store::{Store, is_csv_file};
 
 /// The file with all runs in a folder of results.
 const RECORDS: &str = "records.part";

@@ -56,27 +56,28 @@ pub(super) struct TraceOptions {
 pub(super) fn trace(
     file: &Path,
     scenario: ScenarioInput,
-    arguments: &TraceOptions,
-    options: &ExperimentOptions,
+    trace_options: &TraceOptions,
+    experiment_options: &ExperimentOptions,
     session: &Session,
 ) -> Result<Status, Error> {
-    let TraceOptions { run, from, until, .. } = *arguments;
-    let of = arguments.of.clone().map(TracedNodes::Of);
-    let among = arguments.among.clone().map(TracedNodes::Among);
+    let TraceOptions { run, from, until, .. } = *trace_options;
+    let of = trace_options.of.clone().map(TracedNodes::Of);
+    let among = trace_options.among.clone().map(TracedNodes::Among);
     let request = TraceRequest {
         scenario,
         run,
         from,
         until,
         nodes: of.or(among),
-        max_events: arguments.max_events as usize,
+        max_events: trace_options.max_events as usize,
     };
 
-    let quiet = options.output.quiet;
+    let quiet = experiment_options.output.quiet;
     let output = Output::open(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
-    let trace = with_progress(options.resources.apply_to(session), quiet, |session, _| {
-        commands::trace(&request, session)
-    })?;
+    let trace =
+        with_progress(experiment_options.resources.apply_to(session), quiet, |session, _| {
+            commands::trace(&request, session)
+        })?;
     output.write(&trace.text)?;
     if !quiet && let Some(note) = trace.note {
         print_to_stderr(note);

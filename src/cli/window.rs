@@ -23,7 +23,8 @@ const WRAP_LONG_LINES: &str = "\x1b[?7h";
 /// For a terminal that does not know its size.
 const USUAL_SIZE: (Width, Height) = (Width(80), Height(24));
 
-/// Clones share their content.
+/// What indicatif draws on. It collects the text of the bar, and `flush` draws that below the
+/// table. Clones share their content.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Window {
     table: Arc<Mutex<Report>>,
@@ -58,9 +59,10 @@ impl TermLike for Window {
         let bar = std::mem::take(&mut *lock(&self.bar));
 
         let lines = lines_that_fit(&table, bar.trim_end(), height.into());
-        let back = LINE_UP.repeat(lines.len() - 1);
+        let back_to_top = LINE_UP.repeat(lines.len() - 1);
         let text = lines.join("\n");
-        let drawing = format!("{ERASE_BELOW}{CUT_LONG_LINES}{text}{WRAP_LONG_LINES}\r{back}");
+        let drawing =
+            format!("{ERASE_BELOW}{CUT_LONG_LINES}{text}{WRAP_LONG_LINES}\r{back_to_top}");
         io::stderr().write_all(drawing.as_bytes())
     }
 
@@ -99,6 +101,7 @@ fn lines_that_fit(table: &str, bar: &str, height: usize) -> Vec<String> {
     if lines.len() > room {
         let hidden = lines.drain(room.saturating_sub(1)..).count();
         lines.push(format!("… and {hidden} more lines"));
+        // In a terminal of one line, not even that note fits.
         lines.truncate(room);
     }
     lines.push(bar.to_owned());

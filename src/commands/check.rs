@@ -37,7 +37,7 @@ pub(crate) fn check(
     session: &Session,
     clock: Option<Clock>,
 ) -> Result<CostEstimate, Error> {
-    let scenario = session.with_protocols(input.clone()).read()?;
+    let scenario = session.add_protocols_to(input.clone()).read()?;
     if let Some(error) = scenario.too_large_message() {
         return Err(error);
     }
@@ -46,7 +46,7 @@ pub(crate) fn check(
     let only_group = 0;
     let cost = plan.cost(only_group);
     let keeps_runs = true;
-    let threads = session.threads_for(&plan, keeps_runs);
+    let threads_or_refusal = session.admit(&plan, keeps_runs);
 
     let runs = format_number(scenario.replications.into());
     let mut lines = vec![
@@ -58,13 +58,13 @@ pub(crate) fn check(
         ("faults", faults_text(&scenario.faults)),
     ];
 
-    let mut numbers = [cost.messages, cost.memory_bytes].map(precise_number);
+    let mut data_row = [cost.messages, cost.memory_bytes].map(precise_number);
     if scenario.topology.own().is_some() {
         let repetitions = 2;
-        check_repeatable(&scenario, &session.control_single_runs(&scenario, repetitions)?)?;
+        check_repeatable(&scenario, &session.admit_single_runs(&scenario, repetitions)?)?;
         lines.push(("protocol", "a short run gave the same events twice".to_owned()));
         // What its code sends and remembers is not known, so the data table has empty cells.
-        numbers = Default::default();
+        data_row = Default::default();
     } else {
         let per_pair = format_bytes(cost.pair_bytes);
         let pairs = format_number(cost.pairs);
@@ -74,7 +74,7 @@ pub(crate) fn check(
             ("memory per pair", format!("{per_pair} for each of {pairs} pairs")),
         ]);
         if let Some(clock) = clock
-            && let Ok(threads) = threads
+            && let Ok(threads) = threads_or_refusal
         {
             let seconds = seconds_of(&plan, only_group, clock)? / threads as f64;
             lines.push(("estimated time", rough_duration(seconds)));
@@ -98,11 +98,14 @@ pub(crate) fn check(
 
     let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
     let report = Report {
-        data: DataTable::new(&["messages_per_run", "memory_bytes_per_run"], vec![numbers.to_vec()]),
+        data: DataTable::new(
+            &["messages_per_run", "memory_bytes_per_run"],
+            vec![data_row.to_vec()],
+        ),
         warnings: scenario.warnings(),
         ..Report::of_blocks(vec![Block::Lines(text)])
     };
-    Ok(CostEstimate { report, refusal: threads.err() })
+    Ok(CostEstimate { report, refusal: threads_or_refusal.err() })
 }
 
 /// The number of members, monitors and coordinators.
@@ -146,30 +149,23 @@ pub(super) fn cost_of_cells(
     clock: Clock,
 ) -> Result<CostEstimate, Error> {
     let groups = plan.cheapest_first();
-    // The processor time for all runs of each group.
-    let mut seconds = vec![0.0; plan.groups() as usize];
-    if threads_or_refusal.is_ok() {
-        // In a large sweep, one group stands for its neighbours, in proportion to their messages.
-        for similar in groups.chunks(groups.len().div_ceil(MAX_TIMED_GROUPS)) {
-            let timed = similar[similar.len() - 1];
-            let per_message = seconds_of(plan, timed, clock)? / plan.messages(timed).max(1.0);
-            for group in similar {
-                seconds[*group as usize] = per_message * plan.messages(*group).max(1.0);
-            }
-        }
-    }
+    let seconds_by_group = if threads_or_refusal.is_ok() {
+        time_groups(plan, clock)?
+    } else {
+        vec![0.0; plan.groups() as usize]
+    };
     let time_text = |seconds| {
         if threads_or_refusal.is_ok() { rough_duration(seconds) } else { "unknown".to_owned() }
     };
 
-    let table = table_of_cells(plan, |group| time_text(seconds[group as usize]))?;
+    let table = table_of_cells(plan, |group| time_text(seconds_by_group[group as usize]))?;
 
     let threads = *threads_or_refusal.as_ref().unwrap_or(&1) as f64;
     let memory = groups.iter().map(|group| plan.cost(*group).memory_bytes).fold(0.0, f64::max);
     // Threads cannot share a run, so the whole takes at least as long as the longest run.
-    let mut total_seconds = seconds.iter().sum::<f64>() / threads;
+    let mut total_seconds = seconds_by_group.iter().sum::<f64>() / threads;
     for &group in &groups {
-        let one_run = seconds[group as usize] / f64::from(plan.replications(group));
+        let one_run = seconds_by_group[group as usize] / f64::from(plan.replications(group));
         total_seconds = total_seconds.max(one_run);
     }
     let totals = Block::Lines(format!(
@@ -183,6 +179,21 @@ pub(super) fn cost_of_cells(
     ));
     let report = Report::of_blocks(vec![Block::Table(table), totals]);
     Ok(CostEstimate { report, refusal: threads_or_refusal.err() })
+}
+
+/// The seconds that all runs of each group take on one thread.
+fn time_groups(plan: &Plan, clock: Clock) -> Result<Vec<f64>, Error> {
+    let groups = plan.cheapest_first();
+    let mut seconds = vec![0.0; plan.groups() as usize];
+    // In a large sweep, one group stands for its neighbours, in proportion to their messages.
+    for similar in groups.chunks(groups.len().div_ceil(MAX_TIMED_GROUPS)) {
+        let timed = similar[similar.len() - 1];
+        let per_message = seconds_of(plan, timed, clock)? / plan.messages(timed).max(1.0);
+        for group in similar {
+            seconds[*group as usize] = per_message * plan.messages(*group).max(1.0);
+        }
+    }
+    Ok(seconds)
 }
 
 /// A row for each cell, and for each impossible combination. `time_text` is the time of a group.
@@ -213,7 +224,8 @@ fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<Repo
         let mut line = vec![if is_sweep { cell.to_string() } else { plan.scenario(cell)?.name }];
         line.extend(labels);
         line.push(runs.to_string());
-        if runs == 0 {
+        let has_too_large_messages = runs == 0;
+        if has_too_large_messages {
             line.extend([TOO_LARGE, "", ""].map(str::to_owned));
         } else if plan.cells_in_group(group)[0] == cell {
             let cost = plan.cost(group);

@@ -10,7 +10,8 @@ fn option(name: &'static str, values: impl IntoIterator<Item = impl ToString>) -
     (name, values.into_iter().map(|value| value.to_string()).collect())
 }
 
-/// The command of an experiment, and its own options.
+/// The command of an experiment, and its own options. `None` for a request whose results are not
+/// stored. The patterns here name every field, so that a new one cannot be forgotten.
 pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Vec<CommandOption>)> {
     Some(match request {
         Request::Run { scenario: _, traffic } => {

@@ -10,9 +10,9 @@ use crate::answers::{Summary, comparison_report};
 
 pub(super) struct CompareCommand {
     scenarios: Vec<Scenario>,
-    /// What sentences call each scenario. Where possible, that is the name of its file, because
+    /// Where possible, a scenario is called by the name of its file, because
     /// `after.toml` is easier to recognise in a sentence than `after`.
-    names: Vec<String>,
+    names_in_sentences: Vec<String>,
 }
 
 impl CompareCommand {
@@ -38,12 +38,12 @@ impl CompareCommand {
             }
         }
 
-        let mut names = Vec::new();
+        let mut names_in_sentences = Vec::new();
         for (Scenario { name, .. }, input) in scenarios.iter().zip(inputs) {
             let file = format!("{name}.toml");
-            names.push(if input.name.ends_with(&file) { file } else { name.clone() });
+            names_in_sentences.push(if input.name.ends_with(&file) { file } else { name.clone() });
         }
-        Ok(CompareCommand { scenarios, names })
+        Ok(CompareCommand { scenarios, names_in_sentences })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -66,14 +66,15 @@ impl CompareCommand {
 
         let mut results = Vec::new();
         let mut names = Vec::new();
-        for (cell, name) in (0..).zip(&self.names) {
-            if !workspace.leaves_out(&plan, cell, || name.clone()) {
+        for (cell, name) in (0..).zip(&self.names_in_sentences) {
+            if !workspace.skip_if_unfinished(&plan, cell, || name.clone()) {
                 results.push(workspace.result(&plan, cell)?);
                 names.push(name.clone());
             }
         }
 
         let report = comparison_report(&results, &names, &workspace.shown_metrics);
+        // No swept keys begin the rows, so each result has an empty list of them.
         workspace.write_tables(
             &report.data,
             results.iter().map(|one| (Vec::new(), one)),

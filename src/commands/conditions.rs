@@ -73,7 +73,7 @@ impl ConditionsInput {
         gc: &[InputFile],
         base: Option<&ConditionsInput>,
     ) -> Result<ConditionsInput, Error> {
-        let text = read_logs(ping, gc)?.to_conditions(&read_base(base)?);
+        let text = read_measurements(ping, gc)?.to_conditions(&read_base(base)?);
         let [ping, gc] =
             [ping, gc].map(|files| files.iter().map(|file| file.name.clone()).collect());
         let base = base.map(|base| base.name().to_owned());
@@ -88,7 +88,7 @@ pub(super) fn measure(
     base: Option<&ConditionsInput>,
 ) -> Result<Report, Error> {
     let base = read_base(base)?;
-    let logs = read_logs(ping, gc)?;
+    let logs = read_measurements(ping, gc)?;
     let remarks = logs
         .notes(&base)
         .iter()
@@ -107,18 +107,19 @@ fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
 }
 
-fn read_logs(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurements, Error> {
+fn read_measurements(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurements, Error> {
     if ping.is_empty() && gc.is_empty() {
         return Err(Error::invalid("there is no log").with_help("give `ping`, `gc`, or both"));
     }
-    let mut pings = read_log(ping, PingLog::read)?;
+    let mut pings = read_and_join(ping, PingLog::read)?;
     if let Some(log) = &mut pings {
+        // Account for the breaks between the end of one file and the start of the next.
         log.add_time_between(|one, next| one.sent.file != next.sent.file);
     }
-    Ok(Measurements { pings, pauses: read_log(gc, PauseLog::read)? })
+    Ok(Measurements { pings, pauses: read_and_join(gc, PauseLog::read)? })
 }
 
-fn read_log<T: LogEntry>(
+fn read_and_join<T: LogEntry>(
     files: &[InputFile],
     read: fn(&str, &str) -> Result<Log<T>, FileError>,
 ) -> Result<Option<Log<T>>, Error> {

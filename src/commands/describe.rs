@@ -1,4 +1,5 @@
-//! What a form needs to know about a scenario or a sweep, before it is simulated.
+//! What an input form, as in the playground, needs to know about a scenario or a sweep before it
+//! is simulated. A *cell* is one combination of the swept values.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -48,7 +49,7 @@ pub(super) fn describe(
     session: &Session,
 ) -> Result<Report, Error> {
     let mut document = input.document_before_kind_changes()?;
-    let faults = match document.at("faults").map(|faults| &faults.kind) {
+    let fault_count = match document.at("faults").map(|faults| &faults.kind) {
         Some(ValueKind::List(faults)) => faults.len(),
         _ => 0,
     };
@@ -59,9 +60,8 @@ pub(super) fn describe(
         let sweep = Sweep::extract(&mut document, axes, &[])?;
         Plan::of_sweep(document, input.input_files(), sweep)?
     };
-    // This only refuses runs that need too much time or memory.
     let keeps_runs = true;
-    session.threads_for(&plan, keeps_runs)?;
+    session.admit(&plan, keeps_runs)?;
 
     let scenario = &plan.scenario(0)?;
     let resolved = &scenario.to_resolved_toml()?;
@@ -73,7 +73,7 @@ pub(super) fn describe(
         evidence: &scenario.evidence,
         nodes: scenario.cluster().members,
         swept: plan.axes().iter().map(|axis| axis.path.as_str()).collect(),
-        faults,
+        faults: fault_count,
         messages: (0..plan.groups()).map(|group| plan.messages(group)).sum(),
         first_cell_messages: plan.messages(0),
         resolved,

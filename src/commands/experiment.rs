@@ -1,7 +1,8 @@
 //! Describes an experiment, so that its runs can be continued, combined and shown without the
 //! original files.
 //!
-//! Where two experiments are compared, `there` is the stored one and `here` the current one.
+//! Stored runs are only reused for the same experiment. Otherwise the error names the first
+//! difference, such as "--seed 1 there, 2 here", where "there" is the stored experiment.
 
 use std::collections::BTreeMap;
 
@@ -35,12 +36,12 @@ impl Experiment {
     pub(crate) fn new(request: Request) -> Experiment {
         // A protocol can be named in the text, in an option or in a sweep. To read all cells of a
         // sweep would take long, so any word with its name counts.
-        let text = serde_json::to_string(&request).unwrap_or_default();
-        let added = request.scenarios().iter().flat_map(|scenario| &scenario.protocols.0);
-        let named = added.filter(|kind| has_word(&text, kind.name));
+        let request_json = serde_json::to_string(&request).unwrap_or_default();
+        let available = request.scenarios().iter().flat_map(|scenario| &scenario.protocols.0);
+        let mentioned = available.filter(|kind| has_word(&request_json, kind.name));
         Experiment {
-            programs: named.clone().filter_map(|kind| kind.command.clone()).collect(),
-            protocols: named.map(|kind| (kind.name.into(), kind.version.into())).collect(),
+            programs: mentioned.clone().filter_map(|kind| kind.command.clone()).collect(),
+            protocols: mentioned.map(|kind| (kind.name.into(), kind.version.into())).collect(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             engine_revision: ENGINE_REVISION,
             request,
@@ -50,14 +51,14 @@ impl Experiment {
     /// Checks that the session has the experiment's protocols in the same versions. The error
     /// completes a sentence such as "the file was made by …".
     pub(crate) fn check_protocols(&self, session: &Session) -> Result<(), String> {
-        for (name, there) in &self.protocols {
-            let here = session.protocols.0.iter().find(|kind| kind.name == name);
+        for (name, stored) in &self.protocols {
+            let current = session.protocols.0.iter().find(|kind| kind.name == name);
             let made_by =
-                format!("version {} of the protocol {}", printable(there), printable(name));
-            match here {
-                Some(here) if here.version == there => (),
-                Some(here) => {
-                    return Err(format!("{made_by}, but this is version {}", here.version));
+                format!("version {} of the protocol {}", printable(stored), printable(name));
+            match current {
+                Some(current) if current.version == stored => (),
+                Some(current) => {
+                    return Err(format!("{made_by}, but this is version {}", current.version));
                 }
                 None => return Err(format!("{made_by}, which is missing here")),
             }
@@ -92,52 +93,52 @@ impl Experiment {
 }
 
 impl JournalHeader for Experiment {
-    fn difference(&self, there: &Experiment) -> Option<String> {
-        for ((what, there), (_, here)) in there.facts().into_iter().zip(self.facts()) {
-            if let Some(difference) = difference_in(what, &there, &here) {
+    fn difference(&self, stored: &Experiment) -> Option<String> {
+        for ((what, stored), (_, current)) in stored.facts().into_iter().zip(self.facts()) {
+            if let Some(difference) = difference_in(what, &stored, &current) {
                 return Some(difference);
             }
         }
-        let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
-        scenarios.find_map(|(here, there)| difference_in_texts(there, here))
+        let mut scenarios = self.request.scenarios().iter().zip(stored.request.scenarios());
+        scenarios.find_map(|(current, stored)| difference_in_texts(stored, current))
     }
 }
 
 /// Describes the first difference in the texts of the scenario, its conditions and its files.
-fn difference_in_texts(there: &ScenarioInput, here: &ScenarioInput) -> Option<String> {
+fn difference_in_texts(stored: &ScenarioInput, current: &ScenarioInput) -> Option<String> {
     let names = |scenario: &ScenarioInput| {
         scenario.files.iter().map(|file| file.name.clone()).collect::<Vec<_>>()
     };
-    let [conditions_there, conditions_here] =
-        [there, here].map(|one| one.conditions.as_ref()?.text().ok());
-    let mut files = there.files.iter().zip(&here.files);
+    let [stored_conditions, current_conditions] =
+        [stored, current].map(|one| one.conditions.as_ref()?.text().ok());
+    let mut files = stored.files.iter().zip(&current.files);
 
-    difference_in_lines("the scenario", &there.text, &here.text)
-        .or_else(|| difference_in_lines("the conditions", conditions_there?, conditions_here?))
-        .or_else(|| difference_in("input file", &names(there), &names(here)))
+    difference_in_lines("the scenario", &stored.text, &current.text)
+        .or_else(|| difference_in_lines("the conditions", stored_conditions?, current_conditions?))
+        .or_else(|| difference_in("input file", &names(stored), &names(current)))
         .or_else(|| {
-            files.find_map(|(there, here)| {
-                difference_in_lines(&printable(&here.name), &there.text, &here.text)
+            files.find_map(|(stored, current)| {
+                difference_in_lines(&printable(&current.name), &stored.text, &current.text)
             })
         })
 }
 
 /// Describes the first difference between two lists.
-fn difference_in(what: &str, there: &[String], here: &[String]) -> Option<String> {
-    let position = first_difference(there, here)?;
+fn difference_in(what: &str, stored: &[String], current: &[String]) -> Option<String> {
+    let position = first_difference(stored, current)?;
     let describe = |list: &[String]| match list.get(position).map(String::as_str) {
         None => "not given".to_owned(),
         // An option without a value.
         Some("") => "given".to_owned(),
         Some(item) => printable(item),
     };
-    Some(format!("{what} {} there, {} here", describe(there), describe(here)))
+    Some(format!("{what} {} there, {} here", describe(stored), describe(current)))
 }
 
 /// Describes the first line in which two texts differ.
-fn difference_in_lines(what: &str, there: &str, here: &str) -> Option<String> {
-    let [there, here] = [there, here].map(|text| text.split('\n').collect::<Vec<_>>());
-    let position = first_difference(&there, &here)?;
+fn difference_in_lines(what: &str, stored: &str, current: &str) -> Option<String> {
+    let [stored, current] = [stored, current].map(|text| text.split('\n').collect::<Vec<_>>());
+    let position = first_difference(&stored, &current)?;
     let describe = |lines: &[&str]| match lines.get(position) {
         None => "nothing".to_owned(),
         Some(&"") => "empty".to_owned(),
@@ -147,14 +148,15 @@ fn difference_in_lines(what: &str, there: &str, here: &str) -> Option<String> {
     Some(format!(
         "line {} of {what}: {} there, {} here",
         position + 1,
-        describe(&there),
-        describe(&here)
+        describe(&stored),
+        describe(&current)
     ))
 }
 
 /// The first position at which two lists differ.
-fn first_difference<T: PartialEq>(there: &[T], here: &[T]) -> Option<usize> {
-    (0..there.len().max(here.len())).find(|position| there.get(*position) != here.get(*position))
+fn first_difference<T: PartialEq>(stored: &[T], current: &[T]) -> Option<usize> {
+    (0..stored.len().max(current.len()))
+        .find(|position| stored.get(*position) != current.get(*position))
 }
 
 /// Whether `word` occurs in `text`, and not only as a part of a longer word.
@@ -191,13 +193,16 @@ mod tests {
 
     #[test]
     fn a_difference_in_the_program_or_the_command_is_named() {
-        let here = run(scenario());
-        assert_eq!(here.difference(&here), None);
+        let current = run(scenario());
+        assert_eq!(current.difference(&current), None);
         let comparison = Request::Compare { scenarios: vec![scenario()], sources: Vec::new() };
-        for (there, expected) in [
-            (Experiment { version: "9.9".into(), ..here.clone() }, "version 9.9 there, 0.1.0 here"),
+        for (stored, expected) in [
             (
-                Experiment { engine_revision: 99, ..here.clone() },
+                Experiment { version: "9.9".into(), ..current.clone() },
+                "version 9.9 there, 0.1.0 here",
+            ),
+            (
+                Experiment { engine_revision: 99, ..current.clone() },
                 &format!("engine revision 99 there, {ENGINE_REVISION} here"),
             ),
             (Experiment::new(comparison), "command compare there, run here"),
@@ -206,7 +211,7 @@ mod tests {
                 "--traffic given there, not given here",
             ),
         ] {
-            assert_eq!(here.difference(&there).as_deref(), Some(expected));
+            assert_eq!(current.difference(&stored).as_deref(), Some(expected));
         }
     }
 
@@ -214,30 +219,30 @@ mod tests {
     fn the_first_difference_in_the_scenario_is_named() {
         type Change = fn(&mut ScenarioInput);
         let cases: [(Change, &str); 10] = [
-            (|there| there.set.clear(), "--set not given there, a=1 here"),
-            (|there| there.set[0].value = "2".into(), "--set a=2 there, a=1 here"),
-            (|there| there.set.push(Assignment::new("b", 3)), "--set b=3 there, not given here"),
-            (|there| there.seed = Some(4), "--seed 4 there, not given here"),
-            (|there| there.name = "large".into(), "scenario large there, small here"),
+            (|stored| stored.set.clear(), "--set not given there, a=1 here"),
+            (|stored| stored.set[0].value = "2".into(), "--set a=2 there, a=1 here"),
+            (|stored| stored.set.push(Assignment::new("b", 3)), "--set b=3 there, not given here"),
+            (|stored| stored.seed = Some(4), "--seed 4 there, not given here"),
+            (|stored| stored.name = "large".into(), "scenario large there, small here"),
             (
-                |there| there.text = "seed = 2".into(),
+                |stored| stored.text = "seed = 2".into(),
                 "line 1 of the scenario: seed = 2 there, seed = 1 here",
             ),
-            (|there| there.text += "\n", "line 3 of the scenario: empty there, nothing here"),
+            (|stored| stored.text += "\n", "line 3 of the scenario: empty there, nothing here"),
             (
-                |there| there.conditions = conditions("x"),
+                |stored| stored.conditions = conditions("x"),
                 "line 1 of the conditions: x there, loss = 0 here",
             ),
-            (|there| there.files[0].name = "b.log".into(), "input file b.log there, a.log here"),
+            (|stored| stored.files[0].name = "b.log".into(), "input file b.log there, a.log here"),
             (
-                |there| there.files[0].text = "1\r\n2\n".into(),
+                |stored| stored.files[0].text = "1\r\n2\n".into(),
                 "line 1 of a.log: 1\\r there, 1 here",
             ),
         ];
         for (change, expected) in cases {
-            let mut there = scenario();
-            change(&mut there);
-            assert_eq!(run(scenario()).difference(&run(there)).as_deref(), Some(expected));
+            let mut stored = scenario();
+            change(&mut stored);
+            assert_eq!(run(scenario()).difference(&run(stored)).as_deref(), Some(expected));
         }
     }
 }

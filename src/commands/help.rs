@@ -145,14 +145,14 @@ fn key_sections(keys: &[&DeclaredKey]) -> Vec<Section> {
             None => groups.push(vec![key]),
         }
     }
-    groups.iter().map(|places| key_section(places)).collect()
+    groups.iter().map(|declarations| key_section(declarations)).collect()
 }
 
-/// Explains one key, which is declared in all these places.
-fn key_section(places: &[&DeclaredKey]) -> Section {
-    let first = places[0];
+/// Explains one key, which one or more tables or kinds declare with the same meaning.
+fn key_section(declarations: &[&DeclaredKey]) -> Section {
+    let first = declarations[0];
     let key = &first.declaration;
-    let mut paths = Vec::from_iter(places.iter().map(|place| place.path()));
+    let mut paths = Vec::from_iter(declarations.iter().map(|declared| declared.path()));
     paths.dedup();
 
     let mut blocks = vec![Block::Paragraph(key.about.to_owned())];
@@ -160,7 +160,7 @@ fn key_section(places: &[&DeclaredKey]) -> Section {
     // A main table, such as `[network]`, gets no facts and no example. Its keys say more.
     let is_main_table = table.is_some() && first.table.is_empty();
     if !is_main_table {
-        blocks.push(Block::Facts(facts(places)));
+        blocks.push(Block::Facts(facts(declarations)));
         let kind = first.kind.map(|kind| format!("kind = \"{kind}\"\n")).unwrap_or_default();
         let example = format!("{}\n{kind}{}", first.heading, key.example());
         blocks.push(Block::Code(example.trim_start().to_owned()));
@@ -171,16 +171,17 @@ fn key_section(places: &[&DeclaredKey]) -> Section {
     Section::new(paths.join(", "), blocks)
 }
 
-fn facts(places: &[&DeclaredKey]) -> Vec<(String, String)> {
-    let KeyDeclaration { value_type, default, needs, .. } = &places[0].declaration;
+fn facts(declarations: &[&DeclaredKey]) -> Vec<(String, String)> {
+    let KeyDeclaration { value_type, default, needs, .. } = &declarations[0].declaration;
     let default = match default {
         DefaultValue::Required => "none, so the key is required".to_owned(),
         DefaultValue::None => "none".to_owned(),
         DefaultValue::Value(value) => value.to_string(),
         DefaultValue::Computed(text) => text.replace('`', ""),
     };
-    let in_first_table = places.iter().filter(|place| place.table == places[0].table);
-    let kinds = Vec::from_iter(in_first_table.filter_map(|place| place.kind));
+    let in_first_table =
+        declarations.iter().filter(|declared| declared.table == declarations[0].table);
+    let kinds = Vec::from_iter(in_first_table.filter_map(|declared| declared.kind));
 
     let mut facts =
         vec![("value".to_owned(), value_type.to_string()), ("default".to_owned(), default)];

@@ -68,16 +68,18 @@ impl ScenarioInput {
 
     /// Gives each changed key its full path, so that [`Self::overwrite`] finds it.
     pub(super) fn with_full_paths(mut self, document: &Document) -> ScenarioInput {
-        for set in &mut self.set {
-            set.key = full_path(document, &set.key).unwrap_or_else(|_| set.key.clone());
+        for change in &mut self.set {
+            change.key = full_path(document, &change.key).unwrap_or_else(|_| change.key.clone());
         }
         self
     }
 
     /// Adds a change, and removes those that it overwrites. In a command, they would only confuse.
     pub(super) fn overwrite(&mut self, change: Assignment) {
-        let within = format!("{}.", change.key);
-        self.set.retain(|earlier| earlier.key != change.key && !earlier.key.starts_with(&within));
+        let prefix_of_subkeys = format!("{}.", change.key);
+        self.set.retain(|earlier| {
+            earlier.key != change.key && !earlier.key.starts_with(&prefix_of_subkeys)
+        });
         self.set.push(change);
     }
 
@@ -94,18 +96,18 @@ impl ScenarioInput {
     /// in a sweep, because only then is it known which kinds the keys must fit.
     pub(super) fn document_before_kind_changes(&self) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.text)
-            .map_err(|error| foreign_file(&self.name).unwrap_or(error))?;
+            .map_err(|error| error_for_foreign_file(&self.name).unwrap_or(error))?;
         // The user's own protocols are further values for `topology.kind`.
         document.added_kinds.clone_from(&self.protocols.0);
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?, &self.set)?;
         }
 
-        for set in &self.set {
-            let source = format!("--set {set}");
-            let path = full_path(&document, &set.key)
+        for change in &self.set {
+            let source = format!("--set {change}");
+            let path = full_path(&document, &change.key)
                 .map_err(|reason| Error::in_argument(&source, reason))?;
-            set_from_argument(&mut document, &source, &path, &set.value)?;
+            set_from_argument(&mut document, &source, &path, &change.value)?;
         }
         for (option, path, number) in [
             ("--seed", "seed", self.seed),
@@ -176,7 +178,7 @@ fn set_from_argument(
 
 /// One error for a file that seems to configure a real system. As a scenario, it would have an
 /// error in every line.
-fn foreign_file(name: &str) -> Option<Error> {
+fn error_for_foreign_file(name: &str) -> Option<Error> {
     const ENDINGS: [&str; 7] = [".yaml", ".yml", ".json", ".xml", ".cfg", ".conf", ".properties"];
     let reason = format!(
         "{} is not a scenario, and hbsim reads no configuration of other software",

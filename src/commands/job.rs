@@ -38,7 +38,7 @@ impl Job {
     /// Reads all scenarios, and reports their errors. Each command adds the files that its
     /// scenarios name to the request, which the experiment then stores.
     pub(crate) fn prepare(request: Request, session: &Session) -> Result<Job, Error> {
-        let mut request = session.with_protocols_in(request);
+        let mut request = session.add_protocols_to_request(request);
         let command = match &mut request {
             Request::Run { scenario, traffic } => {
                 Command::Run(RunCommand::prepare(scenario, *traffic)?)
@@ -125,17 +125,21 @@ impl Job {
     ) -> Result<(), Error> {
         match &self.command {
             Command::Sweep(sweep) => {
-                sweep.write_rows(workspace, report.data.writer(format, to)?, None)
+                sweep.write_rows(
+                    workspace,
+                    report.data.writer(format, to)?,
+                    /* details */ None,
+                )
             }
             _ => Ok(report.write_data(format, to)?),
         }
     }
 
-    /// What a sweep or a comparison would cost. `in_memory` says whether the runs stay there.
+    /// What a sweep or a comparison would cost.
     pub(crate) fn cost(
         &self,
         session: &Session,
-        in_memory: bool,
+        keeps_runs_in_memory: bool,
         clock: Clock,
     ) -> Result<CostEstimate, Error> {
         let plan = match &self.command {
@@ -143,7 +147,7 @@ impl Job {
             Command::Topologies(topologies) => &topologies.expected_plan(),
             _ => &self.as_sweep()?.plan,
         };
-        let mut cost = cost_of_cells(plan, session.threads_for(plan, in_memory), clock)?;
+        let mut cost = cost_of_cells(plan, session.admit(plan, keeps_runs_in_memory), clock)?;
         cost.report.warnings = self.warnings();
         if session.has_protocols() {
             cost.report

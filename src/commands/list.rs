@@ -45,7 +45,7 @@ pub(crate) fn list_presets(product: &str) -> Result<Report, Error> {
     Ok(names_report(&names_with_descriptions(presets_of(product))?))
 }
 
-/// A table of the scenarios, sweeps and real systems.
+/// Like [`list_all`], and also with a data table of the scenarios, sweeps and real systems.
 pub(super) fn list_built_in() -> Result<Report, Error> {
     let examples =
         examples_by_heading().into_iter().map(|(heading, list)| ("scenario", heading, list));
@@ -78,6 +78,7 @@ fn read(built_in: &BuiltIn) -> Result<Scenario, Error> {
 fn examples_with_headings() -> Result<String, Error> {
     let mut sections = Vec::new();
     for (heading, examples) in examples_by_heading() {
+        // Names such as `same-heartbeats/chen` belong to a group that can be compared as a whole.
         let group = examples[0].name().split_once('/');
         let command = group.map_or(String::new(), |(group, _)| format!(" (hbsim compare {group})"));
         let lines = two_columns(&names_with_descriptions(examples)?, INDENT);

@@ -28,7 +28,7 @@ const TIMEOUT: &str = "detector.timeout";
 struct Choices {
     key: String,
     /// The value of the file.
-    own: String,
+    current: String,
     /// In ascending order, with the file's own value.
     all: Vec<String>,
 }
@@ -48,12 +48,13 @@ impl Choices {
                 let is_on_side_of_target = value.total_cmp(&current) == target.total_cmp(&current);
                 is_on_side_of_target && ROUND_DIGITS.contains(&leading_digits(*value))
             });
+            // For a factor of 1, no other value is a candidate, so the current one is taken.
             let nearest =
                 candidates.min_by(|a, b| (a - target).abs().total_cmp(&(b - target).abs()));
             all.push(text(nearest.unwrap_or(current)));
         }
         all.dedup();
-        Choices { key: axis.key.clone(), own: text(current), all }
+        Choices { key: axis.key.clone(), current: text(current), all }
     }
 }
 
@@ -65,24 +66,28 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
     let mut intervals = Choices::around(&settings.intervals, &HALF_AND_DOUBLE);
     let mut timeouts = timeout_choices(&settings);
 
-    // A formula is a rule that the user wants to keep.
+    // A formula, such as `3 * interval`, is a rule that the user wants to keep. So such an interval
+    // is not swept, and such a timeout only gets margins.
     let formulas = keys_with_formulas(&document);
     if formulas.contains(&intervals.key) {
         intervals.all.clear();
     }
     if formulas.contains(&timeouts.key) {
-        timeouts.own = document.text_at(&timeouts.key).unwrap_or_default().replace(' ', "");
-        timeouts.all = FORMULA_MARGINS.map(|margin| format!("{}{margin}", timeouts.own)).into();
+        timeouts.current = document.text_at(&timeouts.key).unwrap_or_default().replace(' ', "");
+        timeouts.all = FORMULA_MARGINS.map(|margin| format!("{}{margin}", timeouts.current)).into();
     }
 
     // Drop the values that are invalid or get a warning, except for the file's own.
     let works =
         |changed: ScenarioInput| changed.read().is_ok_and(|one| one.timeout_warnings().is_empty());
-    timeouts.all.retain(|one| *one == timeouts.own || works(input.clone().set(&timeouts.key, one)));
+    timeouts
+        .all
+        .retain(|one| *one == timeouts.current || works(input.clone().set(&timeouts.key, one)));
     intervals.all.retain(|interval| {
         let changed = input.clone().set(&intervals.key, interval);
         let works_with = |timeout| works(changed.clone().set(&timeouts.key, timeout));
-        *interval == intervals.own || works(changed.clone()) && timeouts.all.iter().all(works_with)
+        *interval == intervals.current
+            || works(changed.clone()) && timeouts.all.iter().all(works_with)
     });
 
     let mut axes = Vec::new();
@@ -122,12 +127,16 @@ fn timeout_choices(settings: &Settings) -> Choices {
     {
         let range =
             |factor: f64| format!("{:?}", [min, max].map(|end| duration_text(end.scaled(factor))));
-        return Choices { key: axis.key, own: range(1.0), all: HALF_AND_DOUBLE.map(range).into() };
+        return Choices {
+            key: axis.key,
+            current: range(1.0),
+            all: HALF_AND_DOUBLE.map(range).into(),
+        };
     }
 
     // Only the scenario with all defaults has the value of a key that the file leaves out.
-    let steps = Vec::from_iter(axis.key.split('.').map(str::to_owned));
-    let stated = match toml::Value::try_from(scenario).ok().and_then(|all| all.lookup(&steps)) {
+    let path = Vec::from_iter(axis.key.split('.').map(str::to_owned));
+    let stated = match toml::Value::try_from(scenario).ok().and_then(|root| root.lookup(&path)) {
         Some(FormulaValue::Number(number)) => Some(number),
         Some(FormulaValue::Duration(nanos)) => Some(Span::from_nanos(nanos as u64).seconds()),
         _ => None,
@@ -140,33 +149,35 @@ fn misses_as_timeout(scenario: &Scenario) -> Option<Span> {
     let DetectorKind::Misses(detector) = &scenario.detector.kind else { return None };
     let timing = scenario.heartbeat_timing();
     // The reports of a hierarchy have an interval of their own, and so another timeout.
-    let is_plain = !detector.counts_ticks()
+    let is_equivalent = !detector.counts_ticks()
         && timing.probe_timeout.is_none()
         && timing.announced.is_none()
         && scenario.cluster().globals == 0
         && scenario.parameters.is_empty()
         && !matches!(scenario.timeout(), Timeout::Between(_));
-    is_plain.then(|| timing.interval.times(detector.misses.into()) + detector.margin)
+    is_equivalent.then(|| timing.interval.times(detector.misses.into()) + detector.margin)
 }
 
 /// Recognises the row of a sweep that has the setting of the file. It holds each way to write that
 /// setting as a whole resolved scenario in TOML. A file with a sweep of its own has none.
-pub(super) struct OwnSetting(Vec<String>);
+pub(super) struct OwnSetting {
+    spellings: Vec<String>,
+}
 
 impl OwnSetting {
     pub(super) fn of(input: &ScenarioInput) -> OwnSetting {
-        let Ok(scenario) = input.read() else { return OwnSetting(Vec::new()) };
-        let mut texts = Vec::from_iter(scenario.to_resolved_toml());
+        let Ok(scenario) = input.read() else { return OwnSetting { spellings: Vec::new() } };
+        let mut spellings = Vec::from_iter(scenario.to_resolved_toml());
         if let Some(timeout) = misses_as_timeout(&scenario)
             && let Ok(same) = input.clone().set(TIMEOUT, timeout).resolved()
         {
-            texts.push(same.text);
+            spellings.push(same.text);
         }
-        OwnSetting(texts)
+        OwnSetting { spellings }
     }
 
     pub(super) fn matches(&self, scenario: &Scenario) -> Result<bool, Error> {
-        Ok(!self.0.is_empty() && self.0.contains(&scenario.to_resolved_toml()?))
+        Ok(!self.spellings.is_empty() && self.spellings.contains(&scenario.to_resolved_toml()?))
     }
 }
 

@@ -27,10 +27,13 @@ pub(super) fn replay(
     let window = window.map(|[from, until]| TimeRange { from, until: until.min(duration) });
 
     // The first simulation finds the nodes and the time to show, the second records their events.
-    let control = session.control_single_runs(scenario, 2)?;
-    let record = run_alone(scenario, 0, &control).ok_or_else(|| control.reason_to_stop())?;
+    let repetitions = 2;
+    let first_run = 0;
+    let control = session.admit_single_runs(scenario, repetitions)?;
+    let record =
+        run_alone(scenario, first_run, &control).ok_or_else(|| control.reason_to_stop())?;
     let replay = Replay::new(scenario, record, window);
-    let output = run_in_detail(scenario, 0, Some(replay.event_filter()), &control)
+    let output = run_in_detail(scenario, first_run, Some(replay.event_filter()), &control)
         .ok_or_else(|| control.reason_to_stop())?;
     let history = output.history.expect("a run that records events keeps its history");
 

@@ -50,7 +50,7 @@ impl RunCommand {
 
         let mut assignments = self.input.set.clone();
         assignments.extend(self.input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
-        let run = RunReport {
+        let run_report = RunReport {
             assignments: &assignments,
             is_changed: self.input.is_changed(),
             scenario,
@@ -60,7 +60,7 @@ impl RunCommand {
             shown: &workspace.shown_metrics,
             sweep_command: &command_about("sweep", &self.input),
         };
-        let mut report = texts_and_charts(&run, workspace)?;
+        let mut report = texts_and_charts(&run_report, workspace)?;
         report.data = summary.table(&workspace.shown_metrics);
         remarks.extend(summary.remarks());
         report.remarks = remarks;
@@ -126,25 +126,25 @@ fn write_files(
 }
 
 /// The part of the report that people read, in as much detail as the workspace asks for.
-fn texts_and_charts(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error> {
+fn texts_and_charts(run_report: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error> {
     if workspace.detail == Detail::Data {
         return Ok(Report::default());
     }
     let with_details = workspace.detail >= Detail::Sections;
     // An answer so far, such as the one after Ctrl-C, must not wait for further runs.
-    let has_timeline = with_details && workspace.unfinished.is_none();
+    let has_timeline = with_details && !workspace.is_answer_so_far();
     let timeline = if has_timeline {
-        timeline(run.scenario, run.records, &workspace.control)
+        timeline(run_report.scenario, run_report.records, &workspace.control)
     } else {
         Ok(None)
     };
     workspace.check_interrupted()?;
 
     match timeline {
-        Ok(timeline) => Ok(run.report(timeline.as_ref(), with_details)),
+        Ok(timeline) => Ok(run_report.report(timeline.as_ref(), with_details)),
         // The finished runs are still worth showing.
         Err(error) => {
-            let mut report = run.report(None, with_details);
+            let mut report = run_report.report(None, with_details);
             let reason = &error.diagnostics()[0].reason;
             report.answer += &format!(" These results cannot be repeated, because {reason}.");
             Ok(report)

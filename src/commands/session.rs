@@ -1,4 +1,7 @@
 //! How requests are answered: threads, memory, progress, and the user's own protocols.
+//!
+//! Before a command simulates, it asks the session to *admit* its runs. The session refuses runs
+//! that need too much time or memory, and otherwise says how many threads they get.
 
 use std::fmt;
 use std::ops::ControlFlow;
@@ -36,7 +39,7 @@ impl Session {
     ///
     /// A goal that is not met is no error: [`Report::missed_goal`] shows it.
     pub fn answer(&self, request: &Request) -> Result<Report, Error> {
-        dispatch(self.with_protocols_in(request.clone()), self)
+        dispatch(self.add_protocols_to_request(request.clone()), self)
     }
 
     /// Simulates on this many threads. With one, all runs are simulated on the calling thread.
@@ -105,12 +108,12 @@ impl Session {
     }
 
     /// Lets a scenario name the protocols of this session.
-    pub(crate) fn with_protocols(&self, scenario: ScenarioInput) -> ScenarioInput {
+    pub(crate) fn add_protocols_to(&self, scenario: ScenarioInput) -> ScenarioInput {
         ScenarioInput { protocols: self.protocols.clone(), ..scenario }
     }
 
     /// Lets all scenarios of a request name the protocols of this session.
-    pub(crate) fn with_protocols_in(&self, mut request: Request) -> Request {
+    pub(crate) fn add_protocols_to_request(&self, mut request: Request) -> Request {
         for scenario in request.scenarios_mut() {
             scenario.protocols = self.protocols.clone();
         }
@@ -122,9 +125,8 @@ impl Session {
         RunControl::new(self.on_progress.clone())
     }
 
-    /// The control for a command that simulates this many single runs itself. Returns an error if
-    /// one needs too much time or memory.
-    pub(super) fn control_single_runs(
+    /// Admits runs that a command simulates itself, one after the other, and returns their control.
+    pub(super) fn admit_single_runs(
         &self,
         scenario: &Scenario,
         runs: u32,
@@ -132,53 +134,55 @@ impl Session {
         /// Progress is counted in whole units of work. Each run has this many.
         const WORK_OF_A_RUN: u64 = 1_000;
 
-        // Only the error matters here, and not the number of threads.
-        self.threads_for_unkept_runs(scenario, 1)?;
+        let runs_at_once = 1;
+        self.admit_unkept_runs(scenario, runs_at_once)?;
         let control = self.control().with_work(WORK_OF_A_RUN);
         control.plan(u64::from(runs) * WORK_OF_A_RUN);
         Ok(control)
     }
 
-    /// The number of threads for many short runs of a scenario, which are not kept.
-    pub(super) fn threads_for_trials(&self, scenario: &Scenario) -> Result<usize, Error> {
-        self.threads_for_unkept_runs(scenario, u32::MAX)
+    /// Admits any number of short runs, which are not kept, and returns their number of threads.
+    pub(super) fn admit_trials(&self, scenario: &Scenario) -> Result<usize, Error> {
+        const ENOUGH_RUNS_FOR_ALL_THREADS: u32 = u32::MAX;
+        self.admit_unkept_runs(scenario, ENOUGH_RUNS_FOR_ALL_THREADS)
     }
 
-    fn threads_for_unkept_runs(&self, scenario: &Scenario, runs: u32) -> Result<usize, Error> {
+    fn admit_unkept_runs(&self, scenario: &Scenario, runs: u32) -> Result<usize, Error> {
         let plan = Plan::of_scenarios(vec![Scenario { replications: runs, ..scenario.clone() }]);
         let keeps_runs = false;
-        self.threads_for(&plan, keeps_runs)
+        self.admit(&plan, keeps_runs)
     }
 
-    /// The number of threads for a plan. Returns an error if its runs need too much time or memory.
+    /// Refuses a plan that needs too much time or memory, or else returns its number of threads.
     /// `keeps_runs` says whether all finished runs stay in memory.
-    pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
+    pub(super) fn admit(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
         // A cell is one setting, and a group has the cells that are simulated together. A group
         // has no runs if its messages are too large. That is only an error if no group is left.
-        let groups = || (0..plan.groups()).filter(|group| plan.replications(*group) > 0);
-        if plan.cells() > 0 && groups().next().is_none() {
+        let groups_with_runs = || (0..plan.groups()).filter(|group| plan.replications(*group) > 0);
+        if plan.cells() > 0 && groups_with_runs().next().is_none() {
             return Err(plan.scenario(0)?.too_large_message().expect("it has no runs"));
         }
 
         let memory = self.memory.map_or_else(available_memory, |bytes| bytes as f64);
-        let runs = groups().map(|group| plan.replications(group)).fold(0, u32::saturating_add);
-        let kept = if keeps_runs { runs } else { 0 };
-        let fit_in_memory = groups()
-            .map(|group| plan.cost(group).max_parallel_runs(kept, memory))
+        let runs =
+            groups_with_runs().map(|group| plan.replications(group)).fold(0, u32::saturating_add);
+        let kept_runs = if keeps_runs { runs } else { 0 };
+        let fit_in_memory = groups_with_runs()
+            .map(|group| plan.cost(group).max_parallel_runs(kept_runs, memory))
             .min()
             .unwrap_or(1);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads =
             self.threads.unwrap_or(cores.min(fit_in_memory)).clamp(1, runs.max(1) as usize);
 
-        for group in groups() {
+        for group in groups_with_runs() {
             let cost = plan.cost(group);
             let name =
                 || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
             if let Some(reason) = cost.too_many_messages() {
                 return Err(Error::invalid(format!("{}: {reason}", name()?)));
             }
-            if let Some(reason) = cost.too_much_memory(kept, threads, memory) {
+            if let Some(reason) = cost.too_much_memory(kept_runs, threads, memory) {
                 // Unless the user has set the limit, it is one of the system and not a mistake in
                 // the input.
                 let kind =

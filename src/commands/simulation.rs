@@ -42,7 +42,7 @@ impl<'a> Simulation<'a> {
 
     /// Simulates all runs. The summary is the same as that of `hbsim run`.
     pub fn run(&self, session: &Session) -> Result<Summary, Error> {
-        let scenario = session.with_protocols(self.scenario.clone()).read()?;
+        let scenario = session.add_protocols_to(self.scenario.clone()).read()?;
         if self.detector.is_some() && scenario.detector.is_disabled() {
             let reason = format!(
                 "topology kind \"{}\" has its own failure detector",

@@ -1,4 +1,7 @@
-//! The answer of a job that is not finished. It is that of the same job with fewer runs.
+//! The answer of a job that is not finished, for the progress display and after Ctrl-C.
+//!
+//! If one setting has finished its first 5 runs and another its first 3, this is the answer of the
+//! same job with `--replications 3`. It is made from the journal of finished runs.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +18,7 @@ const MAX_NAMES: usize = 4;
 
 pub(crate) struct AnswerSoFar {
     pub report: Report,
-    /// The runs of each setting that has any.
+    /// How many runs of each setting the report is based on.
     pub runs: u32,
     /// The names of the settings without a finished run.
     unfinished: Vec<String>,
@@ -52,7 +55,7 @@ impl AnswerSoFar {
     }
 
     /// A sentence about the settings that the report lacks; empty if it has all.
-    pub(crate) fn missing(&self) -> String {
+    pub(crate) fn missing_settings_text(&self) -> String {
         if self.unfinished.is_empty() {
             return String::new();
         }
@@ -70,9 +73,9 @@ impl AnswerSoFar {
 fn common_runs(finished: impl Iterator<Item = RunId>) -> Option<u32> {
     let mut counts = BTreeMap::new();
     for RunId { combination, run } in finished {
-        let count = counts.entry(combination).or_insert(0);
-        if run == *count {
-            *count += 1;
+        let runs_without_gap = counts.entry(combination).or_insert(0);
+        if run == *runs_without_gap {
+            *runs_without_gap += 1;
         }
     }
     counts.into_values().filter(|count| *count > 0).min()

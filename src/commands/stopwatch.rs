@@ -29,26 +29,27 @@ pub(super) fn seconds_of(plan: &Plan, group: u32, clock: Clock) -> Result<f64, E
     let started = clock();
     let after_warm_up = OnceLock::new();
     let estimate = Arc::new(OnceLock::new());
-    let result = Arc::clone(&estimate);
+    let estimate_in_callback = Arc::clone(&estimate);
     let watch = move |Progress { share_done, .. }| {
         let now = clock() - started;
         if now < WARM_UP_S {
             return ControlFlow::Continue(());
         }
-        let (then, share_then) = *after_warm_up.get_or_init(|| (now, share_done));
-        if now - then < TIMED_S || share_done == share_then {
+        let (timed_since, share_before) = *after_warm_up.get_or_init(|| (now, share_done));
+        if now - timed_since < TIMED_S || share_done == share_before {
             return ControlFlow::Continue(());
         }
-        _ = result.set((now - then) / (share_done - share_then));
+        _ = estimate_in_callback.set((now - timed_since) / (share_done - share_before));
         ControlFlow::Break(())
     };
 
     let control = RunControl::new(Some(Arc::new(watch))).with_work(WORK_OF_A_RUN);
     control.plan(u64::from(runs) * WORK_OF_A_RUN);
     for run in 0..runs {
-        if run_together(&Vec::from_iter(&scenarios), None, RunDetails::NONE, run, &control)
-            .is_none()
-        {
+        let records =
+            run_together(&Vec::from_iter(&scenarios), None, RunDetails::NONE, run, &control);
+        if records.is_none() {
+            // Either `watch` has stopped the run and left an estimate, or the run has failed.
             return estimate.get().copied().ok_or_else(|| control.reason_to_stop());
         }
     }

@@ -35,7 +35,7 @@ pub(crate) struct SweepCommand {
     is_changed: bool,
     own_setting: OwnSetting,
     /// If hbsim has chosen the values, the command that names them.
-    command_to_change: Option<String>,
+    command_with_chosen_values: Option<String>,
 }
 
 impl SweepCommand {
@@ -58,18 +58,18 @@ impl SweepCommand {
         let mut plan = Plan::of_sweep(document, base.input_files(), sweep)?;
         let is_changed = requested.is_changed() || !axes.is_empty() || !filters.is_empty();
 
-        let mut command_to_change = None;
+        let mut command_with_chosen_values = None;
         if chooses_values {
             let request =
                 Request::Sweep { scenario: base.clone(), axes, filters: filters.to_vec() };
-            command_to_change = command_line(&request);
+            command_with_chosen_values = command_line(&request);
             // Nobody needs a warning about hbsim's own choices, so keep only those about the input.
             plan.notes = BTreeSet::from_iter(requested.read()?.notes());
         }
 
         requested.files = plan.files().to_vec();
         let own_setting = OwnSetting::of(requested);
-        Ok(SweepCommand { plan, base, is_changed, own_setting, command_to_change })
+        Ok(SweepCommand { plan, base, is_changed, own_setting, command_with_chosen_values })
     }
 
     /// One cell as a scenario of its own.
@@ -163,11 +163,11 @@ impl SweepCommand {
         let plan = &self.plan;
         let columns = self.columns();
         let mut data = Summary::empty_table(&columns.names(), &workspace.shown_metrics);
-        let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
-        let mut add_data = |texts: Vec<String>| {
-            data.note_values(&texts);
+        let keeps_rows = workspace.detail == Detail::Everything || workspace.is_answer_so_far();
+        let mut add_data_row = |data_row: Vec<String>| {
+            data.note_values(&data_row);
             if keeps_rows {
-                data.rows.push(texts);
+                data.rows.push(data_row);
             }
         };
 
@@ -179,10 +179,10 @@ impl SweepCommand {
             let name = || columns.setting_text(&labels);
             let mut alternative = match row {
                 Row::Impossible(reason) => {
-                    add_data(columns.impossible_row(&labels, reason));
+                    add_data_row(columns.impossible_row(&labels, reason));
                     Alternative::without_result(labels, impossible_text(reason))
                 }
-                Row::Cell(cell) if workspace.leaves_out(plan, cell, name) => {
+                Row::Cell(cell) if workspace.skip_if_unfinished(plan, cell, name) => {
                     Alternative::without_result(labels, "no finished run".to_owned())
                 }
                 Row::Cell(cell) => {
@@ -190,7 +190,7 @@ impl SweepCommand {
                     let summary = Summary::of(&scenario, &records);
                     runs += records.len() as i64;
                     digest.add_digest(summary.digest);
-                    add_data([columns.cells(&labels), summary.cells()].concat());
+                    add_data_row([columns.cells(&labels), summary.cells()].concat());
 
                     let mut alternative = Alternative::new(labels, &scenario, &summary);
                     // The comparison is slow, so it is only made for rows that are printed.
@@ -222,7 +222,7 @@ impl SweepCommand {
         if row_count > MAX_SHOWN_CELLS {
             report.setup += &format!(" This only describes the first {MAX_SHOWN_CELLS} settings.");
         }
-        if let Some(command) = &self.command_to_change {
+        if let Some(command) = &self.command_with_chosen_values {
             report.overview.push(Block::Note("To try other values, change this command:".into()));
             report.overview.push(Block::Lines(command.clone()));
         }

@@ -25,9 +25,9 @@ use crate::analysis::topologies::{
 use crate::answers::TopologiesReport;
 
 /// The results of short runs are stored under a number that no plain run has.
-const SHORT_RUNS: u32 = u32::MAX;
+const CALIBRATION_RUN_NUMBER: u32 = u32::MAX;
 /// Where the detection time is stored that all topologies should reach.
-const GOAL: RunId = RunId { combination: u32::MAX, run: SHORT_RUNS };
+const GOAL_ID: RunId = RunId { combination: u32::MAX, run: CALIBRATION_RUN_NUMBER };
 
 pub(super) struct TopologiesCommand {
     /// With full paths in `set`, so that the changes of a variant can replace them.
@@ -76,8 +76,8 @@ impl TopologiesCommand {
             detectors: Vec::from_iter(detector),
             swept: Vec::new(),
         };
-        let own = change_kinds(document.clone(), &files, &tried)?.document;
-        let mut own = Variant::new(own, &files, Vec::new())?;
+        let own_document = change_kinds(document.clone(), &files, &tried)?.document;
+        let mut own = Variant::new(own_document, &files, Vec::new())?;
         // The compared topologies get a fixed timeout. If the scenario has another detector, its
         // topology can therefore appear twice: as it is under the name "yours", and with a timeout.
         let has_other_detector = tried.detectors.iter().any(|kind| kind != "timeout");
@@ -129,7 +129,7 @@ impl TopologiesCommand {
         // What needs too much memory is refused before the user has waited for the others.
         if !workspace.is_read_only {
             for variant in &self.variants {
-                workspace.session.threads_for_trials(variant.scenario())?;
+                workspace.session.admit_trials(variant.scenario())?;
             }
         }
 
@@ -152,7 +152,7 @@ impl TopologiesCommand {
     /// it is, or [`Self::results`] would take the runs of a preview for those of another variant.
     fn calibrate_all(&self, workspace: &mut Workspace) -> Result<Vec<Calibrated<'_>>, Error> {
         let own = self.own_scenario();
-        let goal = workspace.trials(GOAL, own, |workers| Goal::of(own, workers))?;
+        let goal = workspace.trials(GOAL_ID, own, |workers| Goal::of(own, workers))?;
 
         let mut cheapest_first = Vec::from_iter(&self.variants);
         sort_by_number(&mut cheapest_first, |variant| RunCost::of(variant.scenario()).messages);
@@ -163,7 +163,7 @@ impl TopologiesCommand {
             workspace.finish_runs(preview(&plan_of(&calibrated), 1), &mut [])?;
 
             // An answer so far ends at the first variant whose timeout is not stored yet.
-            let id = RunId { combination: cell, run: SHORT_RUNS };
+            let id = RunId { combination: cell, run: CALIBRATION_RUN_NUMBER };
             if let Some(unfinished) = &mut workspace.unfinished
                 && !workspace.journal.contains(id)
             {
@@ -192,7 +192,7 @@ impl TopologiesCommand {
 
         let mut rows = Vec::new();
         for (cell, Calibrated { variant, changes, worst_node, .. }) in (0..).zip(calibrated) {
-            if !workspace.leaves_out(&plan, cell, || variant.name.to_owned()) {
+            if !workspace.skip_if_unfinished(&plan, cell, || variant.name.to_owned()) {
                 let result = workspace.result(&plan, cell)?;
                 rows.push(ComparedTopology { variant, changes, result, worst_node });
             }

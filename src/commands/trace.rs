@@ -48,12 +48,12 @@ pub(crate) struct WrittenTrace {
 
 pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<WrittenTrace, Error> {
     let TraceRequest { run, max_events, .. } = *request;
-    let input = session.with_protocols(request.scenario.clone());
+    let input = session.add_protocols_to(request.scenario.clone());
     let scenario = &input.read()?;
     check_run(run, scenario)?;
     let mut window = time_window(request, scenario.duration)?;
     let (selects, nodes) = selector(request.nodes.as_ref(), scenario)?;
-    let control = session.control_single_runs(scenario, 1)?;
+    let control = session.admit_single_runs(scenario, 1)?;
     let filter = EventFilter { from: window.from, until: window.until, max_events, selects };
 
     let mut error = None;
@@ -84,11 +84,11 @@ fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
     let in_window =
         format!("note: the trace contains the first {written} of {all} events, up to {until} s");
 
-    let written = active_before.len();
-    let all = written as u64 + omitted_before;
+    let written_before = active_before.len();
+    let all_before = written_before as u64 + omitted_before;
     let before_window = format!(
-        "note: the trace contains {written} of {all} earlier events that describe the state at its \
-         start"
+        "note: the trace contains {written_before} of {all_before} earlier events that describe the \
+         state at its start"
     );
 
     match (omitted, omitted_before) {
@@ -127,18 +127,19 @@ fn selector(
     scenario: &Scenario,
 ) -> Result<(EventSelector, Option<String>), Error> {
     let Some(nodes) = nodes else { return Ok((Arc::new(|_| true), None)) };
-    let (option, selectors) = match nodes {
-        TracedNodes::Of(selectors) => ("of", selectors),
-        TracedNodes::Among(selectors) => ("among", selectors),
+    let (option, node_list) = match nodes {
+        TracedNodes::Of(node_list) => ("of", node_list),
+        TracedNodes::Among(node_list) => ("among", node_list),
     };
-    let ranges = select_nodes(scenario, &format!("--{option}"), selectors)?;
+    let ranges = select_nodes(scenario, &format!("--{option}"), node_list)?;
     let is_selected =
         move |(_, node): (&str, NodeId)| ranges.iter().any(|range| range.contains(&node.0));
     let selects: EventSelector = match nodes {
         TracedNodes::Of(_) => {
+            // An event without nodes, such as a fault of the network, is always included.
             Arc::new(move |event| event.nodes().next().is_none() || event.nodes().any(&is_selected))
         }
         TracedNodes::Among(_) => Arc::new(move |event| event.nodes().all(&is_selected)),
     };
-    Ok((selects, Some(format!("{option} {selectors}"))))
+    Ok((selects, Some(format!("{option} {node_list}"))))
 }

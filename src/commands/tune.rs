@@ -28,7 +28,7 @@ pub(super) struct TuneCommand {
     effective_input: ScenarioInput,
     question: Question,
     /// Whether the request asks for the chart of the trade-off.
-    with_curves: bool,
+    with_trade_off_chart: bool,
 }
 
 impl TuneCommand {
@@ -39,7 +39,7 @@ impl TuneCommand {
         goals: Goals,
         keep: &[String],
         over: &[Assignment],
-        with_curves: bool,
+        with_trade_off_chart: bool,
     ) -> Result<TuneCommand, Error> {
         let mut effective_input = with_own_packet_loss(input)?;
         let users_scenario = effective_input.read()?;
@@ -55,7 +55,7 @@ impl TuneCommand {
 
         let files = effective_input.input_files();
         let question = Question::new(document, files, &effective_input.set, goals, keep, over)?;
-        Ok(TuneCommand { effective_input, question, with_curves })
+        Ok(TuneCommand { effective_input, question, with_trade_off_chart })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -72,7 +72,7 @@ impl TuneCommand {
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         // The scenario's own number of runs is chosen for `run`, and can take long.
         let replications = self.effective_input.replications.unwrap_or(1);
-        let mut steps = NumberedSteps { workspace, count: 0, replications };
+        let mut steps = NumberedSteps { workspace, next_step: 0, replications };
         let sweep_command = |sweep| self.command_for(sweep);
         let mut advice =
             self.question.answer(&mut steps, NumberedSteps::plain_runs, sweep_command)?;
@@ -80,9 +80,9 @@ impl TuneCommand {
         // The charts take longer than the review, so only a report that shows them gets them.
         let chosen = &advice.tuning.chosen;
         let has_all_charts = workspace.detail == Detail::Charts;
-        if (has_all_charts || self.with_curves) && chosen.cluster_works() {
+        if (has_all_charts || self.with_trade_off_chart) && chosen.cluster_works() {
             let settings = &self.question.settings;
-            let threads = workspace.session.threads_for_trials(&settings.current)?;
+            let threads = workspace.session.admit_trials(&settings.current)?;
             let workers = Workers { control: &workspace.control, threads };
 
             // After Ctrl-C, the trials fail too. The workspace is checked before their result,
@@ -134,10 +134,12 @@ fn has_own_conditions(input: &ScenarioInput, scenario: &Scenario) -> bool {
 /// cases: if they lose more packets than the file, and if they come from pings, which have measured
 /// the real loss.
 fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
-    let mut kept = input.clone();
+    let mut with_file_loss = input.clone();
     match &input.conditions {
-        None => return Ok(kept),
-        Some(ConditionsInput::Measured { ping, .. }) if !ping.is_empty() => return Ok(kept),
+        None => return Ok(with_file_loss),
+        Some(ConditionsInput::Measured { ping, .. }) if !ping.is_empty() => {
+            return Ok(with_file_loss);
+        }
         Some(_) => (),
     }
 
@@ -145,20 +147,19 @@ fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
     for key in ["network.bursts", "network.loss"] {
         if let Some(value) = file.at(key) {
             // It comes first, so that the user's own --set overrules it.
-            kept.set.insert(0, Assignment::new(key, &value.kind));
+            with_file_loss.set.insert(0, Assignment::new(key, &value.kind));
         }
     }
 
     let loss_of =
         |input: &ScenarioInput| Ok::<_, Error>(input.read()?.network.default.packet_loss());
-    Ok(if loss_of(&kept)? >= loss_of(input)? { kept } else { input.clone() })
+    Ok(if loss_of(&with_file_loss)? >= loss_of(input)? { with_file_loss } else { input.clone() })
 }
 
 /// The steps of a search. They are stored under their numbers, so that the search can be resumed.
 struct NumberedSteps<'a> {
     workspace: &'a mut Workspace,
-    /// The number of steps so far, and so the number of the next one.
-    count: u32,
+    next_step: u32,
     /// How many runs [`Self::plain_runs`] simulates.
     replications: u32,
 }
@@ -167,8 +168,8 @@ impl NumberedSteps<'_> {
     /// The step that simulates ordinary runs instead of trials, to count false positives.
     fn plain_runs(&mut self, scenario: &Scenario) -> Result<CellResult, Error> {
         let scenario = Scenario { replications: self.replications, ..scenario.clone() };
-        let plan = Plan::of_step(self.count, vec![scenario]);
-        self.count += 1;
+        let plan = Plan::of_step(self.next_step, vec![scenario]);
+        self.next_step += 1;
         self.workspace.finish_runs(Runner::new(&plan), &mut [])?;
         self.workspace.only_result(&plan)
     }
@@ -180,8 +181,8 @@ impl Steps for NumberedSteps<'_> {
         scenario: &Scenario,
         simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        let id = RunId { combination: self.count, run: 0 };
-        self.count += 1;
+        let id = RunId { combination: self.next_step, run: 0 };
+        self.next_step += 1;
         self.workspace.trials(id, scenario, simulate)
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The run is simulated twice: to find the incident, and to record the events around it.
 //! There are two kinds of answer. Where hbsim knows the causes of wrong opinions, [`diagnose`]
-//! names the cause, and tries remedies in further runs. Otherwise [`show_evidence`] lists events.
+//! names the cause, and tries remedies in further runs. Otherwise there is only [`list_events`].
 //!
 //! The user can choose the [`Topic`], for example with `--crash 2`. Otherwise the answer is about
 //! the gravest thing that has happened in the run.
@@ -56,20 +56,20 @@ pub(super) fn why(
     let scenario = &input.read()?;
     check_run(run, scenario)?;
     let repetitions = 2;
-    let control = &session.control_single_runs(scenario, repetitions)?;
+    let control = &session.admit_single_runs(scenario, repetitions)?;
 
     let can_diagnose = scenario.knows_causes() && topic != Topic::First(FirstFailure::TwoLeaders);
     let diagnosis =
         if can_diagnose { diagnose(input, scenario, run, topic, control)? } else { None };
     let report = match diagnosis {
         Some(report) => report,
-        None => show_evidence(input, scenario, run, topic, control)?,
+        None => list_events(input, scenario, run, topic, control)?,
     };
     Ok(Report { title: scenario.name.clone(), warnings: scenario.side_effects.clone(), ..report })
 }
 
-/// Only lists the events.
-fn show_evidence(
+/// Lists the events that led to the incident, without naming a cause.
+fn list_events(
     input: &ScenarioInput,
     scenario: &Scenario,
     run: u32,
@@ -132,8 +132,7 @@ fn diagnose(
     let history = if is_by_majority { output.history.as_ref() } else { None };
 
     let topic = match topic {
-        // `why` never asks for a diagnosis of two leaders, so this is the first false positive.
-        Topic::First(_) => match opinion_behind_false_positive(outcome) {
+        Topic::First(FirstFailure::FalsePositive) => match opinion_behind_false_positive(outcome) {
             Some((number, _)) => Topic::WrongOpinion(number),
             None => return Ok(None),
         },
@@ -154,11 +153,11 @@ fn diagnose(
         scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
     // A student is to find the cure without help.
     let may_advise = !scenario.is_exercise();
-    let mut explanation = incident.explain(&events, &|setting| {
+    let mut explanation = incident.explain(&events, &|change| {
         if !may_advise || has_parameters {
             return None;
         }
-        let after = outcome_with(&[setting.to_owned()]);
+        let after = outcome_with(&[change.to_owned()]);
         let before = outcome_with(&[]);
         Some(Outcomes { before: before?, after: after? })
     });

@@ -40,10 +40,9 @@ pub(crate) struct Workspace {
     pub csv: DataFormat,
     /// Whether the user has asked for `detections.csv` in the folder.
     pub lists_detections: bool,
-    /// What the command has to say for the manifest of this folder.
+    /// The entries for the folder's manifest, which says how the results were made.
     pub manifest: Manifest,
-    /// The largest number of threads that were used.
-    pub threads: usize,
+    pub most_threads_used: usize,
 }
 
 /// How much of a report is needed. Each level includes those before it, and takes more time or
@@ -76,8 +75,12 @@ impl Workspace {
             csv: DataFormat::Csv { all_columns: false },
             lists_detections: false,
             manifest: Manifest::new(),
-            threads: 1,
+            most_threads_used: 1,
         }
+    }
+
+    pub(super) fn is_answer_so_far(&self) -> bool {
+        self.unfinished.is_some()
     }
 
     /// Simulates all runs that are not finished yet.
@@ -86,7 +89,7 @@ impl Workspace {
         mut runner: Runner<'_>,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
-        if self.unfinished.is_some() {
+        if self.is_answer_so_far() {
             // An answer so far has none of the details that sinks collect.
             return Ok(());
         }
@@ -95,8 +98,8 @@ impl Workspace {
         }
 
         let keeps_runs = !self.journal.is_on_disk();
-        runner.threads = self.session.threads_for(runner.plan, keeps_runs)?;
-        self.threads = self.threads.max(runner.threads);
+        runner.threads = self.session.admit(runner.plan, keeps_runs)?;
+        self.most_threads_used = self.most_threads_used.max(runner.threads);
         match runner.run(&mut self.journal, &self.control, sinks) {
             // Replace the plain error by one that says where the finished runs are.
             Err(error) if error == self.control.reason_to_stop() => self.check_interrupted(),
@@ -118,8 +121,8 @@ impl Workspace {
             return Err(missing_runs());
         }
 
-        let threads = self.session.threads_for_trials(scenario)?;
-        self.threads = self.threads.max(threads);
+        let threads = self.session.admit_trials(scenario)?;
+        self.most_threads_used = self.most_threads_used.max(threads);
         let result = simulate(Workers { control: &self.control, threads });
         // An interruption is checked first, because this error says where the finished runs are.
         self.check_interrupted()?;
@@ -128,8 +131,8 @@ impl Workspace {
         Ok(result)
     }
 
-    /// Whether an answer so far leaves out a cell. If so, its name is noted.
-    pub(super) fn leaves_out(
+    /// In an answer so far, notes the name of a cell that lacks runs. Returns whether it did so.
+    pub(super) fn skip_if_unfinished(
         &mut self,
         plan: &Plan,
         cell: u32,

@@ -46,6 +46,7 @@ impl Parts<'_> {
         notify: impl Fn(String),
     ) -> Result<(), Error> {
         let sweep = job.as_sweep()?;
+        // Merging must not simulate what the parts lack.
         workspace.is_read_only = true;
 
         // One file after the other, because a process can open only a limited number.
@@ -64,14 +65,14 @@ impl Parts<'_> {
         }
 
         let missing = sweep.unfinished_shards(self.first.shard.count, &workspace.journal);
-        let count = match missing.len() {
+        let shards_are = match missing.len() {
             0 => return Ok(()),
             1 => "1 shard is".to_owned(),
             count => format!("{count} shards are"),
         };
         let command = job.experiment.command();
         let folder = quote_for_shell(&self.folder.to_string_lossy());
-        let mut reason = format!("{count} not finished; to finish, run:");
+        let mut reason = format!("{shards_are} not finished; to finish, run:");
         for shard in missing {
             reason += &format!("\n  {command} --shard {shard} --out {folder} --resume");
         }

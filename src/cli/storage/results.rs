@@ -1,4 +1,7 @@
-//! Reads a folder of results again.
+//! Reads a folder that was written with `--out`, for `hbsim report` and `hbsim compare`.
+//!
+//! The folder has the request and a *journal* of all its runs. To make a report, the request is
+//! answered again from these runs.
 
 use std::path::{Path, PathBuf};
 
@@ -42,7 +45,7 @@ impl StoredResults {
             return Err(damaged());
         }
 
-        let request = session.with_protocols_in(experiment.request);
+        let request = session.add_protocols_to_request(experiment.request);
         Ok(StoredResults { folder: folder.to_path_buf(), request, journal })
     }
 
@@ -86,7 +89,7 @@ impl StoredResults {
         scenario.resolved()
     }
 
-    /// Adds the runs to the journal of a comparison, as those of this cell.
+    /// Adds the runs to the journal of a comparison, in which this scenario has position `cell`.
     pub(crate) fn copy_runs(&mut self, cell: u32, to: &mut Journal) -> Result<(), Error> {
         let plan = Plan::of_scenarios(vec![self.scenario()?.read()?]);
         for record in CellResult::read(&plan, 0, &mut self.journal)?.records {
@@ -120,20 +123,21 @@ pub(super) fn check_revision(
     path: &Path,
     session: &Session,
 ) -> Result<(), Error> {
-    if experiment.engine_revision == ENGINE_REVISION {
-        return experiment.check_protocols(session).map_err(|other| {
-            Error::invalid(format!("{} was made by {other}", shown(path))).with_help(
-                "use the program or the --protocol that made it, or run the simulation again",
-            )
-        });
+    if experiment.engine_revision != ENGINE_REVISION {
+        let stored = format!(
+            "version {} (engine revision {})",
+            printable(&experiment.version),
+            experiment.engine_revision
+        );
+        let current =
+            format!("version {} (engine revision {ENGINE_REVISION})", env!("CARGO_PKG_VERSION"));
+        let reason = format!("{} was made by {stored}, but this is {current}", shown(path));
+        return Err(Error::invalid(reason).with_help("run the simulation again"));
     }
 
-    let there = format!(
-        "version {} (engine revision {})",
-        printable(&experiment.version),
-        experiment.engine_revision
-    );
-    let here = format!("version {} (engine revision {ENGINE_REVISION})", env!("CARGO_PKG_VERSION"));
-    Err(Error::invalid(format!("{} was made by {there}, but this is {here}", shown(path)))
-        .with_help("run the simulation again"))
+    experiment.check_protocols(session).map_err(|other_protocol| {
+        Error::invalid(format!("{} was made by {other_protocol}", shown(path))).with_help(
+            "use the program or the --protocol that made it, or run the simulation again",
+        )
+    })
 }

@@ -3,6 +3,8 @@
 //! With `--out results`, each finished run is first added to the file `results.journal`, from which
 //! `--resume` can continue. At the end, the runs move into the folder `results`, and the journal is
 //! deleted. The folder also gets a *manifest*, which says how and when the results were made.
+//!
+//! With `--out summary.csv`, there is only the journal. The caller writes the CSV file.
 
 #![allow(
     clippy::disallowed_types,
@@ -22,15 +24,16 @@ use crate::commands::{Experiment, Workspace};
 /// The time between two attempts to open a journal that another process is writing.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Whether `--out` names one file for the summary. Then only the journal is kept here.
-pub(crate) fn is_single_table(out: &Path) -> bool {
+/// Whether `--out` names a file for the summary, instead of a folder.
+pub(crate) fn is_csv_file(out: &Path) -> bool {
     out.to_string_lossy().to_ascii_lowercase().ends_with(".csv")
 }
 
 /// Where an experiment is stored.
 pub(crate) struct Store<'a> {
     pub experiment: &'a Experiment,
-    pub folder: &'a Path,
+    /// The value of `--out`: a folder, or a CSV file.
+    pub out: &'a Path,
     /// Whether to continue an interrupted command.
     pub resume: bool,
     /// Whether to replace the results of another experiment.
@@ -40,21 +43,30 @@ pub(crate) struct Store<'a> {
     pub notify: fn(String),
 }
 
+/// What the folder already contains.
+enum EarlierResults {
+    Nothing,
+    SameExperiment(Journal),
+    OtherExperiment { difference: String },
+}
+
 impl Store<'_> {
     /// Opens the folder and its journal, so that errors are reported before the simulation.
     /// `inputs` are the files and folders that the command reads.
     pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
-        let mut name = self.folder.file_name().unwrap_or_default().to_os_string();
-        name.push(".journal");
-        if !is_single_table(self.folder) {
-            workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
+        let mut journal_name = self.out.file_name().unwrap_or_default().to_os_string();
+        journal_name.push(".journal");
+        if !is_csv_file(self.out) {
+            workspace.folder = Some(ResultsFolder::create(self.out, inputs)?);
         }
-        self.open_journal(workspace, &self.folder.with_file_name(name), Shard::ALL)?;
+        self.open_journal(workspace, &self.out.with_file_name(journal_name), Shard::ALL)?;
 
-        match self.earlier_runs()? {
+        match self.earlier_results() {
             // Finished results are not simulated again.
-            Some(mut earlier) if self.resume => workspace.journal.import(&mut earlier),
-            _ => Ok(()),
+            EarlierResults::SameExperiment(mut runs) if self.resume => {
+                workspace.journal.import(&mut runs)
+            }
+            earlier => self.check_may_replace(earlier),
         }
     }
 
@@ -62,7 +74,7 @@ impl Store<'_> {
     pub(crate) fn open_part(&self, workspace: &mut Workspace, shard: Shard) -> Result<(), Error> {
         self.open_journal(
             workspace,
-            &self.folder.join(format!("{}-of-{}.part", shard.number, shard.count)),
+            &self.out.join(format!("{}-of-{}.part", shard.number, shard.count)),
             shard,
         )
     }
@@ -80,13 +92,13 @@ impl Store<'_> {
                 .with_help("use --resume to continue, or delete the file to start again"));
         }
 
-        let mut is_waiting = false;
+        let mut has_notified = false;
         workspace.journal = loop {
             if let Some(journal) = Journal::open_unless_locked(path, self.experiment, shard)? {
                 break journal;
             }
-            if !is_waiting {
-                is_waiting = true;
+            if !has_notified {
+                has_notified = true;
                 (self.notify)(format!("another process is writing {name}; waiting until it ends"));
             }
             std::thread::sleep(RETRY_INTERVAL);
@@ -103,37 +115,42 @@ impl Store<'_> {
         Ok(())
     }
 
-    /// Only checks that the results could be written. `inputs` are the files and folders that the
-    /// command reads.
-    pub(crate) fn check(&self, inputs: &[PathBuf]) -> Result<(), Error> {
-        ResultsFolder::create(self.folder, inputs)?;
-        self.earlier_runs().map(drop)
+    /// Checks that the results could be written, by creating their temporary folder and dropping it
+    /// again. `inputs` are the files and folders that the command reads.
+    pub(crate) fn check_writable(&self, inputs: &[PathBuf]) -> Result<(), Error> {
+        drop(ResultsFolder::create(self.out, inputs)?);
+        self.check_may_replace(self.earlier_results())
     }
 
-    /// The runs in the folder, if they belong to this experiment. Those of another one are only
-    /// replaced with `--replace`.
-    fn earlier_runs(&self) -> Result<Option<Journal>, Error> {
-        let records = self.folder.join(RECORDS);
+    fn earlier_results(&self) -> EarlierResults {
+        let records = self.out.join(RECORDS);
         if !records.is_file() {
-            return Ok(None);
+            return EarlierResults::Nothing;
         }
-        let difference = match Journal::read(&records) {
-            Ok(Some(stored)) => match self.experiment.difference(&stored.experiment) {
-                None => return Ok(Some(stored.journal)),
-                Some(difference) => difference,
-            },
-            _ => "its records cannot be read".to_owned(),
+        let Ok(Some(stored)) = Journal::read(&records) else {
+            let difference = "its records cannot be read".to_owned();
+            return EarlierResults::OtherExperiment { difference };
         };
-
-        if self.replace {
-            return Ok(None);
+        match self.experiment.difference(&stored.experiment) {
+            None => EarlierResults::SameExperiment(stored.journal),
+            Some(difference) => EarlierResults::OtherExperiment { difference },
         }
-        let reason = format!("it holds those of another experiment: {difference}");
-        Err(Error::system(format!("cannot write results to {}: {reason}", shown(self.folder)))
-            .with_help("use another folder, or --replace"))
     }
 
-    /// Adds the runs and the manifest to the folder, and puts it in its place.
+    /// The results of another experiment are only replaced with `--replace`.
+    fn check_may_replace(&self, earlier: EarlierResults) -> Result<(), Error> {
+        match earlier {
+            EarlierResults::OtherExperiment { difference } if !self.replace => {
+                let reason = format!("it holds those of another experiment: {difference}");
+                Err(Error::system(format!("cannot write results to {}: {reason}", shown(self.out)))
+                    .with_help("use another folder, or --replace"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Adds the runs and the manifest to the folder, and gives it its final name. Also deletes the
+    /// journal, which is all there is to do for a CSV file.
     pub(crate) fn finish(&self, workspace: &mut Workspace) -> Result<(), Error> {
         let Some(folder) = workspace.folder.take() else {
             workspace.journal.delete();
@@ -147,7 +164,7 @@ impl Store<'_> {
         workspace.add_to_manifest("command", self.experiment.command());
         workspace.add_to_manifest("finished_unix_s", now.map_or(0, |age| age.as_secs() as i64));
         workspace.add_to_manifest("wall_s", self.started.elapsed().as_secs_f64());
-        workspace.add_to_manifest("threads", workspace.threads as i64);
+        workspace.add_to_manifest("threads", workspace.most_threads_used as i64);
         workspace.add_to_manifest("events", workspace.control.progress().events as i64);
         workspace.add_to_manifest(
             "machine",

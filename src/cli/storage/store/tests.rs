@@ -44,7 +44,8 @@ fn sweep(folder: &Path, session: &Session) -> Result<usize, Error> {
     let job = Job::prepare(Request::Sweep { scenario, axes, filters: Vec::new() }, session)?;
     let experiment = &job.experiment;
     let started = Instant::now();
-    let store = Store { experiment, folder, resume: true, replace: false, started, notify: drop };
+    let store =
+        Store { experiment, out: folder, resume: true, replace: false, started, notify: drop };
 
     let mut workspace = Workspace::new(session);
     store.open(&mut workspace, &[])?;
