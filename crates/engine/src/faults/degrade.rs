@@ -13,10 +13,6 @@ use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
 };
 
-/// The links of the node that an occurrence of the fault hits. The engine takes that node if the
-/// list is empty.
-pub(super) const LINKS_OF_TARGET: DegradedLinks = DegradedLinks::ToAndFrom(Vec::new());
-
 hbsim_base::table! {
     /// Links have more latency or loss, but messages still pass.
     pub struct Degrade(context: FaultReadContext<'_>) {
@@ -73,7 +69,7 @@ impl Fault for Degrade {
         let nodes_hit_separately =
             self.nodes.as_ref().filter(|nodes| !self.timing.hits_together(nodes));
         let links = if nodes_hit_separately.is_some() {
-            LINKS_OF_TARGET
+            DegradedLinks::AROUND_TARGET
         } else if let Some(nodes) = &self.nodes {
             DegradedLinks::ToAndFrom(nodes.fixed_set().to_vec())
         } else if let Some(Links { from, to }) = &self.links {

@@ -10,7 +10,6 @@ use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::{Span, Time};
 
-use super::degrade::LINKS_OF_TARGET;
 use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, Target};
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
@@ -86,7 +85,10 @@ impl ReplayEvent {
             ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
                 let loss = self.loss.unwrap_or_default();
-                (FaultTarget::Node(node), degradation(LINKS_OF_TARGET, loss, Span::ZERO))
+                (
+                    FaultTarget::Node(node),
+                    degradation(DegradedLinks::AROUND_TARGET, loss, Span::ZERO),
+                )
             }
             ReplayKind::Latency => {
                 let sender = node.0..node.0 + 1;

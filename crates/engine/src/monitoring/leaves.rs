@@ -2,7 +2,8 @@
 //!
 //! A subject that has left counts as dead, and `rejoins` remembers that it is awaited. For example,
 //! take an `initial_delay` of 10 s and a timeout of 3 s. If the new process starts at 60 s, its
-//! heartbeats are ignored until 70 s. `restart_timeouts` then gives it until 73 s to be heard.
+//! heartbeats are ignored until 70 s. If an action restarts or fences nodes, `restart_timeouts`
+//! then gives it until 73 s to be heard.
 //!
 //! What an observer knows of a subject is in one of two places: usually in the *slot* of the pair,
 //! and in gossip in an *entry* of the observer's table.

@@ -142,7 +142,7 @@ pub(crate) struct ClusterView<'a, N> {
     /// Its state.
     pub state: &'a N,
     /// The state of any node that is up.
-    pub state_of: &'a dyn Fn(NodeId) -> Option<&'a N>,
+    pub state_if_up: &'a dyn Fn(NodeId) -> Option<&'a N>,
     /// All nodes.
     pub cluster: Cluster,
     /// The current time.

@@ -435,7 +435,8 @@ pub enum DegradedLinks {
 }
 
 impl DegradedLinks {
-    const AROUND_TARGET: DegradedLinks = DegradedLinks::ToAndFrom(Vec::new());
+    /// The links of whichever node an occurrence of the fault hits.
+    pub(crate) const AROUND_TARGET: DegradedLinks = DegradedLinks::ToAndFrom(Vec::new());
 }
 
 /// A set of nodes, as ranges of their numbers.

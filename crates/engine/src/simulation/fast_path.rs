@@ -337,14 +337,14 @@ fn exchange_of<T: FullTopology>(
     receivers: &mut Vec<NodeId>,
 ) -> Option<Exchange> {
     let SimulationState { node_order, node_states, setup, now, .. } = &run.state;
-    let state_of = |node| {
+    let state_if_up = |node| {
         let index = node_order.index_of(node);
         node_states[index].is_up().then(|| &run.nodes[index])
     };
     let view = ClusterView {
         me: node_order.node_at(sender),
         state: &run.nodes[sender],
-        state_of: &state_of,
+        state_if_up: &state_if_up,
         cluster: setup.cluster,
         now: *now,
     };

@@ -397,7 +397,7 @@ impl Shortcuts for Pull {
         let Timer::Probe(subject, due_time) = timer else { return None };
         let prober = view.state.as_ref()?;
 
-        let is_down = (view.state_of)(subject).is_none();
+        let is_down = (view.state_if_up)(subject).is_none();
         let needs_events = if is_down {
             // Each probe fails. The fast path can only skip them if they follow the schedule.
             self.has_irregular_probes()

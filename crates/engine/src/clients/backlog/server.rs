@@ -152,8 +152,10 @@ impl Server {
             Some(Disruption::START)
         } else if statuses.contains(&Status::Hung) {
             Some(Disruption::HANG)
-        } else if is_paused || is_cut_off {
+        } else if is_paused {
             Some(Disruption::PAUSE)
+        } else if is_cut_off {
+            Some(Disruption::OUTAGE)
         } else {
             None
         };
@@ -246,6 +248,7 @@ impl Server {
     /// Whether the node has too much work, or none although it could work.
     pub(super) fn is_strained(&self) -> bool {
         match self.disruption {
+            // An action has stopped the node, although it was healthy.
             Some(disruption) => disruption.cause == FailureCause::FalsePositive,
             None => {
                 self.is_removed

@@ -91,10 +91,7 @@ impl FaultTimes {
 fn affects_other_nodes(effect: &FaultEffect) -> bool {
     match effect {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),
-        FaultEffect::Degradation(degradation) => {
-            let only_links_of_target = DegradedLinks::ToAndFrom(Vec::new());
-            degradation.links != only_links_of_target
-        }
+        FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::AROUND_TARGET,
         FaultEffect::Crash { .. }
         | FaultEffect::Hang
         | FaultEffect::Leave { .. }

@@ -33,7 +33,7 @@ impl Shortcuts for Leader {
         let mut living = 1; // The leader itself.
         for node in others(view.cluster, view.me) {
             receivers.push(node);
-            let Some(follower) = (view.state_of)(node) else { continue };
+            let Some(follower) = (view.state_if_up)(node) else { continue };
             let is_either_considered_dead =
                 leader.deaths.contains(node) || leader.deaths.contains(view.me);
             if is_either_considered_dead || !follower.is_in_step_with(view.me, leader) {
