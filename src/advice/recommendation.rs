@@ -33,7 +33,7 @@ use space::{Aim, SearchSpace};
 /// Round values are about this factor apart.
 const ROUND_STEP: f64 = 1.1;
 /// Two times differ *clearly* from this factor on. A smaller difference may come from rounding.
-const CLEAR_FACTOR: f64 = ROUND_STEP;
+const NOTICEABLE_RATIO: f64 = ROUND_STEP;
 
 /// The result of a search.
 pub(crate) struct Tuning {

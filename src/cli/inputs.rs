@@ -153,22 +153,28 @@ fn unpacked(path: &str, limit: u64) -> io::Result<Vec<u8>> {
 
 /// Reads a file, standard input or a built-in scenario, and combines it with `changes`.
 pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<ScenarioInput, Error> {
-    let path = Path::new(name);
-    let (found, folder) = match ScenarioInput::built_in(name) {
-        Ok(built_in) if !is_file_or_stdin(name) => (built_in, None),
-        // The name is neither built in nor on the disk. The error suggests similar names.
-        Err(unknown) if name != "-" && matches!(path.try_exists(), Ok(false)) => {
-            return Err(unknown);
-        }
-        // Operators often have a folder with the name of their product, such as `kafka`. The error
-        // lists the presets of that product.
-        Err(product) if path.is_dir() && presets_of(name).next().is_some() => return Err(product),
-        _ => (ScenarioInput::new(file_name(name), &read_text(name)?), path.parent()),
-    };
-
+    let ScenarioInput { name, text, files, folder, .. } = find_scenario(name)?;
     // A built-in scenario gets the current folder, because `--set` can name files there.
-    let folder = Some(folder.map(Path::to_path_buf).unwrap_or_default());
-    Ok(ScenarioInput { name: found.name, text: found.text, files: found.files, folder, ..changes })
+    let folder = folder.or(Some(PathBuf::new()));
+    Ok(ScenarioInput { name, text, files, folder, ..changes })
+}
+
+fn find_scenario(name: &str) -> Result<ScenarioInput, Error> {
+    let path = Path::new(name);
+    if !is_file_or_stdin(name) {
+        // The error for an unknown name suggests similar ones. It also helps operators who have a
+        // folder with the name of their product, such as `kafka`: it lists that product's presets.
+        let built_in = ScenarioInput::built_in(name);
+        let is_missing = matches!(path.try_exists(), Ok(false));
+        let is_folder_of_product = path.is_dir() && presets_of(name).next().is_some();
+        if built_in.is_ok() || is_missing || is_folder_of_product {
+            return built_in;
+        }
+    }
+
+    let mut scenario = ScenarioInput::new(file_name(name), &read_text(name)?);
+    scenario.folder = path.parent().map(Path::to_path_buf);
+    Ok(scenario)
 }
 
 /// Whether a name is `-` or an existing file, which then wins over something built in of that name.

@@ -38,5 +38,5 @@ pub(super) fn list(arguments: &ListArguments) -> Result<Status, Error> {
         Some("systems") => Session::new().answer(&Request::ListSystems)?,
         Some(product) => list_presets(product)?,
     };
-    arguments.format.print(&report, /* all */ false, /* all_columns */ true)
+    arguments.format.print(&report, /* with_details */ false, /* all_columns */ true)
 }

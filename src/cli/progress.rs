@@ -50,7 +50,8 @@ pub(super) fn clock() -> f64 {
 pub(super) struct ProgressDisplay {
     bar: ProgressBar,
     window: Window,
-    /// When the first progress was reported. Short runs before that say nothing about the rest.
+    /// When the progress first rose above zero. The remaining time is estimated from then on,
+    /// because the preparations before that say nothing about the speed of the runs.
     work_began: OnceLock<Duration>,
     /// The note about a long wait is considered only once.
     long_wait_note: Once,
@@ -123,11 +124,11 @@ impl ProgressDisplay {
             self.bar.reset_elapsed();
         }
         let elapsed = self.bar.elapsed();
-        // The remaining time is estimated from the time since the progress first rose above zero.
-        let time_working = match progress.share_done {
-            0.0 => Duration::ZERO,
-            _ => elapsed.saturating_sub(*self.work_began.get_or_init(|| elapsed)),
-        };
+        let mut time_working = Duration::ZERO;
+        if progress.share_done != 0.0 {
+            let work_began = *self.work_began.get_or_init(|| elapsed);
+            time_working = elapsed.saturating_sub(work_began);
+        }
         if elapsed < SHOW_BAR_AFTER || self.bar.is_finished() {
             return Ok(());
         }

@@ -4,8 +4,8 @@
 //! There are two kinds of answer. Where hbsim knows the causes of wrong opinions, [`diagnose`]
 //! names the cause, and tries remedies in further runs. Otherwise there is only [`list_events`].
 //!
-//! The user can choose the [`Topic`], for example with `--crash 2`. Otherwise the answer is about
-//! the gravest thing that has happened in the run.
+//! The user can choose the [`Topic`], for example with `--crash 2`. Otherwise a diagnosis takes the
+//! longest wrong opinion that the majority shared, or else the first wrong opinion or crash.
 
 use hbsim_base::error::Error;
 use hbsim_base::units::Span;

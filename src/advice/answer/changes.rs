@@ -91,6 +91,7 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
     [texts, changed_deadlines].concat()
 }
 
+/// Whether an assignment sets `key`, or a longer key that begins with `key`.
 fn assigns_to(assignment: &str, key: &str) -> bool {
     assignment.starts_with(key)
 }

@@ -15,7 +15,7 @@ use hbsim_base::error::Error;
 use hbsim_base::units::sort_by_number;
 
 use super::space::{Aim, SearchSpace, has_same_timeout};
-use super::{CLEAR_FACTOR, ROUND_STEP};
+use super::{NOTICEABLE_RATIO, ROUND_STEP};
 use crate::advice::goals::GoalKind;
 use crate::advice::lines;
 use crate::advice::review::{Reviewer, Steps};
@@ -97,7 +97,7 @@ impl<S: Steps> Search<'_, '_, S> {
         let mut confirmed = Vec::new();
         let mut best_time = f64::INFINITY;
         for proposal in proposals {
-            if proposal.detection <= CLEAR_FACTOR * best_time
+            if proposal.detection <= NOTICEABLE_RATIO * best_time
                 && let Some(setting) = self.confirm(proposal)?
             {
                 let detection = self.detection_time(&setting, Effort::ROUGH)?;
@@ -109,7 +109,8 @@ impl<S: Steps> Search<'_, '_, S> {
         sort_by_number(&mut confirmed, |(one, _)| {
             lines::distance(one, &self.space.current.setting)
         });
-        let smallest = confirmed.into_iter().find(|(_, time)| *time <= CLEAR_FACTOR * best_time);
+        let smallest =
+            confirmed.into_iter().find(|(_, time)| *time <= NOTICEABLE_RATIO * best_time);
         Ok(smallest.map(|(setting, _)| setting))
     }
 
@@ -214,7 +215,7 @@ impl<S: Steps> Search<'_, '_, S> {
         // An earlier line only gives way to one that is clearly faster. The current setting has no
         // such preference, so the factor is cancelled for it.
         let mut fastest = None;
-        let mut time_to_beat = CLEAR_FACTOR * self.space.current.detection.value;
+        let mut time_to_beat = NOTICEABLE_RATIO * self.space.current.detection.value;
         for line in self.space.groups_of_lines().iter().flatten() {
             let mut candidates = self.space.settings_along(line);
             candidates.retain(|one| one.is_round);
@@ -229,7 +230,7 @@ impl<S: Steps> Search<'_, '_, S> {
                 return Ok(Some(setting.clone()));
             }
             let time = self.detection_time(setting, Effort::ROUGH)?;
-            if CLEAR_FACTOR * time < time_to_beat {
+            if NOTICEABLE_RATIO * time < time_to_beat {
                 fastest = Some(setting.clone());
                 time_to_beat = time;
             }

@@ -17,7 +17,7 @@
 
 use hbsim_base::units::Span;
 
-use super::CLEAR_FACTOR;
+use super::NOTICEABLE_RATIO;
 use crate::advice::goals::Goals;
 use crate::advice::lines;
 use crate::advice::node_fault::NodeFault;
@@ -113,12 +113,15 @@ impl<'a> SearchSpace<'a> {
         };
 
         let covers_delay = INTERVAL_PER_DELAY * goals.length_of(NodeFault::Slow).seconds();
-        let (detection_time, longest) = match self.aim {
-            Aim::LongestWithin(limit) => (limit, covers_delay),
-            Aim::ShortestSafe => (
-                self.settings.current.time_scale().longest_timeout,
-                covers_delay.max(goals.longest_fault().unwrap_or_default().seconds()),
-            ),
+        let longest_fault = goals.longest_fault().unwrap_or_default().seconds();
+        let longest = match self.aim {
+            Aim::LongestWithin(_) => covers_delay,
+            Aim::ShortestSafe => covers_delay.max(longest_fault),
+        };
+
+        let detection_time = match self.aim {
+            Aim::LongestWithin(limit) => limit,
+            Aim::ShortestSafe => self.settings.current.time_scale().longest_timeout,
         };
         let shortest = (detection_time / MOST_HEARTBEATS).max(shortest_for_messages);
         lines::interval_ladder(&self.settings.intervals, shortest, longest, shortest_for_messages)
@@ -139,8 +142,8 @@ impl<'a> SearchSpace<'a> {
             return Vec::new();
         }
 
-        // Safety is no reason to shorten the timeout. A compromise that gives up the goal for the
-        // detection time may still come down to that goal.
+        // Safety is no reason to shorten the timeout, but a goal for the detection time is. With a
+        // timeout of 45 s and `--detect 20s`, the search for a safe value begins at 20 s.
         if let Aim::ShortestSafe = self.aim {
             let current = self.current.setting.longest_timeout();
             let shortest = current.min(detection.map_or(f64::INFINITY, Span::seconds));
@@ -174,5 +177,5 @@ impl<'a> SearchSpace<'a> {
 /// Whether the values of a line hardly change the time until a verdict.
 pub(super) fn has_same_timeout(line: &[Setting]) -> bool {
     let [first, .., last] = line else { return false };
-    last.longest_timeout() < CLEAR_FACTOR * first.longest_timeout()
+    last.longest_timeout() < NOTICEABLE_RATIO * first.longest_timeout()
 }

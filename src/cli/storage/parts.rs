@@ -16,7 +16,7 @@ use crate::commands::{Experiment, Job, Request, Session, Workspace, quote_for_sh
 pub(crate) struct Parts<'a> {
     folder: &'a Path,
     paths: Vec<PathBuf>,
-    /// The first part that has runs. All others must belong to the same sweep.
+    /// The first part with a complete header. All others must belong to the same sweep.
     first: StoredJournal<Experiment>,
     first_name: String,
 }
