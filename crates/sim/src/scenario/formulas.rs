@@ -140,6 +140,8 @@ fn steps_of(path: &str) -> Vec<String> {
 mod tests {
     use std::path::Path;
 
+    use hbsim_base::units::Span;
+
     use super::*;
     use crate::scenario::Scenario;
 
@@ -162,10 +164,29 @@ mod tests {
             (&["detector.timeout=max(3s, nodes * 1s)"], r#"timeout = "10s""#),
             (&["verdict.probation=2*timeout"], r#"probation = "13s""#),
             (&["verdict.probation=interval"], r#"probation = "2s""#),
+            (&["detector.timeout=round_up(1.1*3s, 100ms)"], r#"timeout = "3.3s""#),
+            (&["detector.timeout=round_down(4.1*1s, 100ms)"], r#"timeout = "4.1s""#),
+            (&["detector.timeout=4.1*1s"], r#"timeout = "4.1s""#),
             (&["name=3*interval"], r#"name = "3*interval""#),
         ] {
             let text = resolved(changes).expect("it is valid");
             assert!(text.contains(line), "{changes:?}: {text}");
+        }
+    }
+
+    #[test]
+    fn the_parts_of_a_timeout_are_never_longer_than_the_whole() {
+        for seconds in [1, 4, 5, 20, 100, 3_601, 86_401] {
+            for parts in 2..=12 {
+                let timeout = Span::from_secs(seconds);
+                let text = resolved(&[
+                    &format!("detector.timeout={timeout}"),
+                    &format!("topology.interval=timeout/{parts}"),
+                ]);
+                let interval = Span::from_nanos(timeout.nanos() / parts);
+                let line = format!("interval = \"{interval}\"");
+                assert!(text.expect("it is valid").contains(&line), "{timeout} / {parts}");
+            }
         }
     }
 
@@ -177,6 +198,7 @@ mod tests {
             ("detector.timeout=3 intervals", "write a formula such as"),
             ("detector.timeout=3*4", "is not a duration"),
             ("detector.timeout=interval-5s", "below zero"),
+            ("detector.timeout=round_up(interval, 0s)", "a multiple of zero"),
             ("detector.timeout=2*timeout", "in a circle"),
             ("topology.interval=timeout/3", "in a circle"),
         ] {

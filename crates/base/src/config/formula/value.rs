@@ -86,7 +86,9 @@ impl FormulaValue {
                 Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
             }
             Duration(nanos @ 0.0..) => {
-                Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
+                // Rounding up would make three times `timeout / 3` longer than the timeout.
+                let nanos = libm::floor(whole_if_close(nanos)) as u64;
+                Ok(ValueKind::Text(Span::from_nanos(nanos).min(Span::LONGEST).to_string()))
             }
             Text(text) => Ok(ValueKind::Text(text)),
             other => Err(format!("the result is {}", other.describe())),
@@ -135,13 +137,16 @@ impl FormulaValue {
     /// The result of one of the [`FUNCTIONS`], or why there is none.
     fn call(&self, function: &str, other: &FormulaValue) -> Result<FormulaValue, String> {
         let result = |a: f64, b: f64| match function {
-            "round_down" => libm::floor(a / b) * b,
-            "round_up" => libm::ceil(a / b) * b,
+            "round_down" => libm::floor(whole_if_close(a / b)) * b,
+            "round_up" => libm::ceil(whole_if_close(a / b)) * b,
             "max" => a.max(b),
             "min" => a.min(b),
             _ => unreachable!("{function} is no function"),
         };
         match (self, other) {
+            (_, Number(0.0) | Duration(0.0)) if function.starts_with("round") => {
+                Err("nothing can be rounded to a multiple of zero".to_owned())
+            }
             (Number(a), Number(b)) => Ok(Number(result(*a, *b))),
             (Duration(a), Duration(b)) => Ok(Duration(result(*a, *b))),
             _ => Err(self.type_mismatch(function, other)),
@@ -176,4 +181,15 @@ impl FormulaValue {
             _ => unreachable!("{operator} is no comparison"),
         })
     }
+}
+
+/// Removes the error of binary fractions before a number is rounded up or down. Without that,
+/// 1.1 × 30 would be 33.000000000000004, and be rounded up to 34.
+fn whole_if_close(number: f64) -> f64 {
+    /// An hour has so many nanoseconds that the relative tolerance alone would hide real fractions.
+    const MAX_ERROR: f64 = 0.01;
+
+    let whole = libm::round(number);
+    let tolerance = (RELATIVE_TOLERANCE * number.abs()).min(MAX_ERROR);
+    if (number - whole).abs() <= tolerance { whole } else { number }
 }
