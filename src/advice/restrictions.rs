@@ -9,9 +9,10 @@
 //! `--over` can name any key. Unless that is the interval, it takes the place of the timeout. So
 //! after `--over topology.fanout=2,3`, the axis `timeouts` has fanouts.
 
-use hbsim_base::config::{Assignment, parse_path};
-use hbsim_base::error::{Error, printable};
+use hbsim_base::config::{Assignment, ValueKind, parse_path};
+use hbsim_base::error::{Error, SourceLocation, printable};
 use hbsim_base::units::Span;
+use hbsim_sim::sweep::values_of_argument;
 
 use super::lines::interval_ladder;
 use crate::analysis::settings::axis::{Axis, without_float_error};
@@ -100,11 +101,16 @@ fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String>
         ));
     }
 
-    let range = values.split_once("..");
-    let words: Vec<&str> = match range {
-        Some((low, high)) => vec![low, high],
-        None => values.split(',').collect(),
+    let values = values_of_argument(values, &SourceLocation::Document)?.kind;
+    let is_range = !matches!(values, ValueKind::List(_));
+    let words: Vec<String> = match values {
+        ValueKind::List(items) => items.iter().map(|item| item.kind.without_quotes()).collect(),
+        range => range.without_quotes().splitn(2, "..").map(str::to_owned).collect(),
     };
+    if words.is_empty() {
+        return Err("the list of values is empty".to_owned());
+    }
+
     // For a new key, the first value shows whether it takes integers (steps of 1), decimals (steps
     // of 0.1) or durations.
     if axis.key != key || axis.is_fixed() {
@@ -124,13 +130,13 @@ fn choose_values(axis: &mut Axis, key: &str, values: &str) -> Result<(), String>
         {
             numbers.push(without_float_error(duration.seconds()));
         } else {
-            return Err(format!("`{}` is not a value of {}", printable(word), printable(key)));
+            return Err(format!("`{}` is not a value of {}", printable(&word), printable(key)));
         }
     }
     numbers.sort_unstable_by(f64::total_cmp);
 
     // A range stands for its two ends, and for all values of the axis between them.
-    if range.is_some() {
+    if is_range {
         let within = numbers[0]..numbers[1];
         numbers.splice(1..1, axis.values.iter().copied().filter(|value| within.contains(value)));
     }

@@ -73,7 +73,9 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
         intervals.all.clear();
     }
     if formulas.contains(&timeouts.key) {
-        timeouts.current = document.text_at(&timeouts.key).unwrap_or_default().replace(' ', "");
+        // Labels are shorter without spaces, but a minus would then become part of a name.
+        let terms = document.text_at(&timeouts.key).unwrap_or_default().split("- ");
+        timeouts.current = Vec::from_iter(terms.map(|term| term.replace(' ', ""))).join(" - ");
         timeouts.all = FORMULA_MARGINS.map(|margin| format!("{}{margin}", timeouts.current)).into();
     }
 
@@ -101,11 +103,7 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
         let short = key.rsplit('.').next().unwrap_or(&key);
         let can_shorten = settings.current.parameters.is_empty()
             && full_path(&document, short).as_ref() == Ok(&key);
-
-        // Values that are lists themselves, such as ranges, are written as a list of lists.
-        let values = all.join(",");
-        let values = if values.starts_with('[') { format!("[{values}]") } else { values };
-        axes.push(Assignment::new(if can_shorten { short } else { &key }, values));
+        axes.push(Assignment::new(if can_shorten { short } else { &key }, all.join(",")));
     }
     Ok(axes)
 }

@@ -27,6 +27,7 @@ mod arguments;
 mod axis;
 mod cases;
 mod cells;
+mod conditions;
 mod ranges;
 mod reading;
 mod setting;
@@ -39,7 +40,7 @@ use crate::scenario::{
     DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
     remove_empty_tables, set_key,
 };
-pub use arguments::split_axes;
+pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
 use cells::{PathSearch, SweepCells};
 use setting::Setting;

@@ -3,7 +3,7 @@
 use hbsim::{Request, ScenarioInput, Session};
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim, hbsim_ok, shows};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, shows};
 
 #[test]
 fn a_short_name_does_the_same_as_its_path() {
@@ -45,6 +45,7 @@ fn a_short_name_does_the_same_as_its_path() {
 fn a_natural_guess_does_the_same_as_what_it_stands_for() {
     for (command, guess, meant) in [
         ("run first --set ?", "latency=90ms", "latency={kind='constant',value='90ms'}"),
+        ("run first --set ?", "faults.0.kind=none", "faults.0={kind='none'}"),
         ("run first --set ?", "loss=5%", "loss=0.05"),
         ("run first --set latency={kind='normal',mean='9ms',?='2ms'}", "stddev", "deviation"),
         ("run first --set ?", "timeout=9s", "detector={kind='timeout',timeout='9s'}"),
@@ -178,4 +179,55 @@ fn every_way_to_change_the_size_keeps_the_regions() {
     assert_ne!(messages(&["run", "hierarchical", "--nodes", "40"]), expected);
     assert_eq!(messages(&["run", "hierarchical", "--set", "nodes=30"]), expected);
     assert_eq!(messages(&["sweep", "hierarchical", "--sweep", "nodes=30,40"]), expected);
+}
+
+const SMALL: &str = "duration = '1m'
+    cluster.nodes = 4
+    topology = { kind = 'centralized', interval = '1s' }
+    detector = { kind = 'timeout', timeout = '3s' }
+    network.loss = 0.3
+    faults = [{ kind = 'partition', groups = ['n0', 'm0'], at = '9s', for = '9s' }]\n";
+
+/// The digests of the rows of a command, which has the scenario on standard input.
+fn digests(scenario: &str, arguments: &[&str]) -> Vec<String> {
+    let output =
+        hbsim_with_input(scenario, &[arguments, &["--format=csv", "--all-columns"]].concat());
+    assert_eq!(output.code, Some(0), "{arguments:?}: {}", output.stderr);
+    let mut table = csv::Reader::from_reader(output.stdout.as_bytes());
+    let rows = table.deserialize::<std::collections::BTreeMap<String, String>>();
+    rows.map(|row| row.expect("a row")["digest"].clone()).collect()
+}
+
+#[test]
+fn set_and_both_kinds_of_sweep_read_a_key_and_its_values_alike() {
+    let preset = &ScenarioInput::built_in("zookeeper-session").expect("a preset").text[..];
+    for (scenario, (fixed_key, fixed_value), key, values) in [
+        (SMALL, ("topology.interval", "'2s'"), "groups", ["['n1','m0']", "['n2','m0']"]),
+        (SMALL, ("seed", "2"), "latency", ["'100ms'", "{kind='exponential',mean='1s'}"]),
+        (SMALL, ("seed", "2"), "timeout", ["'max(2s, interval)'", "'4s'"]),
+        (SMALL, ("seed", "2"), "detector", ["'phi'", "{kind='misses',misses=2}"]),
+        (SMALL, ("seed", "2"), "faults.0.kind", ["'none'", "'partition'"]),
+        (preset, ("sessionTimeout", "9000"), "topology.interval", ["'1s'", "'2s'"]),
+    ] {
+        let with = |scenario: &str, command: &str, option: &str, value: &str| {
+            let fixed = format!("{option}={fixed_key}={fixed_value}");
+            let varied = format!("{option}={key}={value}");
+            digests(scenario, &[command, "-", "--replications=1", &fixed, &varied])
+        };
+        let by_set = values.map(|value| with(scenario, "run", "--set", value)).concat();
+        assert_ne!(by_set[0], by_set[1], "{key}");
+
+        let list = values.join(",");
+        assert_eq!(with(scenario, "sweep", "--sweep", &list), by_set, "{key}");
+        let file = format!("{scenario}[sweep]\n{fixed_key} = [{fixed_value}]\n{key} = [{list}]");
+        assert_eq!(digests(&file, &["sweep", "-", "--replications=1"]), by_set, "{key}");
+    }
+}
+
+#[test]
+fn any_formula_for_the_timeout_can_be_swept_without_options() {
+    for formula in ["max(3s, 3*interval)", "4 * interval - interval"] {
+        let scenario = SMALL.replace("3s", formula);
+        assert_eq!(digests(&scenario, &["sweep", "-"]).len(), 9, "{formula}");
+    }
 }

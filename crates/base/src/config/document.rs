@@ -396,6 +396,14 @@ impl Value {
 }
 
 impl ValueKind {
+    /// The value as an option writes it: a text as it is, and anything else as TOML.
+    pub fn without_quotes(&self) -> String {
+        match self {
+            ValueKind::Text(text) => text.clone(),
+            other => other.to_string(),
+        }
+    }
+
     /// The value in words, for error messages.
     pub fn describe(&self) -> String {
         match self {

@@ -34,7 +34,9 @@ pub struct Formula {
 /// A path in a formula.
 #[derive(Clone, Debug)]
 pub struct FormulaPath {
-    /// The parts between its dots.
+    /// The path as it is written.
+    pub name: String,
+    /// The parts between its dots. They are replaced if the path is a short name.
     pub steps: Vec<String>,
     /// Its bytes in the formula.
     pub span: Range<usize>,
@@ -72,6 +74,12 @@ enum ExpressionKind {
 pub trait PathLookup {
     /// The value at a path, if there is one.
     fn lookup(&self, steps: &[String]) -> Option<FormulaValue>;
+}
+
+impl<F: Fn(&[String]) -> Option<FormulaValue>> PathLookup for F {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        self(steps)
+    }
 }
 
 /// Looks up values in a document.
@@ -118,6 +126,30 @@ impl Formula {
             ExpressionKind::Path(index) => Some(self.paths[index].steps.join(".")),
             _ => None,
         }
+    }
+
+    /// The texts with which the formula compares a path, each with its bytes in the formula.
+    pub fn texts_compared_with(&self, path: &str) -> Vec<(&str, Range<usize>)> {
+        let mut texts = Vec::new();
+        let mut unvisited = vec![&self.expression];
+        while let Some(part) = unvisited.pop() {
+            match &part.kind {
+                ExpressionKind::Not(inner) => unvisited.push(inner),
+                ExpressionKind::Operation(_, left, right) => {
+                    for (one, other) in [(left, right), (right, left)] {
+                        if let ExpressionKind::Path(index) = one.kind
+                            && self.paths[index].steps.join(".") == path
+                            && let ExpressionKind::Value(FormulaValue::Text(text)) = &other.kind
+                        {
+                            texts.push((text.as_str(), other.span.clone()));
+                        }
+                        unvisited.push(one);
+                    }
+                }
+                ExpressionKind::Value(_) | ExpressionKind::Path(_) => {}
+            }
+        }
+        texts
     }
 
     /// Evaluates a part that must be true or false.

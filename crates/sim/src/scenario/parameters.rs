@@ -34,6 +34,7 @@ use hbsim_base::error::Diagnostics;
 use hbsim_base::units::{Span, precise_number};
 use serde::{Deserialize, Serialize};
 
+use super::short_names::{items_at, text_at};
 use super::{Description, Scenario};
 pub(crate) use resolving::resolve;
 
@@ -160,6 +161,29 @@ impl Rule {
 }
 
 impl Parameter {
+    /// Whether a document declares a parameter of this name.
+    pub(crate) fn exists_in(document: &Document, name: &str) -> bool {
+        items_at(document.root(), "parameters").any(|one| text_at(one, "name") == Some(name))
+    }
+
+    /// Its value in a condition of a sweep: a duration, a number, or the system's own word.
+    pub(crate) fn value_in_conditions(&self) -> Option<FormulaValue> {
+        let number = self.value?;
+        match self.words_for(number) {
+            Some(words) => Some(FormulaValue::Text(words.names.first()?.0.clone())),
+            None => Some(self.meaning_of(number)),
+        }
+    }
+
+    /// What a number means: with a `unit` of 1 ms, 6000 is a duration of 6 s.
+    fn meaning_of(&self, number: f64) -> FormulaValue {
+        match (self.words_for(number), self.unit) {
+            (Some(words), _) => FormulaValue::Text(words.means.clone()),
+            (_, Some(unit)) => FormulaValue::Duration(libm::round(number * unit.nanos() as f64)),
+            _ => FormulaValue::Number(number),
+        }
+    }
+
     /// A value as the system writes it: `20s`, `20000`.
     pub fn format(&self, value: f64) -> String {
         match self.words_for(value) {
@@ -248,14 +272,8 @@ impl ParameterValues {
         values
     }
 
-    /// Stores what a number means: with a `unit` of 1 ms, 6000 is a duration of 6 s.
     fn set(&mut self, parameter: &Parameter, number: f64) {
-        let value = match (parameter.words_for(number), parameter.unit) {
-            (Some(words), _) => FormulaValue::Text(words.means.clone()),
-            (_, Some(unit)) => FormulaValue::Duration(libm::round(number * unit.nanos() as f64)),
-            _ => FormulaValue::Number(number),
-        };
-        self.0.insert(parameter.name_in_formulas(), value);
+        self.0.insert(parameter.name_in_formulas(), parameter.meaning_of(number));
     }
 
     /// Whether the condition of a `when` holds. Without a condition, it always does.
@@ -333,8 +351,10 @@ pub(super) fn following_parameters<'a>(
     let mut values = ParameterValues::of(&scenario.parameters);
     let new_value =
         |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
+    let mut changed_names = Vec::new();
     for parameter in &scenario.parameters {
         if let Some(value) = new_value(&parameter.name) {
+            changed_names.push(parameter.name_in_formulas());
             values.set(parameter, value);
         }
     }
@@ -342,8 +362,7 @@ pub(super) fn following_parameters<'a>(
     let mut following = Vec::new();
     for parameter in &scenario.parameters {
         let Some(formula) = &parameter.follows else { continue };
-        let uses_changed =
-            formula.paths.iter().any(|path| new_value(&path.steps.join(".")).is_some());
+        let uses_changed = formula.paths.iter().any(|path| changed_names.contains(&path.name));
         if !uses_changed || new_value(&parameter.name).is_some() {
             continue;
         }

@@ -34,8 +34,13 @@ const MAIN_KEYS: [&str; 5] =
     [NODES_KEY, "topology.interval", TIMEOUT_KEY, "network.loss", "network.latency"];
 
 /// Turns the path of `topology=gossip` into `topology.kind`. Other paths stay as they are.
-pub(crate) fn with_kind(mut steps: Vec<String>, value: &Value) -> Vec<String> {
-    if WITH_KINDS.contains(&&*steps.join(".")) && matches!(value.kind, ValueKind::Text(_)) {
+pub(crate) fn with_kind(steps: Vec<String>, value: &Value) -> Vec<String> {
+    if matches!(value.kind, ValueKind::Text(_)) { path_of_word(steps) } else { steps }
+}
+
+/// The key that a word at this path is the value of: `topology.kind` for `topology`.
+pub(crate) fn path_of_word(mut steps: Vec<String>) -> Vec<String> {
+    if WITH_KINDS.contains(&&*steps.join(".")) {
         steps.push("kind".to_owned());
     }
     steps
@@ -54,7 +59,28 @@ pub fn set_key(
         "cluster.regions" if !document.is_given(NODES_KEY) => drop(document.remove(NODES_KEY)),
         _ => (),
     }
+    if let [table, number, key] = steps
+        && table == "faults"
+        && key == "kind"
+        && matches!(&value.kind, ValueKind::Text(kind) if kind == "none")
+    {
+        remove_keys_of_fault(document, &format!("faults.{number}"));
+    }
     document.insert(&with_kind(steps.to_vec(), &value), value, origin)
+}
+
+/// A fault that is switched off has no keys. Those with an option or an axis of their own stay, so
+/// that the user learns that they have no effect.
+fn remove_keys_of_fault(document: &mut Document, fault: &str) {
+    let Some(Value { kind: ValueKind::Table(keys), .. }) = document.at(fault).cloned() else {
+        return;
+    };
+    for key in keys.keys() {
+        let path = format!("{fault}.{key}");
+        if document.is_given(fault) || !document.is_given(&path) {
+            document.remove(&path);
+        }
+    }
 }
 
 /// The path for which a key of the command line or of a sweep stands. Any other than a short name

@@ -15,7 +15,7 @@ use super::{Setting, Sweep};
 use crate::scenario::with_kind;
 
 /// Help for invalid values.
-pub(super) const VALUES_EXAMPLE: &str =
+const VALUES_EXAMPLE: &str =
     "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
 
 /// A path in the scenario and its values.
@@ -147,19 +147,18 @@ fn columns_and_labels(path: &str, value: &Value) -> Vec<(String, String)> {
             .into_iter()
             .flat_map(|(key, entry)| columns_and_labels(&format!("{path}.{key}"), &entry.value))
             .collect(),
-        other => vec![(path.to_owned(), label(other))],
+        other => vec![(with_kind(vec![path.to_owned()], value).join("."), label(other))],
     }
 }
 
 fn label(value: &ValueKind) -> String {
     match value {
-        ValueKind::Text(text) => text.clone(),
         // Write `8` instead of TOML's `8.0`. Very large and very small numbers keep the notation
         // of TOML, because they would have too many digits.
         ValueKind::Float(number) if *number == 0.0 || (1e-9..1e15).contains(&number.abs()) => {
             number.to_string()
         }
-        other => other.to_string(),
+        other => other.without_quotes(),
     }
 }
 

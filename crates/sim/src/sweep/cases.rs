@@ -183,10 +183,7 @@ pub(super) fn select_cases(
 
     let mut selected: Vec<NamedCase> = Vec::new();
     for name in names {
-        let requested = match &name.kind {
-            ValueKind::Text(text) => text.trim().to_owned(),
-            other => other.to_string(),
-        };
+        let requested = name.kind.without_quotes().trim().to_owned();
         let Some(case) = cases.iter().find(|case| case.name == requested) else {
             let all_names = Vec::from_iter(cases.iter().map(|case| case.name.as_str()));
             let help = match closest_match(&requested, all_names.iter().copied()) {

@@ -13,16 +13,13 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use hbsim_base::config::formula::{FormulaError, PathLookup};
+use hbsim_base::config::formula::{FormulaError, FormulaPath, PathLookup};
 use hbsim_base::config::{Document, InputFiles, closest_match};
 use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 
+use super::conditions::{CellValues, SweptValues};
 use super::{Cell, Combination, Sweep};
 use crate::scenario::Scenario;
-
-// The results of a condition. The third is `None`, if the condition needs a key that is missing.
-const HOLDS: Option<bool> = Some(true);
-const FAILS: Option<bool> = Some(false);
 
 /// All valid cells with their positions. The iterator ends after the first error.
 pub struct SweepCells<'a> {
@@ -54,7 +51,7 @@ impl<'a> SweepCells<'a> {
         for condition in &sweep.conditions {
             for path in &condition.paths {
                 let location = condition.source.location_of(&path.span);
-                path_search.missing.push((path.steps.clone(), location));
+                path_search.missing.push((path.clone(), location));
             }
         }
         SweepCells {
@@ -131,9 +128,8 @@ impl<'a> SweepCells<'a> {
             }
         }
 
-        for (steps, location) in &self.path_search.missing {
-            let name = steps.join(".");
-            let help = self.path_search.suggestion(&name);
+        for (FormulaPath { name, .. }, location) in &self.path_search.missing {
+            let help = self.path_search.suggestion(name);
             diagnostics.add(location, format!("no cell has `{name}`"), Some(help));
         }
         (diagnostics.count() > 0).then(|| self.base.error(diagnostics))
@@ -168,69 +164,60 @@ pub(super) fn selected_cell(
         return read().map(Some);
     }
 
-    // First try the conditions on the written keys, so that they can exclude a cell with errors.
-    let document = sweep.document(base, Combination::at(position as u32)).map_err(in_cell)?;
-    let written = document.root();
-    search.missing.retain(|(steps, _)| written.get(steps).is_none());
-    let results =
-        Vec::from_iter(sweep.conditions.iter().map(|condition| condition.matches(written)));
-    if results.contains(&Ok(FAILS)) {
-        // A path that is still missing may be among this cell's defaults, and is then not misspelt.
-        if !search.missing.is_empty()
-            && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
-        {
-            search.look_in(&resolved);
-        }
+    // Reading a cell is slow, so first see whether its swept values exclude it. But a path that is
+    // still missing may be among this cell's defaults, and is then not misspelt.
+    let combination = Combination::at(position as u32);
+    let document = &sweep.document(base, combination).map_err(in_cell)?;
+    let swept = SweptValues { sweep, combination, document };
+    let mut is_excluded =
+        sweep.conditions.iter().any(|condition| condition.matches(&swept) == Ok(Some(false)));
+    if is_excluded && search.missing.is_empty() {
         return Ok(None);
     }
 
-    let cell = read()?;
-    let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
-    if search.missing.is_empty() && results.iter().all(|result| *result == Ok(HOLDS)) {
-        return Ok(Some(cell));
-    }
+    // The error of a cell only counts if no condition excludes that cell.
+    let cell = read();
+    let scenario = cell.as_ref().ok().and_then(|cell| cell.scenario.as_ref().ok());
+    let values = CellValues::new(&swept, scenario).map_err(in_cell)?;
+    search.look_in(&values);
 
-    // Try them again with all defaults. A condition that still lacks a key excludes nothing.
-    let resolved = resolved_toml(scenario).map_err(in_cell)?;
-    search.look_in(&resolved);
-    let mut is_selected = true;
     let diagnostics = Diagnostics::default();
     for condition in &sweep.conditions {
-        match condition.matches(&resolved) {
-            Ok(result) => is_selected &= result != FAILS,
+        match values.fails(condition) {
+            Ok(fails) => is_excluded |= fails,
             Err(FormulaError { span, reason, help }) => {
                 diagnostics.add(&condition.source.location_of(&span), reason, help);
             }
         }
     }
-    if diagnostics.count() > 0 {
+    if is_excluded {
+        return Ok(None);
+    }
+    if scenario.is_some() && diagnostics.count() > 0 {
         return Err(in_cell(base.error(diagnostics)));
     }
-    Ok(is_selected.then_some(cell))
-}
-
-/// The scenario with all defaults.
-fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, Error> {
-    let value = toml::Value::try_from(scenario);
-    value.map_err(|error| Error::system(format!("the scenario cannot be written as TOML: {error}")))
+    cell.map(Some)
 }
 
 /// Looks for the paths of the conditions in one cell after the other. The default looks for none.
 #[derive(Default)]
 pub(super) struct PathSearch {
     /// The paths that no cell has had so far, each with its place in a condition.
-    missing: Vec<(Vec<String>, SourceLocation)>,
+    missing: Vec<(FormulaPath, SourceLocation)>,
     /// All paths of the cells, for suggestions. Collected only as long as a path is missing.
     known_paths: BTreeSet<String>,
 }
 
 impl PathSearch {
-    fn look_in(&mut self, scenario: &toml::Value) {
+    fn look_in(&mut self, cell: &CellValues<'_>) {
         const MAX_KNOWN_PATHS: usize = 10_000;
-        if !self.missing.is_empty() && self.known_paths.len() < MAX_KNOWN_PATHS {
-            collect_paths("", scenario, &mut self.known_paths);
+        if !self.missing.is_empty()
+            && self.known_paths.len() < MAX_KNOWN_PATHS
+            && let Some(keys) = cell.keys()
+        {
+            collect_paths("", keys, &mut self.known_paths);
         }
-        self.missing.retain(|(steps, _)| scenario.lookup(steps).is_none());
+        self.missing.retain(|(path, _)| cell.lookup(&path.steps).is_none());
     }
 
     /// Help for a path that no cell has.

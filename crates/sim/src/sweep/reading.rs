@@ -21,8 +21,9 @@ use hbsim_engine::topologies::TopologyConfig;
 
 use super::arguments::values_of_argument;
 use super::cases::{NamedCase, read_cases, select_cases};
+use super::conditions::{expand_names, report_other_words};
 use super::{Setting, Sweep, SweepAxis};
-use crate::scenario::{TOPOLOGY_KIND, full_path};
+use crate::scenario::TOPOLOGY_KIND;
 
 /// The content of `[sweep]` and of the arguments, before the values of the axes are parsed.
 #[derive(Default)]
@@ -49,7 +50,13 @@ pub(super) fn read_sweep(
         None => WrittenSweep::default(),
     };
     written.add_arguments(sweep_arguments, where_arguments, for_lookup, diagnostics);
-    written.expand_names_in_conditions(for_lookup);
+    let case_names = Vec::from_iter(written.cases.iter().map(|case| case.name.as_str()));
+    for condition in &mut written.conditions {
+        expand_names(condition, for_lookup, diagnostics);
+        if !case_names.is_empty() {
+            report_other_words(condition, SweepAxis::CASE_COLUMN, &case_names, diagnostics);
+        }
+    }
     written.apply_case_selection(diagnostics);
     written.report_missing_values(at_table, diagnostics);
     report_invalid_paths(&written.axes, for_lookup, diagnostics);
@@ -79,20 +86,6 @@ impl WrittenSweep {
             let origin = SourceLocation::Argument(format!("--where {argument}").into());
             let value = Value { kind: ValueKind::Text(argument.clone()), origin };
             read_conditions(&value, &mut self.conditions, diagnostics);
-        }
-    }
-
-    /// Expands short names such as `interval`, but only to keys that exist. Any other word may be a
-    /// text that lacks its quotes, which has an error of its own.
-    fn expand_names_in_conditions(&mut self, document: &Document) {
-        for path in self.conditions.iter_mut().flat_map(|condition| &mut condition.paths) {
-            if let Ok(full) = full_path(document, &path.steps.join("."))
-                && let Ok(steps) = parse_path(&full)
-                && (self.axes.iter().any(|axis| axis.steps == steps)
-                    || document.at(&full).is_some())
-            {
-                path.steps = steps;
-            }
         }
     }
 
@@ -165,16 +158,7 @@ fn read_table(table: &TableEntry, document: &Document, diagnostics: &Diagnostics
         return sweep;
     };
 
-    // Each key of a nested table is an axis. But an empty table counts as an axis itself, so that
-    // it gets an error about its missing values.
-    let is_axis_itself =
-        |nested: &Value| matches!(&nested.kind, ValueKind::Table(keys) if keys.is_empty());
-    let mut with_short_names = Vec::new();
-    for (key, entry) in entries {
-        if key != "where" && key != "cases" {
-            with_short_names.extend(Setting::all_in(key, entry, is_axis_itself, diagnostics));
-        }
-    }
+    let mut with_short_names = axes_in(table, diagnostics);
     if let Some(entry) = entries.get("where") {
         read_conditions(&entry.value, &mut sweep.conditions, diagnostics);
     }
@@ -204,6 +188,23 @@ fn read_table(table: &TableEntry, document: &Document, diagnostics: &Diagnostics
     sweep
 }
 
+/// The axes in `[sweep]`, with their names as they are written.
+fn axes_in(table: &TableEntry, diagnostics: &Diagnostics) -> Vec<Setting> {
+    let ValueKind::Table(entries) = &table.value.kind else { return Vec::new() };
+
+    // Each key of a nested table is an axis. But an empty table counts as an axis itself, so that
+    // it gets an error about its missing values.
+    let is_axis_itself =
+        |nested: &Value| matches!(&nested.kind, ValueKind::Table(keys) if keys.is_empty());
+    let mut axes = Vec::new();
+    for (key, entry) in entries {
+        if key != "where" && key != "cases" {
+            axes.extend(Setting::all_in(key, entry, is_axis_itself, diagnostics));
+        }
+    }
+    axes
+}
+
 /// Reads the axis of `--sweep path=values`. `None` after an error was reported.
 fn read_argument(
     argument: &Assignment,
@@ -228,11 +229,15 @@ fn with_full_path(
     document: &Document,
     diagnostics: &Diagnostics,
 ) -> Option<Setting> {
-    let first_value = match &axis.value.kind {
-        ValueKind::List(items) if !items.is_empty() => &items[0],
+    // `topology` only stands for `topology.kind` if none of its values is a whole table.
+    let is_table = |value: &&Value| matches!(value.kind, ValueKind::Table(_));
+    let example = match &axis.value.kind {
+        ValueKind::List(items) if !items.is_empty() => {
+            items.iter().find(is_table).unwrap_or(&items[0])
+        }
         _ => &axis.value,
     };
-    Some(Setting { steps: axis.full_steps(first_value, document, diagnostics)?, ..axis })
+    Some(Setting { steps: axis.full_steps(example, document, diagnostics)?, ..axis })
 }
 
 /// A copy of the document in which to look up short names. If the topology is swept, the copy lacks
@@ -242,10 +247,12 @@ fn without_swept_topology(
     table: Option<&TableEntry>,
     sweep_arguments: &[Assignment],
 ) -> Document {
-    let is_swept = |key: &str| {
-        sweep_arguments.iter().any(|axis| axis.key == key)
-            || table.is_some_and(|table| table.value.get(&[key.to_owned()]).is_some())
-    };
+    let mut swept = Vec::from_iter(sweep_arguments.iter().map(|axis| axis.key.clone()));
+    if let Some(table) = table {
+        // Errors are reported when the table is read.
+        swept.extend(axes_in(table, &Diagnostics::default()).iter().map(Setting::path));
+    }
+    let is_swept = |key: &str| swept.iter().any(|path| path == key);
     // A kind from an option such as `--set` stays.
     let is_from_option = document.is_given(TOPOLOGY_KIND);
     // So does the name of a protocol of the user's own, through which its keys are found.

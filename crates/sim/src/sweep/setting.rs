@@ -48,7 +48,7 @@ impl Setting {
     /// The path with its short name expanded; `None` after an error was reported.
     ///
     /// The path depends on what is set there: with a text such as `gossip`, `topology` becomes
-    /// `topology.kind`. A case passes its value as `single_value`, and an axis its first value.
+    /// `topology.kind`. A case passes its value as `single_value`, and an axis one of its values.
     pub(super) fn full_steps(
         &self,
         single_value: &Value,

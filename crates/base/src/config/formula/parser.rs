@@ -154,7 +154,7 @@ impl Parser<'_> {
             Token::Path(path) => {
                 let steps =
                     parse_path(path).map_err(|reason| FormulaError::new(span.clone(), reason))?;
-                self.paths.push(FormulaPath { steps, span: span.clone() });
+                self.paths.push(FormulaPath { name: path.clone(), steps, span: span.clone() });
                 ExpressionKind::Path(self.paths.len() - 1)
             }
             Token::Operator(operator) => {

@@ -122,9 +122,15 @@ fn path_length(rest: &str) -> usize {
     rest.len()
 }
 
-/// Parses a number, or a duration such as `5s` or `1m 30s`.
+/// Parses a number such as `0.5`, `5%` or `6/m`, or a duration such as `5s` or `1m 30s`.
 fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
     let number_end = number_length(rest);
+    let unit = rest[number_end..].strip_prefix(['%', '/']).unwrap_or(&rest[number_end..]);
+    let with_unit = rest.len() - unit.len() + path_length(unit);
+    if let number @ FormulaValue::Number(_) = FormulaValue::from_text(&rest[..with_unit]) {
+        return Ok((Token::Value(number), with_unit));
+    }
+
     let exponent_bytes = exponent_length(&rest[number_end..]);
     let has_unit = exponent_bytes == 0 && rest[number_end..].starts_with(char::is_alphabetic);
     if has_unit {

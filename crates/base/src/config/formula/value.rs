@@ -6,7 +6,7 @@ use self::FormulaValue::{Bool, Compound, Duration, Number, Text};
 use super::FUNCTIONS;
 use crate::config::ValueKind;
 use crate::error::printable;
-use crate::units::Span;
+use crate::units::{Frequency, Span};
 
 /// A value in a formula.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,11 +28,20 @@ pub enum FormulaValue {
 const RELATIVE_TOLERANCE: f64 = 1e-12;
 
 impl FormulaValue {
-    /// A duration if the text is one, otherwise a text.
+    /// What a text in a scenario stands for. `5%` is the number 0.05, and a rate such as `6/m` is
+    /// the number of events per second.
     pub(super) fn from_text(text: &str) -> FormulaValue {
-        match text.parse::<Span>() {
-            Ok(span) => Duration(span.nanos() as f64),
-            Err(_) => Text(text.to_owned()),
+        if let Ok(span) = text.parse::<Span>() {
+            return Duration(span.nanos() as f64);
+        }
+        if let Ok(rate) = text.parse::<Frequency>() {
+            return Number(rate.per_second());
+        }
+        let value = ValueKind::Text(text.to_owned());
+        let millionths = value.number_with_unit("ppm").map(|number| number / 1e6);
+        match value.as_share().or(millionths).or(value.number_with_unit("x")) {
+            Some(number) => Number(number),
+            None => Text(text.to_owned()),
         }
     }
 
@@ -163,9 +172,9 @@ impl FormulaValue {
             }
             (Text(a), Text(b)) if tests_equality => Some(a.cmp(b)),
             (Bool(a), Bool(b)) if tests_equality => Some(a.cmp(b)),
-            // Some keys can be a text or a table: `check = "timer"`, `check = { every = "1s" }`.
-            // So it is no error to test a table for equality. It differs from every value.
-            (Compound(_), _) | (_, Compound(_)) if tests_equality => {
+            // Some keys take a word, or else a table or a number: `check = "timer"`, `observers =
+            // "all"`. So it is no error to test those for equality.
+            (Compound(_) | Text(_), _) | (_, Compound(_) | Text(_)) if tests_equality => {
                 return Ok(operator == "!=");
             }
             _ => return Err(self.type_mismatch(operator, other)),

@@ -157,8 +157,8 @@ fn set_keys(
     diagnostics: &Diagnostics,
 ) {
     let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
-        // A key on the command line takes precedence.
-        if let Some(Value { origin: SourceLocation::Argument(_), .. }) = original.at(key) {
+        // A key from an option or a sweep takes precedence.
+        if original.is_given(key) {
             return;
         }
         let inserted = parse_path(key).and_then(|steps| {
@@ -201,12 +201,14 @@ fn first_origin<'a>(formula: &Formula, set_by_user: &'a SetByUser) -> Option<&'a
     formula.paths.iter().find_map(|path| set_by_user.get(&path.steps.join(".")))
 }
 
-/// Reports names on the command line that are neither parameters nor similar to a key of the
+/// Reports names in options and sweeps that are neither parameters nor similar to a key of the
 /// scenario.
 fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &Diagnostics) {
     let ValueKind::Table(entries) = &document.root().kind else { return };
     for (key, entry) in entries {
-        let SourceLocation::Argument(_) = entry.key else { continue };
+        if !document.is_given(key) {
+            continue;
+        }
         if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some()
         {
             continue;

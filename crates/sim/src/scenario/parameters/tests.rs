@@ -201,3 +201,15 @@ fn keys_that_depend_on_the_size_of_the_cluster_follow_it() {
         assert!(keys.iter().all(|key| text.contains(key)), "{sets}\n{text}");
     }
 }
+
+#[test]
+fn a_parameter_can_follow_one_with_a_space_in_its_name() {
+    let text = built_in::find("worker-ttl").expect("a preset").text;
+    let following = |name: &str| {
+        let renamed =
+            text.replace("ttl", "my_ttl").replace("name = \"my_ttl\"", &format!("name = '{name}'"));
+        let scenario = Scenario::from_toml(&renamed).expect("it is valid");
+        format!("{:?}", scenario.following_parameters(&[(name, 2.0)]))
+    };
+    assert_eq!(["my_ttl", "my ttl"].map(following), [r#"[("scan_every", 1.0)]"#; 2]);
+}

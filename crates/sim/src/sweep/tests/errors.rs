@@ -78,7 +78,6 @@ fn an_error_in_an_argument_shows_the_argument() {
         ("seed=1,1", "true", "--sweep seed=1,1: 1 appears twice"),
         ("seed=9..1", "true", "--sweep seed=9..1: a range must ascend"),
         ("=1", "true", "--sweep =1: `` is not a path"),
-        ("detector={kind=\"phi\"}", "true", "found a single table"),
         ("detector=[{kind=phi}]", "true", "is not a TOML value"),
         ("seed=1", "seed =", "--where seed =: `=` is not a valid operator"),
         ("seed=1", "", "--where : the condition is incomplete"),

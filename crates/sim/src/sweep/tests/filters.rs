@@ -134,6 +134,7 @@ fn conditions_exclude_only_cells_that_have_their_paths() {
         timeout = '6s' }, { kind = 'phi' }, { kind = 'misses' }]\n";
     for (condition, selected) in [
         ("where = 'detector.timeout > 3s'", &[1, 2, 3][..]),
+        ("where = 'timeout > 3s'", &[1, 2, 3]),
         ("where = 'detector.timeout > 3s and true'", &[1, 2, 3]),
         ("where = 'not detector.timeout > 3s'", &[0, 2, 3]),
         ("where = \"detector.kind == 'timeout'\"", &[0, 1]),
@@ -155,6 +156,42 @@ fn conditions_exclude_only_cells_that_have_their_paths() {
     let selected =
         sweep.cells(&document, &input_files).filter_map(Result::ok).map(|(position, _)| position);
     assert_eq!(selected.collect::<Vec<_>>(), [1, 2, 3], "--where works like where");
+}
+
+#[test]
+fn a_condition_has_the_names_and_values_of_the_sweep() {
+    let topologies = "topology = ['centralized', 'pull', 'gossip']";
+    for (axes, condition, selected) in [
+        (topologies, "topology != 'gossip'", &[0, 1][..]),
+        (topologies, "topology == 'pull' or nodes < 4", &[1]),
+        (topologies, "monitors > 1", &[2]),
+        ("topology = ['pull', { kind = 'gossip' }]", "topology == 'gossip'", &[1]),
+        ("detector = ['misses', 'phi']", "misses != 3", &[1]),
+        ("cases.a = { regions = { a = 1, b = 1 } }\nnodes = [10, 40]", "nodes < 30", &[0]),
+        ("regions = [{ a = 1, b = 1 }, { a = 20, b = 20 }]", "nodes < 30", &[0]),
+        ("loss = ['1%', '10%']", "loss < 5%", &[0]),
+        ("clients.rate = ['60/m', '10/s']", "clients.rate > 2/s", &[1]),
+        ("latency = ['1ms', '9ms']", "latency == 9ms and duration == 10m", &[1]),
+        ("timeout = ['2*interval', '5*interval']", "timeout == 5s", &[1]),
+        ("topology = ['peers']\nobservers = [2, 'all']", "observers != 'all'", &[0]),
+        ("cases = { a = {}, b = { loss = 0.1 } }", "case == 'b'", &[1]),
+        ("cases = { a = {}, b = { loss = 0.1 } }", "loss == 0", &[0]),
+    ] {
+        let sweep = format!("[sweep]\n{axes}\nwhere = \"{condition}\"");
+        assert_eq!(selected_positions(&sweep).as_deref(), Ok(selected), "{sweep}");
+    }
+}
+
+#[test]
+fn a_condition_knows_the_settings_of_a_real_system() {
+    let system = "[[parameters]]\nname = 'beat ms'\nunit = '1ms'\ndefault = 1000\n\
+        equals = 'topology.interval'\nline = '{}'\nplace = 'conf'\n";
+    for axis in ["'beat ms' = [500, '2s']", "topology.interval = ['500ms', '2s']"] {
+        for condition in ["beat_ms > 1000", "beat_ms > 1s", "topology.interval > 1s"] {
+            let sweep = format!("{system}[sweep]\n{axis}\nwhere = '{condition}'");
+            assert_eq!(selected_positions(&sweep), Ok(vec![1]), "{sweep}");
+        }
+    }
 }
 
 #[test]
@@ -183,7 +220,7 @@ fn paths_that_no_cell_has_are_reported() {
             "did you mean `topology.interval`?",
         ),
         ("where = 'detector.kind == phi'", "6:27: no cell has `phi`", "in quotes: 'phi'"),
-        ("where = 'timeout > 1s'", "no cell has `timeout`", "write detector.timeout"),
+        ("where = \"topology != 'gosip'\"", "6:22: `topology.kind` is never", "mean 'gossip'?"),
         ("where = 'a.b.c.d.e.f.g > 1s'", "no cell has `a.b.c.d.e.f.g`", "hbsim show --resolved"),
         ("where = 'detector.timeout > 9s and false'", "6:9: none of the 2 cells matches", "relax"),
     ] {

@@ -1,0 +1,151 @@
+//! What the names in a condition of `where` stand for.
+//!
+//! A name means the same key as in `--set` and `--sweep`. Its value is the one with which the cell
+//! is simulated, even if that is a default or the result of a formula.
+
+use hbsim_base::config::formula::{Formula, FormulaError, FormulaValue, PathLookup};
+use hbsim_base::config::{Document, closest_match, parse_path};
+use hbsim_base::error::{Diagnostics, Error, printable};
+use hbsim_engine::detectors::DetectorKind;
+use hbsim_engine::topologies::TopologyConfig;
+
+use super::{Combination, Sweep, SweepAxis};
+use crate::scenario::{
+    DETECTOR_KIND, NODES_KEY, Parameter, Scenario, TOPOLOGY_KIND, full_path, keys_with_formulas,
+    path_of_word,
+};
+
+/// Replaces short names such as `interval` and `topology` by their paths. A misspelt kind is
+/// reported, because `topology != 'gosip'` would silently hold for gossip.
+pub(super) fn expand_names(
+    condition: &mut Formula,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) {
+    for path in &mut condition.paths {
+        match full_path(document, &path.steps.join(".")).and_then(|full| parse_path(&full)) {
+            Ok(steps) => path.steps = path_of_word(steps),
+            Err(reason) => diagnostics.add(&condition.source.location_of(&path.span), reason, None),
+        }
+    }
+
+    let mut topologies = TopologyConfig::KINDS.to_vec();
+    topologies.extend(document.added_kinds.iter().map(|kind| kind.name));
+    report_other_words(condition, TOPOLOGY_KIND, &topologies, diagnostics);
+    report_other_words(condition, DETECTOR_KIND, DetectorKind::KINDS, diagnostics);
+}
+
+/// Reports comparisons of the key at `path` with a text that is none of its `words`.
+pub(super) fn report_other_words(
+    condition: &Formula,
+    path: &str,
+    words: &[&str],
+    diagnostics: &Diagnostics,
+) {
+    for (text, span) in condition.texts_compared_with(path) {
+        if words.contains(&text) {
+            continue;
+        }
+        let help = match closest_match(text, words.iter().copied()) {
+            Some(meant) => format!("did you mean '{meant}'?"),
+            None => format!("use one of {}", words.join(", ")),
+        };
+        let reason = format!("`{path}` is never '{}'", printable(text));
+        diagnostics.add(&condition.source.location_of(&span), reason, Some(help));
+    }
+}
+
+/// The values that the sweep gives to a cell. They are known before the cell is read.
+pub(super) struct SweptValues<'a> {
+    pub sweep: &'a Sweep,
+    pub combination: Combination,
+    /// The scenario with these values.
+    pub document: &'a Document,
+}
+
+impl PathLookup for SweptValues<'_> {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        // The value of a formula, and the unit of a real system's setting, are only known once the
+        // cell is read.
+        let path = steps.join(".");
+        if keys_with_formulas(self.document).contains(&path)
+            || Parameter::exists_in(self.document, &path)
+        {
+            return None;
+        }
+
+        let mut choices = self.sweep.choices(self.combination);
+        if let Some((axis, index)) = choices.find(|(axis, _)| axis.steps == steps) {
+            return axis.values[index?].lookup(&[]);
+        }
+        if self.document.is_given(&path) { self.document.root().lookup(steps) } else { None }
+    }
+}
+
+/// All values of a cell that was read.
+pub(super) struct CellValues<'a> {
+    swept: &'a SweptValues<'a>,
+    /// The scenario, and its keys with all defaults. `None` if the cell is invalid or impossible.
+    resolved: Option<(&'a Scenario, toml::Value)>,
+}
+
+impl<'a> CellValues<'a> {
+    pub(super) fn new(
+        swept: &'a SweptValues<'a>,
+        scenario: Option<&'a Scenario>,
+    ) -> Result<CellValues<'a>, Error> {
+        let Some(scenario) = scenario else { return Ok(CellValues { swept, resolved: None }) };
+        let keys = toml::Value::try_from(scenario).map_err(|error| {
+            Error::system(format!("the scenario cannot be written as TOML: {error}"))
+        })?;
+        Ok(CellValues { swept, resolved: Some((scenario, keys)) })
+    }
+
+    /// The keys of a valid cell.
+    pub(super) fn keys(&self) -> Option<&toml::Value> {
+        self.resolved.as_ref().map(|(_, keys)| keys)
+    }
+
+    /// Whether a condition excludes the cell. One that needs a missing key excludes nothing.
+    pub(super) fn fails(&self, condition: &Formula) -> Result<bool, FormulaError> {
+        // Like `--set`, a condition can give `session.timeout.ms` as `6s` or as `6000`.
+        let with_plain_numbers = |steps: &[String]| match self.parameter(steps) {
+            Some(parameter) if parameter.unit.is_some() => {
+                parameter.value.map(FormulaValue::Number)
+            }
+            _ => self.lookup(steps),
+        };
+        let result = match condition.matches(self) {
+            Ok(result) => result,
+            Err(error) => condition.matches(&with_plain_numbers).map_err(|_| error)?,
+        };
+        Ok(result == Some(false))
+    }
+
+    fn parameter(&self, steps: &[String]) -> Option<&Parameter> {
+        let (scenario, _) = self.resolved.as_ref()?;
+        scenario.parameters.iter().find(|parameter| parameter.name == steps.join("."))
+    }
+}
+
+impl PathLookup for CellValues<'_> {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        let written = || self.swept.lookup(steps).or(self.swept.document.root().lookup(steps));
+        let Some((scenario, keys)) = &self.resolved else { return written() };
+
+        if let Some(parameter) = self.parameter(steps) {
+            // Several words can mean the same, so the one that was written counts.
+            let word = if parameter.words.is_empty() { None } else { written() };
+            return word.or(parameter.value_in_conditions());
+        }
+        match (&*steps.join("."), keys.lookup(steps)) {
+            (SweepAxis::CASE_COLUMN, _) => written(),
+            // A cluster with regions does not have this key.
+            (NODES_KEY, _) => Some(FormulaValue::Number(scenario.cluster().members.into())),
+            // The latency `"100ms"` has become a table, and a `p99` may have become a `sigma`.
+            (_, table @ Some(FormulaValue::Compound(_))) => written().or(table),
+            (_, None) => self.swept.lookup(steps),
+            (_, value) => value,
+        }
+    }
+}
