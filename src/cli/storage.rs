@@ -10,4 +10,4 @@ pub use results::StoredResults;
 pub(crate) use store::{Store, is_csv_file};
 
 /// The file with all runs in a folder of results.
-const RECORDS: &str = "records.part";
+const RECORDS: &str = "records.bin";

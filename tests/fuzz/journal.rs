@@ -11,7 +11,7 @@ use hbsim_sim::runner::encode_block;
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("manifest.toml"), "").expect("it can be written");
-    fs::write(folder.path().join("records.part"), with_valid_checksums(bytes))
+    fs::write(folder.path().join("records.bin"), with_valid_checksums(bytes))
         .expect("it can be written");
     show(
         StoredResults::open(folder.path(), &small_session())

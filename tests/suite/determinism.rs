@@ -60,7 +60,7 @@ fn results_do_not_depend_on_the_number_of_threads() {
     let expected = [
         "detections.csv",
         "messages.csv",
-        "records.part",
+        "records.bin",
         "report",
         "runs.csv",
         "scenario.toml",

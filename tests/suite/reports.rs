@@ -290,7 +290,7 @@ fn no_report_is_made_from_damaged_records_or_those_of_another_engine_revision() 
     let (folder, file) = folder_with_scenario("reports-records");
     let [out, report] = ["out", "report.html"].map(|name| folder.join(name));
     hbsim_ok(&["run", utf8(&file), "--quiet", "--out", utf8(&out)]);
-    let records = fs::read(out.join("records.part")).expect("the records");
+    let records = fs::read(out.join("records.bin")).expect("the records");
     // The engine revision follows the version.
     let version = env!("CARGO_PKG_VERSION").as_bytes();
     let version_start =
@@ -300,14 +300,14 @@ fn no_report_is_made_from_damaged_records_or_those_of_another_engine_revision() 
     let make_report = |changed_byte: usize| {
         let mut records = records.clone();
         records[changed_byte] ^= 1;
-        fs::write(out.join("records.part"), records).expect("the records can be written");
+        fs::write(out.join("records.bin"), records).expect("the records can be written");
         hbsim(&["report", utf8(&out), "-o", utf8(&report)]).code
     };
     for byte in [records.len() - 40, version_start + version.len()] {
         assert!(matches!(make_report(byte), Some(2 | 3)), "byte {byte}");
         assert_eq!(fs::read_to_string(&report).expect("the report"), earlier, "it is not replaced");
     }
-    fs::write(out.join("records.part"), records).expect("the records can be written");
+    fs::write(out.join("records.bin"), records).expect("the records can be written");
     hbsim_ok(&["report", utf8(&out), "-o", utf8(&report)]);
     assert!(fs::read_to_string(&report).expect("the report").starts_with("<!doctype html>"));
 }

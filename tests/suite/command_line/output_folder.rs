@@ -34,7 +34,7 @@ const FILES: [&str; 8] = [
     "detections.csv",
     "manifest.toml",
     "messages.csv",
-    "records.part",
+    "records.bin",
     "runs.csv",
     "scenario.toml",
     "summary.csv",

@@ -20,7 +20,7 @@ fn head_length(records: &[u8]) -> usize {
 #[ignore = "long: run by .ci/all"]
 fn damaged_runs_are_repeated_with_a_note() {
     let (folder, expected) = TestFolder::with_results("damage");
-    let records = &expected["records.part"];
+    let records = &expected["records.bin"];
     let head = head_length(records);
     let mut random = Random(4);
     for round in 0..40 {
@@ -54,7 +54,7 @@ fn damaged_runs_are_repeated_with_a_note() {
 #[ignore = "long: run by .ci/all"]
 fn an_incomplete_head_is_written_again_and_a_changed_head_is_an_error() {
     let (folder, expected) = TestFolder::with_results("damage-head");
-    let records = &expected["records.part"];
+    let records = &expected["records.bin"];
     let path = folder.path("out.journal");
     let mut random = Random(5);
     for round in 0..40 {
@@ -86,7 +86,7 @@ fn an_incomplete_head_is_written_again_and_a_changed_head_is_an_error() {
 fn the_journal_of_another_experiment_is_rejected_with_the_difference() {
     let (folder, expected) = TestFolder::with_results("damage-other");
     let path = folder.path("out.journal");
-    fs::write(&path, &expected["records.part"]).expect("the journal can be written");
+    fs::write(&path, &expected["records.bin"]).expect("the journal can be written");
     let assert_rejected = |options: &str, difference: &str| {
         let before = fs::read(&path).expect("the journal");
         let output = folder.hbsim(&format!("{RESUME} {options}"));
@@ -115,7 +115,7 @@ fn the_journal_of_another_experiment_is_rejected_with_the_difference() {
 #[test]
 fn a_journal_is_not_used_without_resume() {
     let (folder, expected) = TestFolder::with_results("damage-without-resume");
-    let records = &expected["records.part"];
+    let records = &expected["records.bin"];
     let path = folder.path("out.journal");
     fs::write(&path, &records[..records.len() / 2]).expect("the journal can be written");
     let output = folder.hbsim("sweep small.toml --quiet --out out");

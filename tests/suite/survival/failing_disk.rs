@@ -227,7 +227,7 @@ fn a_resumed_sweep_that_fails_at_any_operation_can_be_resumed_again() {
         target: "out",
     };
     // The last unit is missing, and the one before is incomplete.
-    let records = &expected["records.part"];
+    let records = &expected["records.bin"];
     let journal = &records[..records.len() - 400];
     let mut operations = 0;
     for operation in 1.. {

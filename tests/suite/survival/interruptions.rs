@@ -77,7 +77,7 @@ fn an_interruption_while_results_are_written_leaves_no_incomplete_folder() {
     while interrupted < 10 {
         folder.clear();
         // All runs are finished, so only the results are written.
-        fs::write(folder.path("out.journal"), &expected["records.part"])
+        fs::write(folder.path("out.journal"), &expected["records.bin"])
             .expect("the journal can be written");
         let child = folder.start(RESUME);
         sleep(delay.mul_f64(0.5 + random.fraction()));

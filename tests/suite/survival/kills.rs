@@ -108,7 +108,7 @@ fn a_command_that_is_killed_200_times_loses_nothing() {
         let expected = folder.results("out");
         folder.clear();
         // A complete journal, so that only the results remain to be written.
-        let records = expected["records.part"].clone();
+        let records = expected["records.bin"].clone();
         let journal = folder.path("out.journal");
         let write_journal =
             move || fs::write(&journal, &records).expect("the journal can be written");
