@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 use hbsim_base::error::Error;
-use hbsim_base::files::create_new;
+use hbsim_base::files::{create_new, shown};
 
 use super::printing::{Status, print, print_to_stderr};
+use crate::commands::quote_for_shell;
 
 /// The scenario that `hbsim new` writes.
 const SCENARIO_TEMPLATE: &str = include_str!("starter.toml");
@@ -24,10 +25,11 @@ pub(super) fn new(arguments: &NewArguments) -> Result<Status, Error> {
         return print(SCENARIO_TEMPLATE);
     }
     if file.exists() {
-        return Err(Error::invalid(format!("{} already exists", file.display()))
+        return Err(Error::invalid(format!("{} already exists", shown(file)))
             .with_help("use another name: hbsim new NAME.toml"));
     }
-    create_new(file, &SCENARIO_TEMPLATE.replace("scenario.toml", &file.display().to_string()))?;
-    print_to_stderr(format_args!("wrote {0}; run it with: hbsim run {0}", file.display()));
+    let word = quote_for_shell(&file.to_string_lossy());
+    create_new(file, &SCENARIO_TEMPLATE.replace("scenario.toml", &word))?;
+    print_to_stderr(format_args!("wrote {}; run it with: hbsim run {word}", shown(file)));
     Ok(Status::Success)
 }

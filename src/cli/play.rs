@@ -9,7 +9,7 @@ use std::{env, fs};
 use clap::Args;
 use hbsim_base::config::InputFile;
 use hbsim_base::error::Error;
-use hbsim_base::files::file_error;
+use hbsim_base::files::{check_own_name, file_error, shown};
 
 use super::inputs::{Overrides, read_scenario};
 use super::printing::{Output, Status, print, print_to_stderr};
@@ -71,11 +71,12 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
     }
 
     let path = cache_folder()?.join("playground.html");
+    check_own_name(&path).map_err(|error| file_error("write", &path, &error))?;
     write(&path)?;
     if open::that_detached(&path).is_err() {
         print_to_stderr("note: no browser could be started; open this file in one");
     }
-    print(format_args!("{}\n", path.display()))
+    print(format_args!("{}\n", shown(&path)))
 }
 
 /// The page that `HBSIM_PLAYGROUND` names, the embedded one, or the one that was built last.

@@ -7,7 +7,7 @@ use std::path::Path;
 use anstream::ColorChoice;
 use anstyle::{AnsiColor, Style};
 use clap::ValueEnum;
-use hbsim_base::error::Error;
+use hbsim_base::error::{Error, without_control_chars};
 use hbsim_base::files::{OutputFile, Replaces};
 use hbsim_report::{Report, Screen};
 use terminal_size::{Width, terminal_size_of};
@@ -97,6 +97,7 @@ pub(super) fn print_warnings(warnings: &[String], quiet: bool) {
         return;
     }
     for warning in warnings {
+        let warning = without_control_chars(warning);
         print_to_stderr(format_args!("{} {warning}", error_screen().paint(WARNING, "warning:")));
     }
 }

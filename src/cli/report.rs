@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use hbsim_base::error::Error;
+use hbsim_base::files::{check_own_name, file_error};
 
 use super::experiment::ShownMetrics;
 use super::printing::{Output, Status};
@@ -11,6 +12,8 @@ use super::report_file::{ChartChoice, REPORT_HELP, ReportFormat};
 use super::session::with_progress;
 use crate::cli::storage::StoredResults;
 use crate::commands::Session;
+
+const DEFAULT_FILE: &str = "report.html";
 
 #[derive(Args)]
 pub(super) struct ReportArguments {
@@ -20,7 +23,7 @@ pub(super) struct ReportArguments {
     results: Vec<PathBuf>,
     /// The file to write, or - for standard output; a name that ends in .svg gets one chart;
     /// an earlier report is replaced
-    #[arg(long, short, value_name = "FILE", default_value = "report.html")]
+    #[arg(long, short, value_name = "FILE", default_value = DEFAULT_FILE)]
     out: PathBuf,
     #[command(flatten)]
     shown: ShownMetrics,
@@ -34,6 +37,10 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
         let shown = arguments.shown.read()?;
         let format = ReportFormat::of(&arguments.out)?;
         arguments.chart.check(std::slice::from_ref(&arguments.out), &shown)?;
+        if arguments.out.as_os_str() == DEFAULT_FILE {
+            check_own_name(&arguments.out)
+                .map_err(|error| file_error("write", &arguments.out, &error))?;
+        }
         let output = Output::open(&arguments.out, format.signature(), REPORT_HELP)?;
 
         let mut results = Vec::new();

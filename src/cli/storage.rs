@@ -4,6 +4,7 @@
 mod parts;
 mod results;
 mod store;
+mod usable_folder;
 
 pub(crate) use parts::Parts;
 pub use results::StoredResults;

@@ -1,6 +1,8 @@
 //! Writes a request as a command line, so that a reader can repeat it. Nothing reads this text
 //! again.
 
+use hbsim_base::error::without_control_chars;
+
 use super::{ConditionsInput, Request, ScenarioInput};
 
 /// An option with its values. A flag that is given has one empty value.
@@ -103,41 +105,72 @@ fn line_of(
         return None;
     }
 
-    let mut words = vec!["hbsim", command];
-    words.extend(sources.iter().map(String::as_str));
+    let mut names = sources.to_vec();
     if sources.is_empty() {
-        for scenario in scenarios {
-            words.push(if scenario.name == STANDARD_INPUT { "-" } else { &scenario.name });
-        }
+        names.extend(scenarios.iter().map(|scenario| scenario.name.clone()));
     }
+    let mut words = vec!["hbsim".to_owned(), command.to_owned()];
+    words.extend(names.iter().map(|name| scenario_argument(name)));
 
     let programs = [option("--protocol", scenarios[0].protocols.commands())];
     for (name, values) in programs.iter().chain(&changes).chain(options) {
         for value in values {
-            words.push(name);
-            if !value.is_empty() {
-                words.push(value);
-            }
+            words.push(match value.chars().next() {
+                None => (*name).to_owned(),
+                // As a word of its own, this value would be another option.
+                Some('-') if value != "-" => format!("{name}={}", quote_for_shell(value)),
+                Some(_) => format!("{name} {}", quote_for_shell(value)),
+            });
         }
     }
-    Some(words.into_iter().map(quote_for_shell).collect::<Vec<_>>().join(" "))
+    Some(words.join(" "))
+}
+
+/// The word for a scenario. A stranger's file called `--protocol=…` must not become an option.
+fn scenario_argument(name: &str) -> String {
+    match name {
+        STANDARD_INPUT | "-" => "-".to_owned(),
+        _ if name.starts_with('-') => quote_for_shell(&format!("./{name}")),
+        _ => quote_for_shell(name),
+    }
 }
 
 /// The name of the scenario that the command line calls `-`.
 pub(crate) const STANDARD_INPUT: &str = "standard input";
 
-/// Quotes a word for a shell if necessary.
+/// Quotes a word for a shell if necessary. The result has no control characters.
 pub(crate) fn quote_for_shell(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:%+@".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
         return word.to_owned();
     }
-    format!("'{}'", word.replace('\'', "'\\''"))
+    if without_control_chars(word) == word {
+        return format!("'{}'", word.replace('\'', "'\\''"));
+    }
+
+    // `$'…'` takes bytes in octal. Quotes are written so, too, because a shell without this
+    // notation would end the word at `\'`.
+    let mut escaped = String::new();
+    for byte in word.bytes() {
+        if is_plain(byte.into()) || byte == b' ' {
+            escaped.push(byte.into());
+        } else {
+            escaped += &format!("\\{byte:03o}");
+        }
+    }
+    format!("$'{escaped}'")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_name_becomes_an_option() {
+        let scenario = ScenarioInput::new("--protocol=evil", "").set("--protocol", "evil");
+        let line = command_about("run", &scenario);
+        assert_eq!(line, "hbsim run ./--protocol=evil --set=--protocol=evil");
+    }
 
     #[test]
     fn words_are_quoted_for_the_shell() {
@@ -147,6 +180,7 @@ mod tests {
             ("it's", "'it'\\''s'"),
             ("detector={ kind = \"phi\" }", "'detector={ kind = \"phi\" }'"),
             ("", "''"),
+            ("a\u{1b}'\n.toml", r"$'a\033\047\012.toml'"),
         ] {
             assert_eq!(quote_for_shell(word), quoted);
         }

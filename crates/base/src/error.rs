@@ -11,6 +11,7 @@ use serde::Serialize;
 pub(crate) use diagnostic::SourceFile;
 pub use diagnostic::{
     Diagnostic, Diagnostics, Misfit, MisfitCause, SourceLocation, printable, truncated,
+    without_control_chars,
 };
 
 /// Why a request has no answer.
@@ -121,7 +122,7 @@ impl Error {
             None => self.diagnostics[0].render_alone(&renderer),
         };
         match &self.context {
-            Some(context) => format!("{text}\n{context}"),
+            Some(context) => format!("{text}\n{}", diagnostic::printable_lines(context)),
             None => text,
         }
     }

@@ -14,13 +14,19 @@
 //! A single file needs no second step. If the process is killed on the way, the next command that
 //! writes `out` deletes both temporary names. But if `out` is missing, it first renames
 //! `.out.17.earlier` back.
+//!
+//! The folder around a target may come from a stranger. So a link is only followed at a name that
+//! the user has written, and never at one that hbsim makes up, such as `out.journal`.
+
+mod permissions;
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::ErrorKind::AlreadyExists;
+use std::io::ErrorKind::{AlreadyExists, CrossesDevices, NotFound, ResourceBusy};
 use std::io::{self, BufWriter, Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, is_separator};
 
-use crate::error::printable;
+use crate::error::{printable, without_control_chars};
+use permissions::copy_permissions;
 
 /// Facts about one execution, in the file `manifest.toml`.
 pub type Manifest = toml::Table;
@@ -29,6 +35,9 @@ pub type Manifest = toml::Table;
 const MANIFEST: &str = "manifest.toml";
 const MANIFEST_COMMENT: &str =
     "# Facts about this execution. Only this file differs between executions.\n";
+
+/// What to use instead of a folder that must stay.
+const OTHER_FOLDER: &str = "choose an empty folder or a new one";
 
 /// The suffix of temporary files and folders.
 const PARTIAL: &str = "partial";
@@ -48,7 +57,7 @@ pub enum Replaces {
     Nothing,
     /// One with this text near its beginning, because then hbsim wrote it.
     Signed(&'static str),
-    /// Any file.
+    /// Any file, but not through a link, which could lead anywhere.
     Anything,
 }
 
@@ -60,6 +69,7 @@ impl Replaces {
             Replaces::Signed(signature) if !has_signature(path, signature)? => {
                 Some("this file exists and was not written by hbsim as such a file")
             }
+            Replaces::Anything if path.is_symlink() => Some("it is a link to another file"),
             Replaces::Signed(_) | Replaces::Anything => None,
         })
     }
@@ -69,7 +79,7 @@ impl OutputFile {
     /// Prepares to write `path`. `help` says what to use instead.
     pub fn create(path: &Path, replaces: Replaces, help: &str) -> io::Result<OutputFile> {
         let refuse = |reason, help| Err(refuse_file(path, reason, help));
-        if path.file_name().is_none() {
+        if path.file_name().is_none() || path.to_string_lossy().ends_with(is_separator) {
             return refuse("this is not the name of a file", help);
         }
         if path.is_file() {
@@ -85,8 +95,12 @@ impl OutputFile {
             return refuse("the folder does not exist", "create it, or use another one");
         }
 
-        let created = Partial::create(path, |partial| File::create_new(partial).map(Some));
-        let partial = created.map_err(|error| file_error("write", path, &error))?;
+        let failed = |error| file_error("write", path, &error);
+        let created = Partial::create(path, |partial, target| {
+            permissions::create_file(partial, /* is_private */ target.exists()).map(Some)
+        });
+        let partial = created.map_err(failed)?;
+        partial.check_target_can_move().map_err(failed)?;
         Ok(OutputFile { partial, replaces })
     }
 
@@ -113,9 +127,10 @@ impl OutputFile {
             let reason = "another program has written it meanwhile";
             return Err(refuse_file(user_path, reason, "use another name"));
         }
-        let written = handle.as_ref().map_or(Ok(()), File::sync_all);
-        let moved = written.and_then(|()| fs::rename(path, target));
-        moved.map_err(|error| file_error("write", user_path, &error))
+        let failed = |error| file_error("write", user_path, &error);
+        handle.as_ref().map_or(Ok(()), File::sync_all).map_err(failed)?;
+        copy_permissions(target, path);
+        fs::rename(path, target).map_err(failed)
     }
 }
 
@@ -129,6 +144,9 @@ fn has_signature(path: &Path, signature: &str) -> io::Result<bool> {
     Ok(start.starts_with(['<', '{']) && start.contains(signature))
 }
 
+/// Says why the earlier results in a folder must stay; `None` if they may be replaced.
+pub type Objection<'a> = &'a dyn Fn(&Path) -> Option<String>;
+
 /// A folder of results that appears when it is complete.
 pub struct ResultsFolder {
     partial: Partial,
@@ -140,8 +158,8 @@ impl ResultsFolder {
         path.join(MANIFEST).is_file()
     }
 
-    /// Prepares to write to `target`, which must not exist, be empty, or hold only earlier results.
-    /// `inputs` are the files and folders that are being read; the target must not contain them.
+    /// Prepares to write to `target`. `inputs` are the files and folders that are being read; the
+    /// target must not contain them.
     pub fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
         Self::prepare(target, inputs)
             .map_err(|error| file_error("write results to", target, &error))
@@ -151,24 +169,52 @@ impl ResultsFolder {
         if target.file_name().is_none() {
             return Err(refusal("it has no name", "use the name of a new folder"));
         }
-        let partial = Partial::create(target, |path| {
+        let partial = Partial::create(target, |path, target| {
             fs::create_dir(path)?;
+            copy_permissions(target, path);
             // Windows cannot open a folder in this way.
             Ok(File::open(path).ok())
         })?;
 
-        if partial.target.exists() {
-            let help = "choose an empty folder or a new one";
-            let folder = partial.target.canonicalize()?;
-            for input in inputs {
-                if input.canonicalize().is_ok_and(|input| input.starts_with(&folder)) {
-                    let reason = format!("it holds {}, which is being read", shown(input));
-                    return Err(refusal(&reason, help));
-                }
+        if partial.target.is_symlink() {
+            return Err(refusal("it is a link to a missing folder", OTHER_FOLDER));
+        }
+        let Ok(folder) = partial.target.canonicalize() else {
+            return Ok(ResultsFolder { partial });
+        };
+        match folder.metadata() {
+            Ok(found) if !found.is_dir() => {
+                return Err(refusal("it is not a folder", OTHER_FOLDER));
             }
-            check_holds_only_results(&partial.target, help)?;
+            Ok(found) if found.permissions().readonly() => {
+                return Err(refusal("it is write-protected", OTHER_FOLDER));
+            }
+            _ => (),
+        }
+
+        let holds = |path: &Path| path.canonicalize().is_ok_and(|path| path.starts_with(&folder));
+        if let Some(input) = inputs.iter().find(|input| holds(input)) {
+            let reason = format!("it holds {}, which is being read", shown(input));
+            return Err(refusal(&reason, OTHER_FOLDER));
+        }
+        // The user's shell would be left in a deleted folder.
+        if holds(Path::new(".")) {
+            return Err(refusal(
+                "the command runs in it, but it is replaced as a whole",
+                OTHER_FOLDER,
+            ));
         }
         Ok(ResultsFolder { partial })
+    }
+
+    /// Checks before the simulation that [`Self::finish`] will be able to replace the target.
+    pub fn check_replaceable(&self, objection: Objection<'_>) -> io::Result<()> {
+        let Partial { target, user_path, .. } = &self.partial;
+        let failed = |error| file_error("write results to", user_path, &error);
+        if target.exists() {
+            check_may_replace(target, objection).map_err(failed)?;
+        }
+        self.partial.check_target_can_move().map_err(failed)
     }
 
     /// Creates a file in the folder, or in a subfolder.
@@ -188,7 +234,7 @@ impl ResultsFolder {
 
     /// Adds the manifest and moves the folder to its place, where it replaces earlier results.
     /// Everything is on the disk afterwards, so the data from which it was made may be deleted.
-    pub fn finish(self, mut manifest: Manifest) -> io::Result<()> {
+    pub fn finish(self, mut manifest: Manifest, objection: Objection<'_>) -> io::Result<()> {
         let Partial { path, user_path, .. } = &self.partial;
         let failed = |error| file_error("write results to", user_path, &error);
 
@@ -206,28 +252,32 @@ impl ResultsFolder {
         let written = fs::write(&file, text).and_then(|()| sync(&file));
         written.map_err(|error| file_error("write", &user_path.join(MANIFEST), &error))?;
 
-        self.move_to_target().map_err(failed)
+        self.move_to_target(objection).map_err(failed)
     }
 
     /// Renames the temporary folder, and deletes the earlier results that it replaces.
-    fn move_to_target(&self) -> io::Result<()> {
+    fn move_to_target(&self, objection: Objection<'_>) -> io::Result<()> {
         let Partial { path, target, .. } = &self.partial;
 
         // Earlier results are only moved aside, so that they can be restored after an error.
         let earlier = path.with_extension(EARLIER);
         let has_earlier_results = target.exists();
         if has_earlier_results {
-            // Something may have been added during the simulation.
-            check_holds_only_results(target, "choose another folder")?;
+            // The folder may have changed during the simulation.
+            check_may_replace(target, objection)?;
+            for name in files_in(path)? {
+                // The file, its subfolders, and the folder itself.
+                for part in Path::new(&name).ancestors() {
+                    copy_permissions(&target.join(part), &path.join(part));
+                }
+            }
             fs::rename(target, &earlier)?;
         }
 
         let made = fs::create_dir_all(parent_folder(target));
         if let Err(error) = made.and_then(|()| fs::rename(path, target)) {
             if has_earlier_results && fs::rename(&earlier, target).is_err() {
-                // The next command with this target restores them.
-                let text = format!("{error}; the earlier results are in {}", shown(&earlier));
-                return Err(io::Error::other(text));
+                return Err(not_restored(&error, &earlier));
             }
             return Err(error);
         }
@@ -236,11 +286,7 @@ impl ResultsFolder {
             // Not every system can sync a folder. Its name then reaches the disk a little later.
             let _ = above.sync_all();
         }
-        // Only delete what was moved aside above. A process with the same id may have left results
-        // under this name that could not be restored.
-        if has_earlier_results {
-            remove(&earlier);
-        }
+        remove(&earlier);
         Ok(())
     }
 }
@@ -261,17 +307,16 @@ impl Write for ResultFile {
     }
 }
 
-/// The names of all files in a folder and its subfolders, in order.
+/// The names of all files in a folder and its subfolders, in order. Links and empty subfolders count
+/// as files.
 fn files_in(folder: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        if entry.file_type()?.is_dir() {
-            for inner in files_in(&entry.path())? {
-                names.push(format!("{name}/{inner}"));
-            }
-        } else {
+        let inner = if entry.file_type()?.is_dir() { files_in(&entry.path())? } else { Vec::new() };
+        names.extend(inner.iter().map(|inner| format!("{name}/{inner}")));
+        if inner.is_empty() {
             names.push(name);
         }
     }
@@ -286,7 +331,7 @@ fn sync(path: &Path) -> io::Result<()> {
 
 /// The checksum of a file, as it stands in the manifest.
 fn checksum(path: &Path) -> io::Result<String> {
-    let mut file = File::open(path)?;
+    let mut file = open_own(path)?;
     let mut hasher = crc32fast::Hasher::new();
     let mut buffer = vec![0; 1 << 16];
     loop {
@@ -298,28 +343,42 @@ fn checksum(path: &Path) -> io::Result<String> {
     Ok(format!("{:08x}", hasher.finalize()))
 }
 
-/// Refuses a folder with a file that hbsim did not write, or that was changed since.
-fn check_holds_only_results(folder: &Path, help: &str) -> io::Result<()> {
+/// The one rule for replacing a folder: it is empty, or it holds only unchanged files of hbsim, and
+/// there is no objection to losing these.
+fn check_may_replace(folder: &Path, objection: Objection<'_>) -> io::Result<()> {
     let names = files_in(folder)?;
-    let manifest = fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default();
-    let mut manifest: Manifest = manifest.parse().unwrap_or_default();
-    let checksums: toml::Table =
-        manifest.remove("files").and_then(|files| files.try_into().ok()).unwrap_or_default();
+    if names.is_empty() {
+        return Ok(());
+    }
 
+    let manifest =
+        open_own(&folder.join(MANIFEST)).and_then(io::read_to_string).unwrap_or_default();
+    let checksums = checksums_in(&manifest).unwrap_or_default();
     for name in names {
         // A manifest does not list itself. But one that lists nothing is not ours.
         if name == MANIFEST && !checksums.is_empty() {
             continue;
         }
-        let objection = match checksums.get(&name).and_then(toml::Value::as_str) {
+        let file = folder.join(&name);
+        let flaw = match checksums.get(&name).and_then(toml::Value::as_str) {
             None => "does not belong to earlier results",
-            Some(listed) if listed == checksum(&folder.join(&name))? => continue,
+            Some(listed) if is_plain_file(&file) && listed == checksum(&file)? => continue,
             Some(_) => "was changed after hbsim wrote it",
         };
-        let reason = format!("it holds {}, which {objection}", printable(&name));
-        return Err(refusal(&reason, help));
+        let reason = format!("it holds {}, which {flaw}", printable(&name));
+        return Err(refusal(&reason, OTHER_FOLDER));
     }
-    Ok(())
+
+    match objection(folder) {
+        Some(reason) => Err(refusal(&reason, "use another folder, or --replace")),
+        None => Ok(()),
+    }
+}
+
+/// The checksums in a manifest, by the names of their files; `None` if hbsim did not write it.
+fn checksums_in(manifest: &str) -> Option<toml::Table> {
+    let mut manifest: Manifest = manifest.strip_prefix(MANIFEST_COMMENT)?.parse().ok()?;
+    manifest.remove("files")?.try_into().ok()
 }
 
 /// A file or folder under a temporary name. It is deleted when it is dropped, unless it was moved
@@ -345,10 +404,11 @@ impl Partial {
     /// cleaning up the leftovers there.
     fn create(
         user_path: &Path,
-        create_and_open: fn(&Path) -> io::Result<Option<File>>,
+        create_and_open: fn(path: &Path, target: &Path) -> io::Result<Option<File>>,
     ) -> io::Result<Partial> {
-        let mut target = user_path.to_path_buf();
-        if user_path.is_symlink()
+        // This drops a final slash, which would hide that the path is a link.
+        let mut target = PathBuf::from_iter(user_path.components());
+        if target.is_symlink()
             && let Ok(behind_link) = user_path.canonicalize()
         {
             target = behind_link;
@@ -365,7 +425,11 @@ impl Partial {
             let number =
                 if taken == 0 { process.to_string() } else { format!("{process}-{taken}") };
             let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
-            let handle = match create_and_open(&path) {
+            let created = match path.with_extension(EARLIER).symlink_metadata() {
+                Ok(_) => Err(AlreadyExists.into()),
+                Err(_) => create_and_open(&path, &target),
+            };
+            let handle = match created {
                 Err(error) if error.kind() == AlreadyExists && taken < MAX_SAME_PROCESS_ID => {
                     taken += 1;
                     continue;
@@ -381,6 +445,30 @@ impl Partial {
             }
         }
     }
+
+    /// Moves an existing target aside and back. Only trying shows whether it can be replaced: it
+    /// may be a mount point, lie in a lower layer of a container, or belong to another user.
+    fn check_target_can_move(&self) -> io::Result<()> {
+        if !self.target.exists() {
+            return Ok(());
+        }
+        let earlier = self.path.with_extension(EARLIER);
+        match fs::rename(&self.target, &earlier) {
+            Ok(()) => {
+                fs::rename(&earlier, &self.target).map_err(|error| not_restored(&error, &earlier))
+            }
+            Err(error) if matches!(error.kind(), ResourceBusy | CrossesDevices) => Err(refusal(
+                "it is mounted, so it cannot be replaced as a whole",
+                "use a new name inside a mounted folder",
+            )),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// The error if a target cannot be moved back. The next command with this target restores it.
+fn not_restored(error: &io::Error, earlier: &Path) -> io::Error {
+    io::Error::new(error.kind(), format!("{error}; the earlier results are in {}", shown(earlier)))
 }
 
 impl Drop for Partial {
@@ -407,6 +495,9 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
         // `path` is one of these two, which belong to the same process.
         let partial = path.with_extension(PARTIAL);
         let earlier = path.with_extension(EARLIER);
+        if is_link_or_special(&partial) || is_link_or_special(&earlier) {
+            continue;
+        }
 
         // A process that is still running holds the lock on `partial`. If there is only `earlier`,
         // its lock keeps two commands from cleaning up at once.
@@ -416,6 +507,10 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
             continue;
         }
 
+        // If the folder of the target does not exist yet, earlier results are those of a namesake.
+        if earlier.exists() && folder != parent_folder(target) {
+            continue;
+        }
         let is_only_copy = earlier.exists() && !target.exists();
         if is_only_copy && fs::rename(&earlier, target).is_err() {
             continue;
@@ -453,13 +548,55 @@ fn refusal(reason: &str, help: &str) -> io::Error {
 
 /// A path as text that is safe to print.
 pub fn shown(path: &Path) -> String {
-    printable(&path.to_string_lossy())
+    without_control_chars(&path.to_string_lossy())
 }
 
 /// Creates a file for the user to edit. An existing file is never changed.
 pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
-    let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
-    written.map_err(|error| file_error("write", path, &error))
+    OutputFile::create(path, Replaces::Nothing, "use another name")?.write(text)
+}
+
+/// Whether there is a link, a pipe or a device at this path. hbsim creates none of these.
+fn is_link_or_special(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|found| !found.is_file() && !found.is_dir())
+}
+
+fn is_plain_file(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|found| found.is_file())
+}
+
+/// Refuses a link at a name that hbsim has made up. It refuses a pipe, too, which would block.
+pub fn check_own_name(path: &Path) -> io::Result<()> {
+    if is_link_or_special(path) {
+        let reason = "it is a link or a special file, and hbsim only uses a plain file there";
+        return Err(refusal(reason, "move it away, or put a copy of the file in its place"));
+    }
+    Ok(())
+}
+
+/// Opens a file whose name hbsim has made up, to read it.
+pub fn open_own(path: &Path) -> io::Result<File> {
+    check_own_name(path)?;
+    File::open(path)
+}
+
+/// Whether a process that is still running has this file from [`open_growing`].
+pub fn is_being_written(path: &Path) -> bool {
+    open_own(path).is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+/// Creates an empty file that only those can read who can read `model`. Nothing happens if the file
+/// exists, or if `model` does not.
+pub fn create_as_private_as(model: &Path, path: &Path) -> io::Result<()> {
+    if !model.exists() {
+        return Ok(());
+    }
+    match permissions::create_file(path, /* is_private */ true) {
+        Ok(_) => copy_permissions(model, path),
+        Err(error) if error.kind() == AlreadyExists => (),
+        Err(error) => return Err(file_error("create", path, &error)),
+    }
+    Ok(())
 }
 
 /// Opens a file that grows during the simulation, and locks it. `None` if another process is
@@ -467,30 +604,43 @@ pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
 pub fn open_growing(path: &Path) -> io::Result<Option<File>> {
     let folder = parent_folder(path);
     fs::create_dir_all(folder).map_err(|error| file_error("create the folder of", path, &error))?;
-    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
-    let file = file.map_err(|error| file_error("open", path, &error))?;
+
+    // Unlike `create`, `create_new` never follows a link.
+    let failed = |error| file_error("open", path, &error);
+    let file = match File::create_new(path) {
+        Err(error) if error.kind() == AlreadyExists => {
+            check_own_name(path).map_err(failed)?;
+            match OpenOptions::new().read(true).write(true).open(path) {
+                // Its process has just finished.
+                Err(error) if error.kind() == NotFound => return Ok(None),
+                opened => opened.map_err(failed)?,
+            }
+        }
+        created => created.map_err(failed)?,
+    };
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => Ok(None),
-        // Another process may have deleted the file before it could be locked.
-        Ok(()) => Ok(is_same_file(&file, path).then_some(file)),
-        // The file system does not support locks.
-        Err(TryLockError::Error(_)) => Ok(Some(file)),
+        // Other errors mean that the file system has no locks. Another process may have deleted
+        // the file before it was locked, or have put a link in its place.
+        _ => Ok(is_same_file(&file, path).then_some(file)),
     }
 }
 
 /// Whether `path` still refers to the open file.
 fn is_same_file(file: &File, path: &Path) -> bool {
     #[cfg(unix)]
-    if let (Ok(ours), Ok(there)) = (file.metadata(), fs::metadata(path)) {
+    if let (Ok(ours), Ok(there)) = (file.metadata(), path.symlink_metadata()) {
         use std::os::unix::fs::MetadataExt;
         return (ours.dev(), ours.ino()) == (there.dev(), there.ino());
     }
     path.exists() && file.metadata().is_ok()
 }
 
-/// Deletes a file that is no longer needed. If that fails, it stays.
-pub fn delete(path: &Path) {
-    let _ = fs::remove_file(path);
+/// Deletes an open file, unless its name now belongs to another file. If that fails, it stays.
+pub fn delete(file: &File, path: &Path) {
+    if is_same_file(file, path) {
+        let _ = fs::remove_file(path);
+    }
 }
 
 /// The folder of a file.

@@ -53,7 +53,12 @@ fn row_text<'a>(cells: impl Iterator<Item = &'a str>) -> String {
 }
 
 fn fenced(code: &str) -> String {
-    format!("```\n{}\n```", code.trim_end())
+    // No line of the code may end the block.
+    let mut fence = "```".to_owned();
+    while code.contains(&fence) {
+        fence.push('`');
+    }
+    format!("{fence}\n{}\n{fence}", code.trim_end())
 }
 
 /// A text in one line, in which a formula such as `3*interval` or a name is not taken for markup.

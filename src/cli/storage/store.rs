@@ -15,10 +15,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
 use hbsim_base::error::Error;
-use hbsim_base::files::{ResultsFolder, shown};
+use hbsim_base::files::{ResultsFolder, create_as_private_as, is_being_written, shown};
 use hbsim_sim::runner::{Journal, JournalHeader, Shard};
 
 use super::RECORDS;
+use super::usable_folder::with_usable_folder;
 use crate::commands::{Experiment, Workspace};
 
 /// The time between two attempts to open a journal that another process is writing.
@@ -43,31 +44,32 @@ pub(crate) struct Store<'a> {
     pub notify: fn(String),
 }
 
-/// What the folder already contains.
-enum EarlierResults {
-    Nothing,
-    SameExperiment(Journal),
-    OtherExperiment { difference: String },
-}
-
 impl Store<'_> {
     /// Opens the folder and its journal, so that errors are reported before the simulation.
     /// `inputs` are the files and folders that the command reads.
     pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
         let mut journal_name = self.out.file_name().unwrap_or_default().to_os_string();
         journal_name.push(".journal");
-        if !is_csv_file(self.out) {
-            workspace.folder = Some(ResultsFolder::create(self.out, inputs)?);
+        let journal = self.out.with_file_name(journal_name);
+        if is_csv_file(self.out) {
+            return self.open_journal(workspace, &journal, Shard::ALL);
         }
-        self.open_journal(workspace, &self.out.with_file_name(journal_name), Shard::ALL)?;
 
-        match self.earlier_results() {
-            // Finished results are not simulated again.
-            EarlierResults::SameExperiment(mut runs) if self.resume => {
-                workspace.journal.import(&mut runs)
-            }
-            earlier => self.check_may_replace(earlier),
+        // The folder is only examined with the lock of the journal, because until then another
+        // command may be replacing it.
+        let refuse = |error| with_usable_folder(error, self.out);
+        let folder = ResultsFolder::create(self.out, inputs).map_err(refuse)?;
+        self.open_journal(workspace, &journal, Shard::ALL)?;
+        folder.check_replaceable(&|earlier| self.objection(earlier)).map_err(refuse)?;
+        workspace.folder = Some(folder);
+
+        // Finished results are not simulated again.
+        if self.resume
+            && let Ok(mut runs) = self.runs_of_same_experiment(self.out)
+        {
+            workspace.journal.import(&mut runs)?;
         }
+        Ok(())
     }
 
     /// Opens only the file for the runs of a shard.
@@ -87,13 +89,26 @@ impl Store<'_> {
         shard: Shard,
     ) -> Result<(), Error> {
         let name = shown(path);
+        let is_part = path.starts_with(self.out);
         if path.exists() && !self.resume {
-            return Err(Error::invalid(format!("{name} is left from an interrupted command"))
+            if is_being_written(path) {
+                return Err(Error::invalid(format!("another command is still writing {name}"))
+                    .with_help("wait until it ends, or use another name for --out"));
+            }
+            // Nobody must be told to delete a file that is not a journal.
+            Journal::read::<Experiment>(path)?;
+            // A part stays when its command has finished.
+            let command = if is_part { "an earlier command" } else { "an interrupted command" };
+            return Err(Error::invalid(format!("{name} is left from {command}"))
                 .with_help("use --resume to continue, or delete the file to start again"));
         }
 
         let mut has_notified = false;
         workspace.journal = loop {
+            // A part is protected by its folder, but a journal lies beside it.
+            if !is_part {
+                create_as_private_as(self.out, path)?;
+            }
             if let Some(journal) = Journal::open_unless_locked(path, self.experiment, shard)? {
                 break journal;
             }
@@ -118,34 +133,27 @@ impl Store<'_> {
     /// Checks that the results could be written, by creating their temporary folder and dropping it
     /// again. `inputs` are the files and folders that the command reads.
     pub(crate) fn check_writable(&self, inputs: &[PathBuf]) -> Result<(), Error> {
-        drop(ResultsFolder::create(self.out, inputs)?);
-        self.check_may_replace(self.earlier_results())
+        let refuse = |error| with_usable_folder(error, self.out);
+        let folder = ResultsFolder::create(self.out, inputs).map_err(refuse)?;
+        folder.check_replaceable(&|earlier| self.objection(earlier)).map_err(refuse)
     }
 
-    fn earlier_results(&self) -> EarlierResults {
-        let records = self.out.join(RECORDS);
-        if !records.is_file() {
-            return EarlierResults::Nothing;
-        }
-        let Ok(Some(stored)) = Journal::read(&records) else {
-            let difference = "its records cannot be read".to_owned();
-            return EarlierResults::OtherExperiment { difference };
+    /// Earlier results that are not provably the same experiment need `--replace`.
+    fn objection(&self, folder: &Path) -> Option<String> {
+        if self.replace { None } else { self.runs_of_same_experiment(folder).err() }
+    }
+
+    /// The runs in a folder of results, or why they cannot be taken for those of this experiment.
+    fn runs_of_same_experiment(&self, folder: &Path) -> Result<Journal, String> {
+        let Ok(Some(stored)) = Journal::read(&folder.join(RECORDS)) else {
+            return Err(format!(
+                "it holds those of an unknown experiment, because {RECORDS} is missing or cannot \
+                 be read"
+            ));
         };
         match self.experiment.difference(&stored.experiment) {
-            None => EarlierResults::SameExperiment(stored.journal),
-            Some(difference) => EarlierResults::OtherExperiment { difference },
-        }
-    }
-
-    /// The results of another experiment are only replaced with `--replace`.
-    fn check_may_replace(&self, earlier: EarlierResults) -> Result<(), Error> {
-        match earlier {
-            EarlierResults::OtherExperiment { difference } if !self.replace => {
-                let reason = format!("it holds those of another experiment: {difference}");
-                Err(Error::system(format!("cannot write results to {}: {reason}", shown(self.out)))
-                    .with_help("use another folder, or --replace"))
-            }
-            _ => Ok(()),
+            None => Ok(stored.journal),
+            Some(difference) => Err(format!("it holds those of another experiment: {difference}")),
         }
     }
 
@@ -171,7 +179,8 @@ impl Store<'_> {
             format!("{} {}", std::env::consts::ARCH, std::env::consts::OS),
         );
 
-        folder.finish(std::mem::take(&mut workspace.manifest))?;
+        folder
+            .finish(std::mem::take(&mut workspace.manifest), &|earlier| self.objection(earlier))?;
         workspace.journal.delete();
         Ok(())
     }

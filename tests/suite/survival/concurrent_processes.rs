@@ -58,7 +58,7 @@ fn a_waiting_process_says_so_and_can_be_interrupted() {
     }
     let without_resume = folder.hbsim(&long.replace(" --resume", ""));
     assert_eq!(without_resume.code, Some(2), "{}", without_resume.stderr);
-    let help = "use --resume to continue, or delete the file";
+    let help = "another command is still writing out.journal\n  = wait until it ends";
     assert!(without_resume.stderr.contains(help), "{}", without_resume.stderr);
     let mut second = folder.start(long);
     let mut errors = BufReader::new(second.stderr.take().expect("a pipe")).lines();

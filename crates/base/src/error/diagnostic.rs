@@ -229,7 +229,7 @@ impl Diagnostic {
         for line in self.help.as_deref().unwrap_or_default().lines() {
             text += &format!("\n  = {line}");
         }
-        text
+        printable_lines(&text)
     }
 
     /// Formats the error. `document` is the name of the file that it is about.
@@ -256,7 +256,9 @@ impl Diagnostic {
         };
         let help =
             self.help.as_ref().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
-        renderer.render(&[group.elements(help)])
+        // In a quoted line, the renderer only replaces the control characters of ASCII.
+        let is_other_control = |c: char| c.is_control() && !c.is_ascii();
+        renderer.render(&[group.elements(help)]).replace(is_other_control, "\u{fffd}")
     }
 }
 
@@ -269,6 +271,16 @@ fn replace_control_char(c: char) -> char {
         c if c.is_control() => '\u{fffd}',
         c => c,
     }
+}
+
+/// A whole text in one line that is safe to print.
+pub fn without_control_chars(text: &str) -> String {
+    text.chars().map(replace_control_char).collect()
+}
+
+/// A text with its line breaks, but without other control characters.
+pub(super) fn printable_lines(text: &str) -> String {
+    Vec::from_iter(text.split('\n').map(without_control_chars)).join("\n")
 }
 
 /// A text from the user, made safe to print and short enough to quote.

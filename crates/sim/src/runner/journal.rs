@@ -60,9 +60,8 @@ pub struct Journal {
     checksum_seed: u32,
     /// The number of unusable bytes at the end of the file.
     lost_bytes: u64,
-    /// Whether dropping this handle deletes a file without runs. Only the handle that has opened
-    /// the file for writing does that.
-    deletes_if_empty: bool,
+    /// The file, in the handle that has opened it for writing. Only that handle can delete it.
+    own_file: Option<File>,
     /// Whether some runs come from another process, and so must be checked.
     has_foreign_runs: bool,
 }
@@ -108,7 +107,7 @@ impl Journal {
             end: 0,
             checksum_seed,
             lost_bytes: 0,
-            deletes_if_empty: false,
+            own_file: None,
             has_foreign_runs: false,
         }
     }
@@ -123,6 +122,7 @@ impl Journal {
         let Some(mut file) = files::open_growing(path)? else { return Ok(None) };
         let failed = |error| files::file_error("write", path, &error);
         let (header, seed) = encode_header(experiment, shard)?;
+        let handle = file.try_clone().map_err(failed)?;
 
         let existing = read_up_to(&mut file, header.len()).map_err(failed)?;
         // A file lacks its header if it is new, or if a process was killed while it wrote that.
@@ -132,12 +132,11 @@ impl Journal {
             file.write_all(&header).map_err(failed)?;
             let mut journal = Journal::without_runs(file, Some(path), seed);
             journal.end = header.len() as u64;
-            journal.deletes_if_empty = true;
+            journal.own_file = Some(handle);
             return Ok(Some(journal));
         }
 
-        // Continue the file. `scan` takes it, so a second handle is needed to shorten it below.
-        let handle = file.try_clone().map_err(failed)?;
+        // Continue the file.
         let stored = Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
         let refuse = |reason| {
             Err(Error::invalid(format!("cannot resume {}, because it {reason}", shown(path)))
@@ -154,14 +153,15 @@ impl Journal {
         let mut journal = stored.journal;
         handle.set_len(journal.end).map_err(failed)?;
         // Only now is it certain that the file belongs to this experiment.
-        journal.deletes_if_empty = true;
+        journal.own_file = Some(handle);
         Ok(Some(journal))
     }
 
     /// Opens a file to read it. Returns `None` if the file ends within its header, as it does if
     /// the process that wrote it was killed right after its start.
     pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<StoredJournal<H>>, Error> {
-        let file = File::open(path).map_err(|error| files::file_error("read", path, &error))?;
+        let file =
+            files::open_own(path).map_err(|error| files::file_error("read", path, &error))?;
         Journal::scan(file, path)
     }
 
@@ -182,7 +182,7 @@ impl Journal {
                 return Ok(None);
             }
             if !line.starts_with(MAGIC.as_bytes()) {
-                return Err(invalid("is not a part file of hbsim"));
+                return Err(invalid("is not a part file of hbsim").with_help("move it elsewhere"));
             }
             let reason =
                 format!("does not have format {FORMAT}, so this version of hbsim cannot read it");
@@ -223,7 +223,7 @@ impl Journal {
             storage: Arc::clone(&self.storage),
             path: self.path.clone(),
             runs: Arc::clone(&self.runs),
-            deletes_if_empty: false,
+            own_file: None,
             ..*self
         }
     }
@@ -354,8 +354,10 @@ impl Journal {
 
     /// Deletes the file. Its runs can still be read.
     pub fn delete(&mut self) {
-        if let Some(path) = self.path.take() {
-            files::delete(&path);
+        if let Some(path) = self.path.take()
+            && let Some(file) = &self.own_file
+        {
+            files::delete(file, &path);
         }
     }
 
@@ -368,7 +370,7 @@ impl Drop for Journal {
     /// Deletes the file if it has no runs. The file is still locked at this point, so a process
     /// that waits for it does not use it.
     fn drop(&mut self) {
-        if self.deletes_if_empty && lock(&self.runs).is_empty() {
+        if lock(&self.runs).is_empty() {
             self.delete();
         }
     }

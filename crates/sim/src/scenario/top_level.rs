@@ -154,7 +154,8 @@ impl<C> FromValue<C> for Description {
             let reason = format!("`{key}` contains control characters");
             return position.report_with_help(value, reason, "delete them");
         }
-        Some(Description(text))
+        // In a terminal, the text after a carriage return would overwrite its line.
+        Some(Description(text.replace('\r', "")))
     }
 }
 
