@@ -9,7 +9,7 @@ use clap::Args;
 use flate2::bufread::MultiGzDecoder;
 use hbsim_base::config::{Assignment, Document, InputFile};
 use hbsim_base::error::{Error, printable};
-use hbsim_base::files::file_error;
+use hbsim_base::files::{file_error, is_private};
 use hbsim_base::logs::decode;
 
 use crate::built_in::presets_of;
@@ -197,7 +197,32 @@ fn read_text(name: &str) -> Result<String, Error> {
         _ => File::open(name).and_then(|file| file.take(limit).read_to_end(&mut bytes)),
     };
     read.map_err(|error| file_error("read", Path::new(file_name(name)), &error))?;
+
+    // A stranger's `scenario.toml` can be a link to any file, which errors would then quote.
+    let path = Path::new(name);
+    if path.is_symlink() && path.is_file() && is_private(path, path.parent().unwrap_or(path)) {
+        check_without_quoting(name, &bytes)?;
+    }
     Document::decode_text(file_name(name), &bytes)
+}
+
+/// Refuses a file that is neither a scenario nor conditions. The error has at most a line number.
+fn check_without_quoting(name: &str, bytes: &[u8]) -> Result<(), Error> {
+    /// Scenarios and conditions have one of these keys, and other TOML files hardly do.
+    const TYPICAL_KEYS: [&str; 5] = ["topology", "sweep", "latency", "loss", "faults"];
+
+    let mut reason = format!("{} is a link to a file that is not a scenario", printable(name));
+    match Document::decode_text(name, bytes).and_then(|text| Document::parse(name, &text)) {
+        Ok(document) if TYPICAL_KEYS.iter().any(|key| document.at(key).is_some()) => return Ok(()),
+        Ok(_) => (),
+        Err(error) => {
+            if let Some(range) = error.diagnostics()[0].range() {
+                let line = bytes[..range.start].split(|byte| *byte == b'\n').count();
+                reason += &format!(": line {line} is not TOML");
+            }
+        }
+    }
+    Err(Error::invalid(reason).with_help("for details, name the file itself instead of the link"))
 }
 
 /// The files that were read for a scenario. Results must not replace them.

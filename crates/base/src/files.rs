@@ -556,6 +556,19 @@ pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
     OutputFile::create(path, Replaces::Nothing, "use another name")?.write(text)
 }
 
+/// Whether the content of a file is none of the business of a scenario in `folder`. That is so if
+/// the file is outside of that folder, also by way of a link, or if it is hidden, like `.env`.
+pub fn is_private(file: &Path, folder: &Path) -> bool {
+    let Ok(file) = file.canonicalize() else { return true };
+    let Ok(folder) = Path::new(".").join(folder).canonicalize() else { return true };
+    // Everything lies below the root, where the commands in a container often run.
+    if folder.parent().is_none() && file.parent() != Some(&folder) {
+        return true;
+    }
+    let Ok(within) = file.strip_prefix(folder) else { return true };
+    within.iter().any(|part| part.as_encoded_bytes().starts_with(b"."))
+}
+
 /// Whether there is a link, a pipe or a device at this path. hbsim creates none of these.
 fn is_link_or_special(path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|found| !found.is_file() && !found.is_dir())

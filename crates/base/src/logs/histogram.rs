@@ -66,7 +66,7 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
             histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value);
         } else if name.ends_with("_bucket") {
             let reason = format!("has no count in line {number}");
-            return Err(file_error(file, &reason, "save /metrics again"));
+            return Err(file_error(file, &reason, "save /metrics again").at_line(number));
         }
     }
 

@@ -97,6 +97,7 @@ impl Uptimes {
             file,
             &reason,
             "write the lines of each process to a file of its own, and give all files to --gc",
-        ))
+        )
+        .at_line(self.continuations[0]))
     }
 }

@@ -17,8 +17,8 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use hbsim_base::config::{
-    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType,
-    default, optional, required,
+    FileError, FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition,
+    ValueType, default, optional, required,
 };
 use hbsim_base::logs::{PauseLog, PingLog};
 use hbsim_base::units::Span;
@@ -26,7 +26,6 @@ use serde::{Deserialize, Serialize};
 
 use super::DurationDistribution;
 use crate::protocol::Random;
-use durations::DurationFileError;
 
 hbsim_base::table! {
     /// Measured values from a file. Each value is equally likely.
@@ -139,17 +138,29 @@ impl Empirical {
             return;
         }
 
-        let loaded = match loader.load(&self.file) {
-            Ok(text) => self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit),
-            Err(error) => Err(error.into()),
-        };
-        match loaded {
+        let parse =
+            |text: &str| self.format.read_values(&self.file, text, self.column.as_ref(), self.unit);
+        match loader.durations(&self.file, &self.format_text(), &parse) {
             Ok(mut values) => {
                 values.sort_unstable();
                 self.durations = values.into();
             }
-            Err(DurationFileError { key, reason, help }) => table.report(key, reason, help),
+            Err(FileError { key, reason, help, .. }) => table.report(key, reason, help),
         }
+    }
+
+    /// All keys that decide which values are read: `csv, column 3, in ms`.
+    fn format_text(&self) -> String {
+        let mut text = self.format.name().to_owned();
+        match &self.column {
+            Some(Column::Named(name)) => text += &format!(", column {name:?}"),
+            Some(Column::Numbered(number)) => text += &format!(", column {number}"),
+            None => {}
+        }
+        if let Some(unit) = self.unit {
+            text += &format!(", in {unit:?}").to_lowercase();
+        }
+        text
     }
 
     fn check_keys(&self, table: &TableReader<'_>) {
@@ -191,7 +202,7 @@ impl Format {
         text: &str,
         column: Option<&Column>,
         unit: Option<Unit>,
-    ) -> Result<Vec<Span>, DurationFileError> {
+    ) -> Result<Vec<Span>, FileError> {
         // Skip a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
         let durations = match (self, column) {
@@ -217,7 +228,7 @@ impl Format {
             None => ("durations", "write one duration per line, such as 12.3ms"),
             Some(_) => ("rows", "write one row per duration"),
         };
-        Err(DurationFileError::file(format!("{} holds no {what}", file.escape_debug()), help))
+        Err(FileError::new(format!("{} holds no {what}", file.escape_debug()), help))
     }
 }
 

@@ -122,7 +122,8 @@ impl Plan {
         let mut summaries = read_all_cells(&base, &input_files, &sweep)?;
         let mut seen = BTreeSet::new();
         summaries.retain(|(combination, _)| seen.insert(sweep.identity(*combination)));
-        Ok(Plan::new(CellSource::Sweep { base }, sweep, summaries, RunDetails::NONE))
+        let plan = Plan::new(CellSource::Sweep { base }, sweep, summaries, RunDetails::NONE);
+        Ok(Plan { files: input_files.used(), ..plan })
     }
 
     /// Plans one step of a search. The positions of its scenarios begin at `first`, so that their
@@ -146,7 +147,6 @@ impl Plan {
         let mut cells = Vec::new();
         let mut impossible = Vec::new();
         let mut groups: Vec<TrafficGroup> = Vec::new();
-        let mut files = Vec::new();
         let mut notes = BTreeSet::new();
         let mut latest_group_by_traffic: BTreeMap<Digest, usize> = BTreeMap::new();
 
@@ -159,7 +159,6 @@ impl Plan {
                 }
             };
             let CellSummary { traffic, replications, cost, has_too_short_timeout, .. } = summary;
-            files.extend(summary.files);
             notes.extend(summary.notes);
 
             // Join the group with the same traffic if it has room, or begin a new one.
@@ -180,9 +179,7 @@ impl Plan {
             cells.push(PlannedCell { combination, group: group as u32, has_too_short_timeout });
         }
 
-        let mut seen = BTreeSet::new();
-        files.retain(|file| seen.insert(file.name.clone()));
-        Plan { source, sweep, cells, impossible, groups, files, details, notes }
+        Plan { source, sweep, cells, impossible, groups, files: Vec::new(), details, notes }
     }
 
     /// The number of cells.
@@ -321,7 +318,7 @@ impl Plan {
         Shard { number: (index % u64::from(count)) as u32 + 1, count }
     }
 
-    /// The input files of all scenarios, without duplicates.
+    /// The files that are needed to plan a sweep again, including those of cells that cannot run.
     pub fn files(&self) -> &[InputFile] {
         &self.files
     }
@@ -334,7 +331,6 @@ struct CellSummary {
     replications: u32,
     cost: RunCost,
     has_too_short_timeout: bool,
-    files: Vec<InputFile>,
     notes: Vec<String>,
 }
 
@@ -350,7 +346,6 @@ impl CellSummary {
             replications: if can_run { scenario.replications } else { 0 },
             cost: RunCost::estimate(scenario, details.messages_by_second),
             has_too_short_timeout: has_too_short_timeout(scenario),
-            files: scenario.files.clone(),
             notes: scenario.notes(),
         }
     }

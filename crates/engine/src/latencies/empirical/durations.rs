@@ -5,32 +5,10 @@ use hbsim_base::units::{ParseSpanError, Span};
 
 use super::Unit;
 
-/// What is wrong with a file, and how to fix it.
-#[derive(Debug)]
-pub(super) struct DurationFileError {
-    /// The key that the error refers to.
-    pub(super) key: &'static str,
-    pub(super) reason: String,
-    pub(super) help: String,
-}
-
-impl From<FileError> for DurationFileError {
-    fn from(error: FileError) -> DurationFileError {
-        DurationFileError::file(error.reason, error.help)
-    }
-}
-
-impl DurationFileError {
-    /// An error that refers to the key `file`.
-    pub(super) fn file(reason: String, help: impl Into<String>) -> DurationFileError {
-        DurationFileError { key: "file", reason, help: help.into() }
-    }
-
-    /// The same error with its line, counted from 1.
-    pub(super) fn in_line(self, file: &str, line: usize) -> DurationFileError {
-        let reason = format!("line {line} of {}: {}", file.escape_debug(), self.reason);
-        DurationFileError { reason, ..self }
-    }
+/// Begins an error with its line, counted from 1.
+pub(super) fn in_line(error: FileError, file: &str, line: usize) -> FileError {
+    let reason = format!("line {line} of {}: {}", file.escape_debug(), error.reason);
+    FileError { reason, ..error }.at_line(line)
 }
 
 /// The first 40 characters, escaped and in backticks.
@@ -45,7 +23,7 @@ pub(super) fn parse_duration(
     text: &str,
     unit: Option<Unit>,
     item: &str,
-) -> Result<Span, DurationFileError> {
+) -> Result<Span, FileError> {
     let quoted_text = quoted(text);
 
     match (text.parse::<f64>(), unit) {
@@ -55,11 +33,11 @@ pub(super) fn parse_duration(
                 return Ok(Span::from_seconds(seconds));
             }
             let help = "a duration is between 0 and ten years";
-            Err(DurationFileError::file(format!("{quoted_text} is not a valid duration"), help))
+            Err(FileError::new(format!("{quoted_text} is not a valid duration"), help))
         }
         (Ok(_), None) => {
             let help = "add the unit of all values: unit = \"ms\" (or ns, us, s)";
-            Err(DurationFileError::file(format!("{quoted_text} is a number without a unit"), help))
+            Err(FileError::new(format!("{quoted_text} is a number without a unit"), help))
         }
         (Err(_), None) => text.parse().map_err(|why| {
             let reason = match why {
@@ -69,7 +47,7 @@ pub(super) fn parse_duration(
             let help = format!(
                 "write one duration per {item}, such as 12.3ms; put # before headings and comments"
             );
-            DurationFileError::file(reason, help)
+            FileError::new(reason, help)
         }),
         (Err(_), Some(_)) => {
             let help = if text.parse::<Span>().is_ok() {
@@ -79,7 +57,7 @@ pub(super) fn parse_duration(
                     "write one number per {item}, such as 12.3; put # before headings and comments"
                 )
             };
-            Err(DurationFileError::file(format!("{quoted_text} is not a number"), help))
+            Err(FileError::new(format!("{quoted_text} is not a number"), help))
         }
     }
 }

@@ -2,10 +2,10 @@
 //! skipped. Any other heading is an error, unless it names the column.
 
 use csv::{ReaderBuilder, StringRecord, Trim};
-use hbsim_base::config::closest_match;
+use hbsim_base::config::{FileError, closest_match};
 use hbsim_base::units::Span;
 
-use super::durations::{DurationFileError, parse_duration, quoted};
+use super::durations::{in_line, parse_duration, quoted};
 use super::{Column, Unit};
 
 /// Reads one value per line.
@@ -13,7 +13,7 @@ pub(super) fn read_lines(
     file: &str,
     text: &str,
     unit: Option<Unit>,
-) -> Result<Vec<Span>, DurationFileError> {
+) -> Result<Vec<Span>, FileError> {
     let mut durations = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.trim();
@@ -21,7 +21,7 @@ pub(super) fn read_lines(
             continue;
         }
         let value =
-            parse_duration(line, unit, "line").map_err(|error| error.in_line(file, index + 1))?;
+            parse_duration(line, unit, "line").map_err(|error| in_line(error, file, index + 1))?;
         durations.push(value);
     }
     Ok(durations)
@@ -34,7 +34,7 @@ pub(super) fn read_column(
     separator: u8,
     column: &Column,
     unit: Option<Unit>,
-) -> Result<Vec<Span>, DurationFileError> {
+) -> Result<Vec<Span>, FileError> {
     let reader = ReaderBuilder::new()
         .delimiter(separator)
         .has_headers(false)
@@ -50,7 +50,8 @@ pub(super) fn read_column(
         Column::Numbered(number) => *number as usize - 1,
         Column::Named(name) => {
             let Some(heading) = rows.next() else { return Ok(Vec::new()) };
-            find_column(file, &heading, name)?
+            find_column(file, &heading, name)
+                .map_err(|error| error.at_line(line_of(text, &heading)))?
         }
     };
 
@@ -66,7 +67,7 @@ pub(super) fn read_column(
                         "if this line is a heading, write the name of the column: column = \"…\""
                             .to_owned();
                 }
-                return Err(error.in_line(file, line_of(text, &row)));
+                return Err(in_line(error, file, line_of(text, &row)));
             }
         }
     }
@@ -74,7 +75,7 @@ pub(super) fn read_column(
 }
 
 /// The position of the only column with this name.
-fn find_column(file: &str, heading: &StringRecord, name: &str) -> Result<usize, DurationFileError> {
+fn find_column(file: &str, heading: &StringRecord, name: &str) -> Result<usize, FileError> {
     let file = file.escape_debug();
     let positions = Vec::from_iter((0..heading.len()).filter(|&column| heading[column] == *name));
     let (reason, help) = match positions[..] {
@@ -92,25 +93,21 @@ fn find_column(file: &str, heading: &StringRecord, name: &str) -> Result<usize, 
             (format!("{file} has more than one column {}", quoted(name)), help.to_owned())
         }
     };
-    Err(DurationFileError { key: "column", reason, help })
+    Err(FileError { key: "column", ..FileError::new(reason, help) })
 }
 
-fn parse_cell(
-    row: &StringRecord,
-    position: usize,
-    unit: Option<Unit>,
-) -> Result<Span, DurationFileError> {
+fn parse_cell(row: &StringRecord, position: usize, unit: Option<Unit>) -> Result<Span, FileError> {
     let number = position + 1;
     let Some(cell) = row.get(position) else {
         let cells = if row.len() == 1 { "cell" } else { "cells" };
         let reason = format!("there is no column {number} in a row of {} {cells}", row.len());
         let help = "check the separator (comma for csv, tab for tsv) and the number of cells in \
             each row";
-        return Err(DurationFileError::file(reason, help));
+        return Err(FileError::new(reason, help));
     };
     if cell.is_empty() {
         let help = "delete the line, or write a duration into it";
-        return Err(DurationFileError::file(format!("column {number} is empty"), help));
+        return Err(FileError::new(format!("column {number} is empty"), help));
     }
     parse_duration(cell, unit, "cell")
 }

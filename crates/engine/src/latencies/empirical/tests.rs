@@ -1,15 +1,16 @@
 //! What each file format contains, and the error messages for invalid lines.
 
-use hbsim_base::config::{Document, FileLoader, InputFile, InputFiles, Table, read_table};
+use hbsim_base::config::{
+    Document, FileError, FileLoader, InputFile, InputFiles, Table, read_table,
+};
 use hbsim_base::error::Diagnostics;
 
-use super::durations::DurationFileError;
 use super::{Column, Empirical, Format, Unit};
 
 fn in_column(format: Format, text: &str, column: Column) -> Result<Vec<u64>, String> {
     match format.read_values("log", text, Some(&column), Some(Unit::Us)) {
         Ok(values) => Ok(values.iter().map(|value| value.nanos()).collect()),
-        Err(DurationFileError { key, reason, help }) => Err(format!("{key}: {reason} = {help}")),
+        Err(FileError { key, reason, help, .. }) => Err(format!("{key}: {reason} = {help}")),
     }
 }
 
