@@ -155,3 +155,27 @@ fn a_pipe_gets_the_answer_so_far_with_the_option_that_repeats_it() {
         mark.trim_end_matches(" repeats these numbers.").split_once("; ").expect(mark);
     assert_eq!(answer, wait(start(option)).stdout);
 }
+
+#[test]
+fn under_nohup_a_sweep_goes_on_after_a_hangup() {
+    let folder = TestFolder::new("nohup");
+    let mut nohup = Command::new("nohup");
+    nohup.arg(env!("CARGO_BIN_EXE_hbsim")).args(RESUME.split(' ')).arg("--replications=10000");
+    let mut child = nohup
+        .current_dir(&folder.0)
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .expect("it starts");
+
+    for _ in 0..3 {
+        let goal = folder.runs("out.journal") + super::RUNS;
+        while folder.runs("out.journal") < goal {
+            assert_eq!(child.try_wait().expect("its state"), None, "the sweep has ended");
+            sleep(Duration::from_millis(1));
+        }
+        send_signal("HUP", &child);
+    }
+    send_signal("TERM", &child);
+    assert_eq!(wait(child).code, Some(130));
+}
