@@ -49,7 +49,7 @@ pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
 pub(crate) use setup::message_size_text;
 pub use summary::Summary;
-pub(crate) use sweep::{CellColumns, sweep_report};
+pub(crate) use sweep::{CellColumns, can_have_heat_map, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
 pub(crate) use why::{Case, Evidence, Incident, IncidentKind, Outcomes};

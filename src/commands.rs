@@ -56,7 +56,7 @@ pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub use why::FirstFailure;
 pub(crate) use workspace::{Detail, Workspace};
 
-pub(crate) use crate::answers::charts::CHART_NAMES;
+pub(crate) use crate::answers::setup::list_text;
 
 /// Hands a request to its command.
 fn dispatch(request: Request, session: &Session) -> Result<Report, Error> {

@@ -28,7 +28,7 @@ use super::findings::Finding;
 use super::rare_faults::RareFault;
 use super::setup::{FaultLengths, conditions_text, fault_names};
 use super::uncertainty::{format_estimate, with_rounded_ends};
-pub(super) use charts::bar_charts;
+pub(super) use charts::{bar_charts, form_grid};
 use columns::{
     Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVE_RATE, FALSE_POSITIVES, main_columns,
 };

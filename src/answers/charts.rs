@@ -3,23 +3,22 @@
 use hbsim_base::statistics::{Estimate, Interval};
 use hbsim_report::chart::{AxisUnit, NumberAxis};
 
-/// The names for `--chart`. The chart of a metric of `--show` has the name of that metric.
-pub(crate) const CHART_NAMES: [&str; 14] = [
-    "trade-off",
-    "heat-map",
+// The names that `--chart` takes. They are listed, so that a wrong one is refused before the
+// simulation.
+pub(crate) const CHARTS_OF_RUN: [&str; 9] = [
+    "durations",
     "false-positives",
     "detection",
     "messages",
-    "busiest-node",
-    "failed-requests",
-    "durations",
     "observers",
     "leaders",
     "partition",
     "crash",
     "timeline",
-    "harm",
 ];
+pub(crate) const CHARTS_OF_SETTINGS: [&str; 5] =
+    ["false-positives", "detection", "messages", "busiest-node", "failed-requests"];
+pub(crate) const CHARTS_OF_TUNE: [&str; 2] = ["trade-off", "harm"];
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {

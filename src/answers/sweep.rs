@@ -11,10 +11,11 @@ use hbsim_base::units::exact_seconds;
 use hbsim_report::{Report, column_name};
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::Metric;
+use hbsim_sim::runner::Plan;
 use hbsim_sim::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
 use hbsim_sim::sweep::SweepAxis;
 
-use super::alternatives::{Alternative, Alternatives, Key};
+use super::alternatives::{Alternative, Alternatives, Key, form_grid};
 use super::setup::{author_notes, places_text};
 use super::summary::SETTING_COLUMNS;
 use super::{Summary, caveats, conditions_notes};
@@ -37,10 +38,8 @@ pub(crate) fn sweep_report(
     first: &Scenario,
     is_changed: bool,
 ) -> Report {
-    // Join the labels of each axis into one.
     for row in &mut rows {
-        let mut labels = std::mem::take(&mut row.labels).into_iter();
-        row.labels = axes.iter().map(|axis| axis_label(axis, &mut labels)).collect();
+        row.labels = labels_by_axis(axes, std::mem::take(&mut row.labels));
     }
 
     let paths = Vec::from_iter(axes.iter().map(|axis| axis.path.clone()));
@@ -52,9 +51,8 @@ pub(crate) fn sweep_report(
     }
 
     // A key with the same value in all rows gets a note instead of a column.
-    let is_constant =
-        |key: &Key| key.values.len() == 1 && rows.iter().all(|one| key.applies_to(one));
-    let (constant, keys): (Vec<Key>, Vec<Key>) = keys.into_iter().partition(is_constant);
+    let (constant, keys): (Vec<Key>, Vec<Key>) =
+        keys.into_iter().partition(|key| key.is_constant(&rows));
 
     let mut notes = Vec::new();
     for Key { name, values, .. } in constant {
@@ -75,6 +73,22 @@ pub(crate) fn sweep_report(
     report.overview.extend(conditions_notes(first));
     report.details.insert(0, author_notes(first, is_changed));
     Report { title: first.name.clone(), ..report }
+}
+
+/// Whether the keys of a sweep allow a heat map.
+pub(crate) fn can_have_heat_map(plan: &Plan) -> bool {
+    let axes = plan.axes();
+    let row =
+        |(labels, _)| Alternative::without_result(labels_by_axis(axes, labels), String::new());
+    let rows = Vec::from_iter(plan.rows().map(row));
+    let keys = (0..).zip(axes).map(|(position, axis)| Key::new(&axis.path, position, &rows));
+    form_grid(&Vec::from_iter(keys.filter(|key| !key.is_constant(&rows))))
+}
+
+/// Joins the labels of each axis into one.
+fn labels_by_axis(axes: &[SweepAxis], labels: Vec<String>) -> Vec<String> {
+    let mut labels = labels.into_iter();
+    axes.iter().map(|axis| axis_label(axis, &mut labels)).collect()
 }
 
 /// Takes the labels of one axis. An axis over a whole TOML table, such as `[detector]`, has

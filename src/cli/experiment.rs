@@ -7,13 +7,12 @@
 
 #![allow(clippy::disallowed_types, reason = "the manifest says how long a command took")]
 
-use std::path::PathBuf;
+use std::path::{PathBuf, absolute};
 use std::time::Instant;
 
 use clap::Args;
 use hbsim_base::error::{Error, ErrorKind};
 use hbsim_base::files::{OutputFile, Replaces, shown};
-use hbsim_base::units::counted;
 use hbsim_report::{Block, DataColumn, DataFormat, Presence, Report};
 use hbsim_sim::results::Metric;
 use hbsim_sim::runner::{Journal, Shard};
@@ -24,7 +23,7 @@ use super::progress::clock;
 use super::report_file::{ChartChoice, ReportFile, create_report};
 use super::session::{Resources, with_progress};
 use crate::cli::storage::{Store, is_csv_file};
-use crate::commands::{AnswerSoFar, Detail, Job, Request, Session, Workspace};
+use crate::commands::{AnswerSoFar, Detail, Job, Request, Session, Workspace, list_text};
 
 /// How to execute an experiment, and where the results go.
 #[derive(Args)]
@@ -118,7 +117,8 @@ impl ExperimentOptions {
     ) -> Result<Status, Error> {
         let output = &self.output;
         let metrics = output.shown.read()?;
-        output.chart.check(&output.report, &metrics)?;
+        output.chart.check_files(&output.report)?;
+        output.chart.check_name(job, &metrics)?;
         print_warnings(&job.warnings(), output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
@@ -144,30 +144,34 @@ impl ExperimentOptions {
             let journal: &Journal = finished_runs.insert(workspace.journal.reader());
             let report = display.with_table(|| so_far(journal), || job.execute(&mut workspace))?;
 
-            if let Some(file) = csv_file {
-                let format = workspace.csv;
-                job.write_data(&report, &mut workspace, format, file.content()?)?;
-                file.finish()?;
+            match store_results(job, &report, csv_file, store, &mut workspace) {
+                Err(error) if error.kind() == ErrorKind::Interrupted => Err(error),
+                stored => Ok((report, stored, report_files, workspace)),
             }
-            if let Some(store) = store {
-                store.finish(&mut workspace)?;
-            }
-            Ok::<_, Error>((report, report_files, workspace))
         });
 
-        if let Err(error) = &result
-            && error.kind() == ErrorKind::Interrupted
-            && let Some(answer) = finished_runs.as_ref().and_then(so_far)
-        {
-            // The terminal may be gone, and that must not change the exit code.
-            _ = output.print_interrupted(answer);
+        if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Interrupted) {
+            if let Some(answer) = finished_runs.as_ref().and_then(so_far) {
+                // The terminal may be gone, and that must not change the exit code.
+                _ = output.print_interrupted(answer);
+            }
+            output.note_unwritten_files();
         }
-        let (report, report_files, mut workspace) = result?;
+        let (report, stored, report_files, mut workspace) = result?;
 
-        // The result is printed even if a report could not be written.
+        // A file that cannot be written must cost neither the other files nor the answer.
         let written = output.write_report_files(report_files, &report);
         let printed = output.print(job, &report, &mut workspace);
-        written.and(printed)
+        if let Some(journal) = workspace.journal.path()
+            && journal.exists()
+            && !output.quiet
+        {
+            let journal = shown(journal);
+            print_to_stderr(format!(
+                "note: all runs are saved in {journal}, so --resume need not repeat them"
+            ));
+        }
+        stored.and(written).and(printed)
     }
 
     /// Only simulates one shard of a sweep, and stores its runs.
@@ -237,7 +241,9 @@ impl OutputOptions {
     fn create_report_files(&self) -> Result<Vec<ReportFile>, Error> {
         let mut files = Vec::new();
         for path in &self.report {
-            if self.out.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+            if let Some(folder) = &self.out
+                && absolute(path)?.starts_with(absolute(folder)?)
+            {
                 let reason = format!(
                     "--report {} is inside the folder of --out, which is replaced as a whole",
                     shown(path)
@@ -249,11 +255,27 @@ impl OutputOptions {
         Ok(files)
     }
 
+    /// Writes all files that can be written, and returns the first error.
     fn write_report_files(&self, files: Vec<ReportFile>, report: &Report) -> Result<(), Error> {
+        let mut result = Ok(());
         for (file, format) in files {
-            file.write(&self.chart.text_of(report, format)?)?;
+            let written =
+                self.chart.text_of(report, format).and_then(|text| Ok(file.write(&text)?));
+            result = result.and(written);
         }
-        Ok(())
+        result
+    }
+
+    /// After Ctrl-C, an earlier file of the same name must not be taken for the new one.
+    fn note_unwritten_files(&self) {
+        let mut names = Vec::from_iter(self.out.as_deref().map(shown));
+        names.extend(self.report.iter().map(|path| shown(path)));
+        let were = match names.len() {
+            0 => return,
+            1 => "was",
+            _ => "were",
+        };
+        print_to_stderr(format_args!("note: {} {were} not written", list_text(&names)));
     }
 
     /// Prepares the file of `--out`, if that is a CSV file.
@@ -286,14 +308,9 @@ impl OutputOptions {
 
     /// Prints the answer so far, and marks it so that nobody takes it for the whole.
     fn print_interrupted(&self, so_far: AnswerSoFar) -> Result<(), Error> {
-        let interruption_note = format!(
-            "Interrupted after {}; --replications {} repeats these numbers. {}",
-            counted(so_far.runs.into(), "run"),
-            so_far.runs,
-            so_far.missing_settings_text()
-        );
+        let interruption_note = so_far.interruption_text();
         let mut report = so_far.report;
-        report.grade.insert(0, Block::Paragraph(interruption_note.trim_end().to_owned()));
+        report.grade.insert(0, Block::Paragraph(interruption_note.clone()));
         report.data.columns.push(DataColumn::new("interrupted", Presence::Always));
         for row in &mut report.data.rows {
             row.push(true.to_string());
@@ -301,7 +318,7 @@ impl OutputOptions {
 
         self.format.print(&report, self.all, self.all_columns)?;
         if self.format.is_data() {
-            print_to_stderr(interruption_note.trim_end());
+            print_to_stderr(interruption_note);
         }
         Ok(())
     }
@@ -327,6 +344,21 @@ impl OutputOptions {
         }
         Ok(Status::of(report))
     }
+}
+
+/// Completes the CSV file or the folder of `--out`.
+fn store_results(
+    job: &Job,
+    report: &Report,
+    csv_file: Option<OutputFile>,
+    store: Option<Store<'_>>,
+    workspace: &mut Workspace,
+) -> Result<(), Error> {
+    if let Some(file) = csv_file {
+        job.write_data(report, workspace, workspace.csv, file.content()?)?;
+        file.finish()?;
+    }
+    store.map_or(Ok(()), |store| store.finish(workspace))
 }
 
 fn needs_folder(option: &str) -> Error {

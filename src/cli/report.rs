@@ -36,7 +36,7 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
     with_progress(session.clone(), quiet, |session, _| {
         let shown = arguments.shown.read()?;
         let format = ReportFormat::of(&arguments.out)?;
-        arguments.chart.check(std::slice::from_ref(&arguments.out), &shown)?;
+        arguments.chart.check_files(std::slice::from_ref(&arguments.out))?;
         if arguments.out.as_os_str() == DEFAULT_FILE {
             check_own_name(&arguments.out)
                 .map_err(|error| file_error("write", &arguments.out, &error))?;

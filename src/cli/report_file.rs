@@ -8,7 +8,7 @@ use hbsim_base::files::{OutputFile, Replaces, shown};
 use hbsim_report::{HTML_SIGNATURE, Report, SVG_SIGNATURE};
 use hbsim_sim::results::Metric;
 
-use crate::commands::CHART_NAMES;
+use crate::commands::Job;
 
 /// What to use instead of a file that cannot be replaced.
 pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
@@ -70,8 +70,8 @@ pub(super) struct ChartChoice {
 }
 
 impl ChartChoice {
-    /// Finds the mistakes that need no simulation.
-    pub(super) fn check(&self, files: &[PathBuf], metrics: &[Metric]) -> Result<(), Error> {
+    /// Checks that one of the files is for a chart, if one is chosen.
+    pub(super) fn check_files(&self, files: &[PathBuf]) -> Result<(), Error> {
         // An unsupported ending such as .png counts as a chart here. It gets its own error later.
         let has_chart_file =
             files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
@@ -79,13 +79,18 @@ impl ChartChoice {
             return Err(Error::invalid("--chart and --title need a file that ends in .svg")
                 .with_help("add --report chart.svg, or -o chart.svg for hbsim report"));
         }
+        Ok(())
+    }
 
-        let mut names = CHART_NAMES.to_vec();
-        names.extend(metrics.iter().map(|metric| metric.name()));
-        if let Some(name) = self.chart.as_deref()
-            && !names.contains(&name)
-        {
-            let reason = format!("there is no chart `{}`", printable(name));
+    /// Checks before the simulation that the job can have the chosen chart.
+    pub(super) fn check_name(&self, job: &Job, metrics: &[Metric]) -> Result<(), Error> {
+        let Some(name) = self.chart.as_deref() else { return Ok(()) };
+        let names = job.possible_charts(metrics);
+        if !names.contains(&name) {
+            let mut reason = format!("there is no chart `{}`", printable(name));
+            if name == "heat-map" {
+                reason += ", because that needs a sweep of exactly two numbers";
+            }
             let help =
                 format!("the names are {}; --show METRIC draws any other metric", names.join(", "));
             return Err(Error::invalid(reason).with_help(help));

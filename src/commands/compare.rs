@@ -9,7 +9,7 @@ use super::{ScenarioInput, Workspace};
 use crate::answers::{Summary, comparison_report};
 
 pub(super) struct CompareCommand {
-    scenarios: Vec<Scenario>,
+    pub(super) scenarios: Vec<Scenario>,
     /// Where possible, a scenario is called by the name of its file, because
     /// `after.toml` is easier to recognise in a sentence than `after`.
     names_in_sentences: Vec<String>,

@@ -3,10 +3,12 @@
 //! They have two steps, so that a caller can open its files after the request was checked, and
 //! before the first run.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 
 use hbsim_base::error::Error;
 use hbsim_report::{DataFormat, Report};
+use hbsim_sim::results::Metric;
 
 use super::check::{CostEstimate, cost_of_cells};
 use super::compare::CompareCommand;
@@ -17,6 +19,8 @@ use super::topologies::TopologiesCommand;
 use super::tune::{Goals, TuneCommand};
 use super::why::hint_to_failure;
 use super::{Experiment, Request, Session, Workspace};
+use crate::answers::can_have_heat_map;
+use crate::answers::charts::{CHARTS_OF_RUN, CHARTS_OF_SETTINGS, CHARTS_OF_TUNE};
 
 /// A request that is valid and ready to be simulated.
 pub(crate) struct Job {
@@ -155,6 +159,45 @@ impl Job {
                 .push("for a protocol of your own, messages and memory are a guess".into());
         }
         Ok(cost)
+    }
+
+    /// How many runs each setting has, for the commands in which these numbers can differ.
+    pub(super) fn planned_runs(&self) -> BTreeMap<u32, u32> {
+        match &self.command {
+            Command::Sweep(sweep) => sweep.plan.runs_by_combination(),
+            Command::Compare(compare) => compare.plan().runs_by_combination(),
+            _ => BTreeMap::new(),
+        }
+    }
+
+    /// Lowers each of the [`Self::planned_runs`] to at most `limit`.
+    pub(super) fn limit_runs(&mut self, limit: u32) {
+        match &mut self.command {
+            Command::Sweep(sweep) => sweep.plan.limit_runs(limit),
+            Command::Compare(compare) => {
+                for scenario in &mut compare.scenarios {
+                    scenario.replications = scenario.replications.min(limit);
+                }
+            }
+            _ => (),
+        }
+    }
+
+    /// The names of the charts that the report can have, with these metrics of `--show`. Some also
+    /// depend on what happens in the runs.
+    pub(crate) fn possible_charts(&self, shown: &[Metric]) -> Vec<&'static str> {
+        let mut names = Vec::from_iter(shown.iter().map(|metric| metric.name()));
+        match &self.command {
+            Command::Run(_) => names.extend(CHARTS_OF_RUN),
+            Command::Tune(_) => names.extend(CHARTS_OF_TUNE),
+            _ if !shown.is_empty() => (),
+            Command::Topologies(_) => names.extend(CHARTS_OF_SETTINGS),
+            _ => names.extend(["trade-off"].iter().chain(&CHARTS_OF_SETTINGS)),
+        }
+        if self.as_sweep().is_ok_and(|sweep| can_have_heat_map(&sweep.plan)) {
+            names.push("heat-map");
+        }
+        names
     }
 
     /// The job as a sweep, which alone has shards.

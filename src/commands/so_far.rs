@@ -2,6 +2,7 @@
 //!
 //! If one setting has finished its first 5 runs and another its first 3, this is the answer of the
 //! same job with `--replications 3`. It is made from the journal of finished runs.
+//! But if the second setting only has 3 runs in all, it is complete, and the first keeps its 5.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +19,10 @@ const MAX_NAMES: usize = 4;
 
 pub(crate) struct AnswerSoFar {
     pub report: Report,
-    /// How many runs of each setting the report is based on.
+    /// How many runs of each setting the report is based on, unless the setting has fewer.
     pub runs: u32,
+    /// Whether `--replications` with this number gives the same report.
+    is_repeatable: bool,
     /// The names of the settings without a finished run.
     unfinished: Vec<String>,
 }
@@ -33,14 +36,28 @@ impl AnswerSoFar {
         detail: Detail,
         session: &Session,
     ) -> Option<AnswerSoFar> {
-        let mut request = job.experiment.request.clone();
+        let request = &job.experiment.request;
         if matches!(request, Request::Tune { .. }) {
             return None;
         }
-        let runs = common_runs(journal.runs())?;
-        for scenario in request.scenarios_mut() {
+        let planned = job.planned_runs();
+        let runs = common_runs(journal.runs(), &planned)?;
+
+        // `--replications` would add runs to a shorter setting, and is refused if that key is swept.
+        let mut with_option = request.clone();
+        for scenario in with_option.scenarios_mut() {
             scenario.replications = Some(runs);
         }
+        let has_shorter_setting = planned.values().any(|planned| (1..runs).contains(planned));
+        let (mut shortened, is_repeatable) = match Job::prepare(with_option, session) {
+            Ok(job)
+                if !has_shorter_setting && job.planned_runs().values().all(|own| *own <= runs) =>
+            {
+                (job, true)
+            }
+            _ => (Job::prepare(request.clone(), session).ok()?, false),
+        };
+        shortened.limit_runs(runs);
 
         let mut workspace = Workspace {
             journal: journal.reader(),
@@ -50,8 +67,20 @@ impl AnswerSoFar {
             shown_metrics: shown.to_vec(),
             ..Workspace::new(session)
         };
-        let report = Job::prepare(request, session).ok()?.execute(&mut workspace).ok()?;
-        Some(AnswerSoFar { report, runs, unfinished: workspace.unfinished? })
+        let report = shortened.execute(&mut workspace).ok()?;
+        Some(AnswerSoFar { report, runs, is_repeatable, unfinished: workspace.unfinished? })
+    }
+
+    /// Says after Ctrl-C which runs the report has.
+    pub(crate) fn interruption_text(&self) -> String {
+        let runs = counted(self.runs.into(), "run");
+        let repetition = if self.is_repeatable {
+            format!("--replications {} repeats these numbers", self.runs)
+        } else {
+            "settings with fewer runs are complete".to_owned()
+        };
+        let missing = self.missing_settings_text();
+        format!("Interrupted after {runs}; {repetition}. {missing}").trim_end().to_owned()
     }
 
     /// A sentence about the settings that the report lacks; empty if it has all.
@@ -68,9 +97,9 @@ impl AnswerSoFar {
     }
 }
 
-/// The largest number n for which each setting has finished its first n runs. Settings that lack
-/// even their first run do not count. `finished` must be sorted.
-fn common_runs(finished: impl Iterator<Item = RunId>) -> Option<u32> {
+/// The largest number n for which each setting has finished its first n runs, or all that are
+/// `planned`. Settings that lack even their first run do not count. `finished` must be sorted.
+fn common_runs(finished: impl Iterator<Item = RunId>, planned: &BTreeMap<u32, u32>) -> Option<u32> {
     let mut counts = BTreeMap::new();
     for RunId { combination, run } in finished {
         let runs_without_gap = counts.entry(combination).or_insert(0);
@@ -78,7 +107,10 @@ fn common_runs(finished: impl Iterator<Item = RunId>) -> Option<u32> {
             *runs_without_gap += 1;
         }
     }
-    counts.into_values().filter(|count| *count > 0).min()
+    counts.retain(|_, count| *count > 0);
+    let most = counts.values().copied().max();
+    counts.retain(|combination, count| planned.get(combination) != Some(count));
+    counts.into_values().min().or(most)
 }
 
 #[cfg(test)]

@@ -70,6 +70,11 @@ pub(crate) fn bar_charts(table: &Alternatives) -> Vec<Chart> {
     Layout { x_axis: None, ..Layout::new(table, numeric_keys(table)) }.charts()
 }
 
+/// Whether these keys can be the two sides of a heat map.
+pub(crate) fn form_grid(keys: &[Key]) -> bool {
+    keys.len() == 2 && keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES)
+}
+
 /// What each key becomes in a chart.
 struct Layout<'a> {
     table: &'a Alternatives,
@@ -396,7 +401,7 @@ fn grouped<'a>(
 /// timeout.
 fn heat_map(table: &Alternatives) -> Option<Chart> {
     let [down, across] = &table.keys[..] else { return None };
-    if !table.keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES) {
+    if !form_grid(&table.keys) {
         return None;
     }
 

@@ -62,6 +62,11 @@ impl Key {
         !self.label(row).is_empty()
     }
 
+    /// Whether it has the same value in all rows.
+    pub(crate) fn is_constant(&self, rows: &[Alternative]) -> bool {
+        self.values.len() == 1 && rows.iter().all(|row| self.applies_to(row))
+    }
+
     /// Its value in a row. Only for a numeric key that applies to that row.
     pub(super) fn number(&self, row: &Alternative) -> f64 {
         parse_number(self.label(row))

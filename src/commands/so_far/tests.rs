@@ -62,7 +62,8 @@ fn each_row_is_that_of_a_plain_job_and_the_others_are_named() {
         let answers = answers_so_far(request);
         assert_eq!(BTreeSet::from_iter(answers.iter().map(|one| one.runs)), [1, 2, 3, 4].into());
 
-        for AnswerSoFar { report, runs, unfinished } in answers {
+        for AnswerSoFar { report, runs, unfinished, is_repeatable } in answers {
+            assert!(is_repeatable);
             let plain = Session::new().answer(&requests(Some(runs))[number]).expect("it is valid");
             assert!(
                 report.data.rows.iter().all(|row| plain.data.rows.contains(row)),
@@ -88,5 +89,31 @@ fn the_settings_with_the_fewest_messages_come_first() {
 fn a_run_that_has_overtaken_an_earlier_one_does_not_count_yet() {
     let finished = [(0, 0), (0, 1), (0, 3), (1, 0), (1, 1), (1, 2), (2, 1)];
     let ids = finished.into_iter().map(|(combination, run)| RunId { combination, run });
-    assert_eq!(common_runs(ids), Some(2));
+    assert_eq!(common_runs(ids, &BTreeMap::new()), Some(2));
+}
+
+#[test]
+fn a_complete_setting_does_not_hold_back_one_with_more_runs() {
+    let requests = |runs: u32| {
+        let scenario = || ScenarioInput::new("small", SMALL);
+        let scenarios = [1, runs].map(|runs| scenario().set("replications", runs)).into();
+        let cases = format!("{{a={{replications=1}},b={{replications={runs}}}}}");
+        [
+            Request::Compare { scenarios, sources: Vec::new() },
+            Request::Sweep {
+                scenario: scenario().set("sweep.cases", cases),
+                axes: Vec::new(),
+                filters: Vec::new(),
+            },
+        ]
+    };
+    for (request, shorter) in requests(4).into_iter().zip(requests(3)) {
+        let answer = answers_so_far(request).into_iter().find(|one| one.runs == 3).expect("3 runs");
+        let plain = Session::new().answer(&shorter).expect("it is valid");
+        assert_eq!(answer.report.to_text(false), plain.to_text(false));
+        assert_eq!(
+            answer.interruption_text(),
+            "Interrupted after 3 runs; settings with fewer runs are complete."
+        );
+    }
 }

@@ -142,13 +142,18 @@ fn a_pipe_gets_the_answer_so_far_with_the_option_that_repeats_it() {
         let mut command = folder.command(&format!("sweep small.toml {options}"));
         command.stdout(Stdio::piped()).spawn().expect("hbsim can be started")
     };
-    let child = start("--replications 10000 --threads 1 --out out");
+    let child = start("--replications 10000 --threads 1 --out out --report page.html");
     while folder.runs("out.journal") < super::RUNS {
         sleep(Duration::from_millis(1));
     }
     send_signal("INT", &child);
     let output = wait(child);
 
+    assert!(
+        output.stderr.contains("note: out and page.html were not written\n"),
+        "{}",
+        output.stderr
+    );
     let (mark, answer) = output.stdout.split_once("\n\n").expect("two parts");
     assert!(output.code == Some(130) && mark.starts_with("Interrupted after "), "{mark}");
     let (_, option) =

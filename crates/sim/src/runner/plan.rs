@@ -226,14 +226,32 @@ impl Plan {
 
     /// The scenario of a cell.
     pub fn scenario(&self, cell: u32) -> Result<Scenario, Error> {
-        match &self.source {
-            CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
+        let mut scenario = match &self.source {
+            CellSource::Scenarios(scenarios) => scenarios[cell as usize].clone(),
             CellSource::Sweep { base } => {
                 // Use the files as they were first read, in case they are edited during the sweep.
                 let files = InputFiles::from_files(self.files.clone());
-                self.sweep.read(base, &files, self.combination(cell).position)?.scenario
+                self.sweep.read(base, &files, self.combination(cell).position)?.scenario?
             }
+        };
+        // `limit_runs` may have lowered the number. Zero means that the scenario cannot run.
+        if let runs @ 1.. = self.replications(self.group_of(cell)) {
+            scenario.replications = runs;
         }
+        Ok(scenario)
+    }
+
+    /// Gives no cell more than this number of runs.
+    pub fn limit_runs(&mut self, limit: u32) {
+        for group in &mut self.groups {
+            group.replications = group.replications.min(limit);
+        }
+    }
+
+    /// The number of runs of each cell, by the number that the cell has in a [`RunId`].
+    pub fn runs_by_combination(&self) -> BTreeMap<u32, u32> {
+        let cells = self.cells.iter();
+        cells.map(|cell| (cell.combination.position, self.replications(cell.group))).collect()
     }
 
     /// The scenarios of all cells in a group.
