@@ -2,7 +2,10 @@
 
 import functools
 import importlib.metadata
+import json
 import os
+import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -17,8 +20,11 @@ from tqdm import tqdm
 MISSED_GOAL = 1
 PROGRESS = "progress: "
 WARNING = "warning: "
-INTERRUPTED = "interrupted; "
 ERROR = "error: "
+# These lines name options and temporary files that the user has never seen.
+INTERRUPTED = re.compile(r"interrupted; |note: .* (was|were) not written$")
+# The folder is one word of the shell, with or without quotes.
+COMMAND_WITH_OTHER_OUT = re.compile(r"(?<=\n  = this would work: ).* --out ((?:[^\s'\\$]|'[^']*'|\\')+)\Z")
 
 
 class Error(Exception):
@@ -107,10 +113,23 @@ def follow(stderr: Iterable[str], show_progress: bool) -> str:
             elif line.startswith(WARNING):
                 bar.clear()
                 warn(line.removeprefix(WARNING).rstrip())
-            elif not line.startswith(INTERRUPTED):
+            elif not INTERRUPTED.match(line):
                 bar.clear()
                 sys.stderr.write(line)
-    return error.removeprefix(ERROR).rstrip().replace("or --replace", "or replace=True")
+    return with_python_options(error.removeprefix(ERROR).rstrip())
+
+
+def with_python_options(error: str) -> str:
+    """Turns advice for the command line into advice for Python."""
+    if command := COMMAND_WITH_OTHER_OUT.search(error):
+        [folder] = shlex.split(command[1])
+        error = f"{error[: command.start()]}out={json.dumps(folder, ensure_ascii=False)}"
+    return error.replace("or --replace", "or replace=True")
+
+
+def printable(name: object) -> str:
+    """A name for a message. A terminal would execute its control characters, so they are escaped."""
+    return "".join(character if character.isprintable() else repr(character)[1:-1] for character in str(name))
 
 
 def warn(text: str) -> None:
