@@ -4,16 +4,26 @@ import base64
 import html
 import json
 import os
+import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
 import pandas as pd
 
-from ._program import Error
+from ._files import write_whole
+from ._program import Error, printable
 
 # Pages and charts have these texts in their first bytes. The program recognises its own files in the same way.
 PAGE_SIGNATURE, CHART_SIGNATURE = b'<meta name="generator" content="hbsim', b'<svg data-generator="hbsim"'
 SIGNATURE_WITHIN = 1000
+
+# CSV has no types. These columns hold texts even if all of them look like numbers. A swept key can have a prefix, as in
+# `latency_file`.
+TEXT_COLUMN = re.compile(r"scenario|setting|digest|(.*_)?(case|name|about|kind|file|channel|monitors_in)")
+# How the program writes a swept value that is not a text. It never writes `007`, `1e3` or `TRUE`.
+NUMBER_OR_BOOLEAN = r"-?(?:(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d\d+)?|inf)|true|false"
+# The program writes `'+10%` for `+10%`, so that a spreadsheet does not take it for a formula.
+APOSTROPHE_BEFORE_FORMULA = r"^'(\s*[-+=@])"
 
 
 @dataclass(frozen=True)
@@ -51,11 +61,10 @@ class Chart:
 
 def save(text: str, path: str | os.PathLike[str], signature: bytes) -> None:
     file = Path(path).expanduser()
-    try:
-        with file.open("w" if has_signature(file, signature) else "x", encoding="utf-8") as stream:
-            stream.write(text)
-    except FileExistsError:
-        raise Error(f"{path} already exists and was not written by hbsim; use another name") from None
+    if os.path.lexists(file) and not has_signature(file, signature):
+        raise Error(f"{printable(path)} already exists and was not written by hbsim; use another name")
+    # The user has chosen this name, so a link to an earlier page or chart stays a link.
+    write_whole(file.resolve(), text.encode())
 
 
 def has_signature(file: Path, signature: bytes) -> bool:
@@ -99,17 +108,32 @@ class Results(pd.DataFrame):
 
 
 def read_results(folder: Path, main_table: str, *, text: str, chart: Chart, report: Page, missed_goal: bool) -> Results:
-    tables = {file.stem: read_table(file) for file in sorted(folder.glob("*.csv"))}
+    swept_texts = swept_text_columns(folder / f"{main_table}.csv")
+    tables = {file.stem: read_table(file, swept_texts) for file in sorted(folder.glob("*.csv"))}
     results = Results(tables[main_table].copy())
     results.text, results.chart, results.report = text, chart, report
     results.missed_goal, results.tables = missed_goal, tables
     return results
 
 
-def read_table(file: Path) -> pd.DataFrame:
+def swept_text_columns(file: Path) -> list[str]:
+    """The swept keys with a value that can only be a text. Swept keys come before the column `scenario`."""
+    columns = list(pd.read_csv(file, nrows=0).columns)
+    if "scenario" not in columns:
+        return []
+    keys = columns[: columns.index("scenario")]
+    labels = pd.read_csv(file, usecols=keys, dtype=str, keep_default_na=False, na_values=[""])
+    return [key for key in keys if not labels[key].dropna().str.fullmatch(NUMBER_OR_BOOLEAN).all()]
+
+
+def read_table(file: Path, swept_texts: list[str]) -> pd.DataFrame:
     """A swept duration is in two columns, such as `timeout` and `timeout_s`. The texts get the order of the numbers."""
-    # A digest that happens to have only digits is still not a number.
-    table = pd.read_csv(file, dtype={"scenario": str, "digest": str}, low_memory=False)
+    columns = pd.read_csv(file, nrows=0).columns
+    types = {column: str for column in columns if column in swept_texts or TEXT_COLUMN.fullmatch(column)}
+    # Only an empty cell is missing. By default, pandas also drops names such as `None` and `NA`.
+    table = pd.read_csv(file, dtype=types, keep_default_na=False, na_values=[""], low_memory=False)
+    for column in types:
+        table[column] = table[column].str.replace(APOSTROPHE_BEFORE_FORMULA, r"\1", regex=True)
     for column in table.select_dtypes(exclude="number").columns:
         if f"{column}_s" in table:
             in_order = table.sort_values(f"{column}_s", kind="stable")[column].dropna().unique()
