@@ -3,7 +3,6 @@
 import hashlib
 import json
 import os
-import tempfile
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import TypedDict, get_type_hints
@@ -11,6 +10,9 @@ from typing import TypedDict, get_type_hints
 import numpy as np
 import pandas as pd
 from platformdirs import user_cache_path
+
+from ._files import make_private_folder, write_whole
+from ._program import printable
 
 FileName = str | os.PathLike[str]
 
@@ -58,7 +60,7 @@ def check_names(options: Iterable[str], known: type[ScenarioOptions]) -> None:
     for name in options:
         if name not in names:
             raise TypeError(
-                f"`{name}` is not an option. The options are {', '.join(names)}. "
+                f"`{printable(name)}` is not an option. The options are {', '.join(names)}. "
                 'To change a key of the scenario, write changes={"topology.interval": "2s"}'
             )
 
@@ -73,23 +75,22 @@ def scenario_name(scenario: Scenario) -> str:
         return file_name(scenario)
     text = "".join(f"{toml(key)} = {toml(with_absolute_files(value))}\n" for key, value in nested(scenario).items())
     folder = user_cache_path("hbsim") / hashlib.sha256(text.encode()).hexdigest()[:16]
-    folder.mkdir(parents=True, exist_ok=True)
-    # Another process may be reading the same file.
-    with tempfile.NamedTemporaryFile(dir=folder, delete=False) as partial:
-        partial.write(text.encode())
-    os.replace(partial.name, folder / "scenario.toml")
+    make_private_folder(folder.parent)
+    make_private_folder(folder)
+    write_whole(folder / "scenario.toml", text.encode(), private=True)
     return str(folder / "scenario.toml")
 
 
-def with_absolute_files(value: object) -> object:
+def with_absolute_files(value: object, key: str = "") -> object:
     """A file names others from its own folder, but a dictionary from the current one."""
     match value:
-        case {"file": str() | os.PathLike() as file, **others}:
-            return {"file": os.path.abspath(file_name(file)), **others}
+        # In a sweep, the key can be a whole path, such as `network.latency.file`.
+        case str() | os.PathLike() if key.split(".")[-1] == "file":
+            return os.path.abspath(file_name(value))
         case Mapping():
-            return {key: with_absolute_files(inner) for key, inner in value.items()}
-        case list() | tuple():
-            return [with_absolute_files(inner) for inner in value]
+            return {name: with_absolute_files(inner, str(name)) for name, inner in value.items()}
+        case Iterable() if not isinstance(value, str):
+            return [with_absolute_files(inner, key) for inner in value]
     return value
 
 
@@ -100,7 +101,9 @@ def nested(scenario: Mapping[str, object]) -> dict[str, object]:
         key, rest = path.split(".", maxsplit=1)
         table = tables.get(key, {})
         if not isinstance(table, Mapping):
-            raise TypeError(f"`{key}` is not a dictionary, so it cannot have `{path}`. Put that into `changes`")
+            raise TypeError(
+                printable(f"`{key}` is not a dictionary, so it cannot have `{path}`. Put that into `changes`")
+            )
         tables[key] = nested({**table, rest: scenario[path]})
     return tables
 
@@ -118,19 +121,25 @@ def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> lis
     ]
 
 
-def option(name: str, value: object) -> list[str]:
+def option(name: str, value: object, *, may_be_empty: bool = False) -> list[str]:
     """The option once for each value, and not at all for `None`."""
-    return [f"{name}={duration(one) if isinstance(one, timedelta | np.timedelta64) else one}" for one in each(value)]
+    values = each(name, value, may_be_empty=may_be_empty)
+    return [f"{name}={duration(one) if isinstance(one, timedelta | np.timedelta64) else one}" for one in values]
 
 
 def file_option(name: str, files: object) -> list[str]:
-    return option(name, map(file_name, each(files)))
+    return [f"{name}={file_name(file)}" for file in each(name, files)]
 
 
-def each(value: object) -> Iterable[object]:
+def each(name: str, value: object, *, may_be_empty: bool = False) -> list[object]:
+    """The values of an option. An empty list usually comes from a mistake, such as a pattern that matches no file."""
     if value is None:
         return []
-    return value if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+    values = list(value) if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+    if not values and not may_be_empty:
+        keyword = "conditions" if name == "--in" else name.removeprefix("--")
+        raise ValueError(f"`{keyword}` is empty. Give it a value, or leave it out")
+    return values
 
 
 def file_name(file: object) -> str:
@@ -143,12 +152,17 @@ def file_name(file: object) -> str:
     return os.path.join(os.curdir, name) if name.startswith("-") else name
 
 
-def assignments(name: str, values: Changes | None) -> list[str]:
+def assignments(name: str, values: Changes | None, *, as_lists: bool = False) -> list[str]:
     """The option once for each key. A text is written as on the command line, so it can be a range."""
     if not isinstance(values, Mapping | None):
         raise TypeError(f'expected keys with values, such as {{"topology.interval": "2s"}}, found {values!r}')
-    pairs = (values or {}).items()
-    return [f"{name}={key}={value if isinstance(value, str) else toml(value)}" for key, value in pairs]
+    arguments = []
+    for key, value in (values or {}).items():
+        # Outside of a list, a sweep would take a duration or a path in quotes for a range.
+        if as_lists and not isinstance(value, Iterable):
+            value = [value]
+        arguments.append(f"{name}={key}={value if isinstance(value, str) else toml(value)}")
+    return arguments
 
 
 def toml(value: object) -> str:
