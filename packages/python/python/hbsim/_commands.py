@@ -3,7 +3,6 @@
 import io
 import json
 import re
-import shutil
 import tempfile
 from collections.abc import Iterable, Sequence
 from concurrent.futures import Executor
@@ -11,6 +10,7 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Unpack
 
+import numpy as np
 import pandas as pd
 
 from ._arguments import (
@@ -20,14 +20,14 @@ from ._arguments import (
     ScenarioOptions,
     assignments,
     check_names,
-    file_name,
+    each,
     option,
     scenario_arguments,
     scenario_name,
 )
-from ._program import call
+from ._program import Error, call
 from ._results import Chart, Page, Results, read_results
-from ._shards import parts_folder, simulate_shards
+from ._shards import KeptParts, simulate_shards
 
 # The last line of a text names options that only the command line has.
 ADVICE_ON_OPTIONS = re.compile(r"^.* with --report FILE\.html\.\n\Z", re.MULTILINE)
@@ -61,23 +61,16 @@ def sweep(
     The results are the same as without it.
     """
     arguments = command("sweep", [scenario], changes, options, Options)
-    arguments += assignments("--sweep", values) + option("--where", where)
+    arguments += assignments("--sweep", values, as_lists=True) + option("--where", where, may_be_empty=True)
     if executor is None:
         return simulate(arguments, options)
     if not isinstance(executor, Executor):
         raise TypeError("executor must be a concurrent.futures.Executor. For Dask, write client.get_executor()")
-    if "protocol" in options:
+    if options.get("protocol") is not None:
         raise ValueError("the tasks of an executor do not start a protocol of your own. Leave out the executor")
     if shards < 1:
         raise ValueError(f"shards is {shards}, but must be at least 1")
-    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
-        folder = results_folder(options, scratch)
-        request = call([*arguments, "--print-request", *folder_arguments(folder, options)]).text
-        parts = parts_folder(folder, request, shards)
-        simulate_shards(executor, request, parts, count=shards, threads=options.get("threads") or 1)
-        results = collect(["merge", file_name(parts)], options)
-        shutil.rmtree(parts)
-    return results
+    return simulate_on(executor, arguments, shards, options)
 
 
 def compare(
@@ -96,10 +89,10 @@ def compare(
     hbsim.compare("which-topology", topologies=["centralized", "swim"], nodes=30)
     """
     arguments = command("compare", scenarios, changes, options, Options)
-    if topologies is True:
-        arguments.append("--topologies")
-    elif topologies:
-        arguments += option("--topologies", ",".join([topologies] if isinstance(topologies, str) else topologies))
+    if isinstance(topologies, bool | np.bool_ | None):
+        arguments += ["--topologies"] if topologies else []
+    else:
+        arguments += option("--topologies", ",".join(map(str, each("--topologies", topologies))))
     return simulate(arguments, options)
 
 
@@ -132,7 +125,7 @@ def tune(
     arguments = command("tune", [scenario], changes, options, Options)
     arguments += option("--detect", detect)
     arguments += option("--survive", survive) + option("--messages", messages)
-    arguments += option("--keep", keep) + assignments("--over", over)
+    arguments += option("--keep", keep, may_be_empty=True) + assignments("--over", over, as_lists=True)
     return simulate(arguments, options, main_table="settings")
 
 
@@ -175,6 +168,38 @@ def simulate(arguments: list[str], options: Options, main_table: str = "summary"
     return collect([*arguments, "--resume", *option("--threads", options.get("threads"))], options, main_table)
 
 
+def simulate_on(executor: Executor, arguments: list[str], shards: int, options: Options) -> Results:
+    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
+        folder = results_folder(options, scratch)
+        request = checked_request(arguments, folder, options)
+        kept = KeptParts(folder, request, shards)
+        if is_finished(arguments, folder):
+            # The program finds all runs in the folder, and only writes the answer.
+            results = simulate(arguments, options)
+        else:
+            simulate_shards(executor, request, kept, Path(scratch), count=shards, threads=options.get("threads") or 1)
+            results = collect(["merge", scratch], options)
+        kept.delete()
+    return results
+
+
+def checked_request(arguments: list[str], folder: Path, options: Options) -> str:
+    """A sweep with all its files, for the workers. Raises an error if its results could not go into `folder`."""
+    threads = option("--threads", options.get("threads"))
+    return call([*arguments, "--print-request", "--resume", *threads, *folder_arguments(folder, options)]).text
+
+
+def is_finished(arguments: list[str], folder: Path) -> bool:
+    """Whether `folder` holds the results of this sweep. Without `replace`, the program refuses all other results."""
+    if not (folder / "manifest.toml").is_file():
+        return False
+    try:
+        checked_request(arguments, folder, {"replace": False})
+    except Error:
+        return False
+    return True
+
+
 def collect(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
     """Runs a command that writes a folder of results, a report and a chart, and reads them."""
     with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
@@ -198,6 +223,8 @@ def collect(arguments: list[str], options: Options, main_table: str = "summary")
 
 
 def results_folder(options: Options, scratch: str) -> Path:
+    if options.get("out") == "":
+        raise ValueError("`out` is empty. Give it a value, or leave it out")
     folder = Path(options.get("out") or Path(scratch, "results")).expanduser()
     if folder.suffix.lower() == ".csv":
         raise ValueError(f"`out` names a folder. For a single file, write results.to_csv({str(folder)!r})")
