@@ -43,7 +43,7 @@ pub(crate) use detail_files::DetailFiles;
 pub(crate) use expectations::add_goals;
 pub(crate) use explain::theory_report;
 pub(crate) use findings::{Finding, TOO_LARGE, impossible_text};
-pub(crate) use portable_scenario::write_scenario;
+pub(crate) use portable_scenario::{FileCopies, write_compared_scenarios, write_scenario};
 pub(crate) use predictions::{predicted_detection, predictions_report};
 pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;

@@ -27,6 +27,7 @@ mod session;
 mod simulation;
 mod so_far;
 mod stopwatch;
+mod stored_sweep;
 mod sweep;
 mod topologies;
 mod trace;

@@ -22,8 +22,7 @@ mod options;
 mod table;
 mod warnings;
 
-use std::io;
-
+use hbsim_base::error::Error;
 use hbsim_base::files::ResultsFolder;
 use hbsim_base::units::{counted, format_seconds, percent, short_duration};
 use hbsim_report::{Block, Remark, Report, Section};
@@ -119,7 +118,7 @@ impl Advice {
 
     /// Writes the result to a folder. If the chosen setting meets the goals in the simulation, its
     /// scenario becomes `recommended.toml`, even if that result is in doubt.
-    pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> io::Result<()> {
+    pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> Result<(), Error> {
         folder.write("result.json", &report.to_json())?;
         folder.write("settings.csv", &report.to_csv(/* all_columns */ true))?;
         if !self.tuning.meets_goals {
@@ -130,12 +129,7 @@ impl Advice {
         scenario.about = self.answer();
         scenario.notice.clear();
         scenario.suggestion.clear();
-        write_scenario(
-            folder,
-            "recommended.toml",
-            &scenario.to_resolved_toml().map_err(io::Error::other)?,
-            &scenario.files,
-        )
+        write_scenario(folder, "recommended.toml", &scenario.to_resolved_toml()?, &scenario.files)
     }
 
     /// Whether the chosen setting meets the goals beyond doubt.

@@ -6,7 +6,7 @@ use hbsim_sim::runner::{Plan, Runner};
 use hbsim_sim::scenario::Scenario;
 
 use super::{ScenarioInput, Workspace};
-use crate::answers::{Summary, comparison_report};
+use crate::answers::{Summary, comparison_report, write_compared_scenarios};
 
 pub(super) struct CompareCommand {
     pub(super) scenarios: Vec<Scenario>,
@@ -80,6 +80,9 @@ impl CompareCommand {
             results.iter().map(|one| (Vec::new(), one)),
             workspace.lists_detections,
         )?;
+        if let Some(folder) = &workspace.folder {
+            write_compared_scenarios(folder, &self.scenarios)?;
+        }
         let digests: Vec<String> =
             results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();
         workspace.add_to_manifest("digests", digests);

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use hbsim_base::config::{
-    Assignment, Document, InputFile, InputFiles, Value, closest_match, parse_path,
+    Assignment, Document, InputFile, InputFiles, Value, ValueKind, closest_match, parse_path,
 };
 use hbsim_base::error::{Error, SourceLocation, printable};
 use hbsim_sim::scenario::{
@@ -64,6 +64,11 @@ impl ScenarioInput {
     pub fn set(mut self, key: &str, value: impl ToString) -> ScenarioInput {
         self.set.push(Assignment::new(key, value));
         self
+    }
+
+    /// States the name of the scenario, which otherwise changes with the name of its file.
+    pub(super) fn named(self, name: &str) -> ScenarioInput {
+        self.set("name", ValueKind::Text(name.to_owned()))
     }
 
     /// Gives each changed key its full path, so that [`Self::overwrite`] finds it.

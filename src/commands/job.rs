@@ -99,7 +99,7 @@ impl Job {
             Command::Sweep(sweep) => sweep.execute(workspace, &command_line),
             Command::Compare(compare) => compare.execute(workspace),
             Command::Topologies(topologies) => topologies.execute(workspace),
-            Command::Tune(tune) => tune.execute(workspace),
+            Command::Tune(tune) => tune.execute(workspace, &self.experiment.request),
         };
         let report = report.map_err(|error| self.with_why_command(error, workspace))?;
         Ok(Report { command: command_line, warnings: self.warnings(), ..report })

@@ -18,10 +18,10 @@ use hbsim_sim::sweep::Sweep;
 
 use super::command_line::command_line;
 use super::nearby_settings::{OwnSetting, nearby_settings};
+use super::stored_sweep::StoredSweep;
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{
     Alternative, CellColumns, DetailFiles, MAX_ROWS, Summary, impossible_text, sweep_report,
-    write_scenario,
 };
 
 /// The report of a larger sweep would need too much memory. Its CSV has all cells.
@@ -141,9 +141,9 @@ impl SweepCommand {
         let report = self.report(workspace)?;
         let Some(folder) = &workspace.folder else { return Ok(report) };
 
-        // The stored file is unchanged, so the command line with all changes is added as a comment.
-        let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.base.text);
-        write_scenario(folder, "scenario.toml", &text, self.plan.files())?;
+        let SweepCommand { plan, base, is_changed, .. } = self;
+        StoredSweep { plan, base, columns: &self.columns(), is_changed: *is_changed }
+            .write(folder, command)?;
         let writer = report.data.writer(workspace.csv, folder.file("summary.csv")?)?;
         let details =
             DetailFiles::create(folder, &report.data, workspace.csv, workspace.lists_detections)?;

@@ -22,7 +22,7 @@ use super::{ScenarioInput, Workspace};
 use crate::analysis::topologies::{
     Calibration, ComparedTopology, DeadNode, Goal, USUAL_TOPOLOGIES, Variant, preview,
 };
-use crate::answers::TopologiesReport;
+use crate::answers::{TopologiesReport, write_compared_scenarios};
 
 /// The results of short runs are stored under a number that no plain run has.
 const CALIBRATION_RUN_NUMBER: u32 = u32::MAX;
@@ -142,6 +142,14 @@ impl TopologiesCommand {
         };
         let report = answer.report();
         workspace.write_tables(&report.data, answer.settings(), workspace.lists_detections)?;
+        if let Some(folder) = &workspace.folder {
+            let mut scenarios = Vec::new();
+            for ComparedTopology { variant, result, .. } in answer.rows {
+                scenarios
+                    .push(Scenario { name: variant.name.to_owned(), ..result.scenario.clone() });
+            }
+            write_compared_scenarios(folder, &scenarios)?;
+        }
         Ok(report)
     }
 

@@ -2,6 +2,7 @@
 
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
+use hbsim_base::files::ResultsFolder;
 use hbsim_report::Report;
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::model::FaultConfig;
@@ -16,6 +17,7 @@ pub(super) use crate::advice::Goals;
 pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
 use crate::advice::{FollowUpSweep, Question, Steps, harm_curves, other_timeouts};
 use crate::analysis::workers::Workers;
+use crate::answers::write_scenario;
 
 /// The built-in conditions without packet loss and faults, in which any timeout looks safe.
 const PERFECT_CONDITIONS: &str = "quiet";
@@ -69,7 +71,11 @@ impl TuneCommand {
         warnings
     }
 
-    pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
+    pub(super) fn execute(
+        &self,
+        workspace: &mut Workspace,
+        request: &Request,
+    ) -> Result<Report, Error> {
         // The scenario's own number of runs is chosen for `run`, and can take long.
         let replications = self.effective_input.replications.unwrap_or(1);
         let mut steps = NumberedSteps { workspace, next_step: 0, replications };
@@ -98,8 +104,49 @@ impl TuneCommand {
         let report = advice.report();
         if let Some(folder) = &workspace.folder {
             advice.write(folder, &report)?;
+            self.write_question(folder, request.clone())?;
         }
         Ok(report)
+    }
+
+    /// Writes the reviewed scenario. Goals are no keys, so its first line is the command with them.
+    fn write_question(&self, folder: &ResultsFolder, mut request: Request) -> Result<(), Error> {
+        const FILE: &str = "scenario.toml";
+        let current = &self.question.settings.current;
+        let input = &self.effective_input;
+        let document = input.clone().named(&current.name).document()?;
+
+        // The file has all changes. But the search also needs to know which keys overrule the
+        // settings of a real system, and that perfect conditions were asked for.
+        let mut stored = ScenarioInput {
+            replications: input.replications,
+            protocols: input.protocols.clone(),
+            ..ScenarioInput::new(FILE, "")
+        };
+        for change in &input.set {
+            let names_file = current.files.iter().any(|file| change.value.contains(&file.name));
+            if let Some(value) = document.at(&change.key)
+                && !names_file
+                && !current.parameters.is_empty()
+                && ["topology", "detector", "verdict", "network"]
+                    .iter()
+                    .any(|table| change.key.starts_with(table))
+            {
+                stored = stored.set(&change.key, value.kind.without_quotes());
+            }
+        }
+        if !has_own_conditions(&stored, current) {
+            stored = stored.set("conditions", PERFECT_CONDITIONS);
+        }
+
+        request.scenarios_mut()[0] = stored;
+        let command = command_line(&request).expect("tune has a command line");
+        write_scenario(
+            folder,
+            FILE,
+            &format!("# {command}\n{}", document.to_toml()),
+            &current.files,
+        )
     }
 
     /// The command line that the answer prints for the follow-up sweep.

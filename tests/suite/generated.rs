@@ -4,5 +4,6 @@ mod keys;
 mod presets;
 mod promises;
 mod regions;
+mod stored_results;
 mod theory;
 mod topologies;

@@ -15,7 +15,7 @@ use hbsim_test_support::snapshots::{difference, is_rewriting};
 use crate::program::{hbsim_ok, scratch, utf8};
 
 /// Results that are not published, because they differ from run to run or are large.
-const UNPUBLISHED: [&str; 3] = ["manifest.toml", "records.bin", "runs.csv"];
+const UNPUBLISHED: [&str; 4] = ["manifest.toml", "records.bin", "runs.csv", "scenarios"];
 
 /// These take ten times as long as all others together, so only an exhaustive check repeats them.
 const LARGE: [&str; 2] = ["cluster-size", "topology-curves"];
@@ -61,7 +61,7 @@ fn files_in(folder: &Path) -> Vec<String> {
         }
     }
     names.retain(|name| {
-        !UNPUBLISHED.iter().any(|unpublished| Path::new(name).ends_with(unpublished))
+        !UNPUBLISHED.iter().any(|unpublished| Path::new(name).starts_with(unpublished))
     });
     names.retain(|name| !is_presentation(name));
     names.sort_unstable();

@@ -14,7 +14,9 @@ mod interruptions;
 mod kills;
 mod memory;
 mod merging;
+mod ownership;
 mod same_results;
+mod strangers;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -43,6 +45,14 @@ topology.interval = ["1s", "2s", "3s", "4s"]
 network.loss = [0.01, 0.05, 0.1]
 detector.timeout = ["5s", "9s"]
 "#;
+
+/// A single scenario that takes no time.
+#[cfg(unix)]
+const SINGLE: &str = "duration = '1m'
+cluster.nodes = 3
+topology = { kind = 'centralized', interval = '1s' }
+detector = { kind = 'timeout', timeout = '3s' }
+";
 
 /// The number of runs in the journal of the whole sweep.
 const RUNS: usize = 72;
@@ -98,6 +108,15 @@ impl TestFolder {
         let output = self.hbsim(arguments);
         assert_eq!(output.code, Some(0), "{arguments}: {}", output.stderr);
         output
+    }
+
+    /// Runs a script of the shell, which can call `hbsim`.
+    #[cfg(unix)]
+    fn shell(&self, script: &str) -> ProgramOutput {
+        let script = format!("hbsim() {{ \"$0\" \"$@\"; }}\n{script}");
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", &script, env!("CARGO_BIN_EXE_hbsim")]).env("NO_COLOR", "1");
+        run(shell.current_dir(&self.0).stdin(Stdio::null()))
     }
 
     /// The names of all files and folders, including hidden ones.

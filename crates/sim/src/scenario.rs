@@ -211,6 +211,7 @@ impl Scenario {
                 for entry in &mut scenario.not_simulated {
                     entry.remember_given(document);
                 }
+                parameters::drop_overruled_formulas(&mut scenario.parameters, document);
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
             _ => {

@@ -31,6 +31,7 @@ mod conditions;
 mod ranges;
 mod reading;
 mod setting;
+mod writing;
 
 use hbsim_base::config::formula::Formula;
 use hbsim_base::config::{Assignment, Document, InputFiles};
@@ -44,6 +45,7 @@ pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
 use cells::{PathSearch, SweepCells};
 use setting::Setting;
+pub use writing::sweep_of_cases;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
 #[derive(Clone, Debug, Default)]

@@ -239,6 +239,11 @@ impl Document {
         Ok(())
     }
 
+    /// The file with all changes, but without its comments.
+    pub fn to_toml(&self) -> String {
+        toml::to_string(&self.root).expect("a table of TOML values is a TOML document")
+    }
+
     /// The file with its name and content.
     pub fn file(&self) -> &Arc<SourceFile> {
         &self.file

@@ -3,7 +3,27 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
-use super::document::{TableEntry, ValueKind};
+use serde::{Serialize, Serializer};
+
+use super::document::{TableEntry, Value, ValueKind};
+
+/// Unlike `Display`, this keeps the order of the keys, which decides how regions are numbered.
+impl Serialize for Value {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.kind {
+            ValueKind::Table(entries) => {
+                let mut entries = Vec::from_iter(entries);
+                entries.sort_by_key(|(_, entry)| entry.position);
+                serializer.collect_map(entries.into_iter().map(|(key, entry)| (key, &entry.value)))
+            }
+            ValueKind::List(items) => serializer.collect_seq(items),
+            ValueKind::Integer(Some(integer)) => serializer.serialize_i64(*integer),
+            ValueKind::Float(float) => serializer.serialize_f64(*float),
+            ValueKind::Bool(truth) => serializer.serialize_bool(*truth),
+            text => serializer.serialize_str(&text.without_quotes()),
+        }
+    }
+}
 
 impl Display for ValueKind {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {

@@ -192,6 +192,11 @@ impl Plan {
         self.groups.len() as u32
     }
 
+    /// The sweep that was planned.
+    pub fn sweep(&self) -> &Sweep {
+        &self.sweep
+    }
+
     /// The axes of a sweep, in the order of their columns.
     pub fn axes(&self) -> &[SweepAxis] {
         self.sweep.axes()

@@ -292,6 +292,17 @@ fn is_multiple(number: f64, step: f64) -> bool {
     (number / step - libm::round(number / step)).abs() <= 1e-6
 }
 
+/// A formula with `nodes` replaces its key whenever a file is read. If an option has overruled the
+/// formula, it is dropped, so that the resolved scenario keeps the value of that option.
+pub(super) fn drop_overruled_formulas(parameters: &mut [Parameter], original: &Document) {
+    for parameter in parameters {
+        parameter.sets.retain(|dependent| {
+            let mut paths = dependent.formulas().flat_map(|formula| &formula.paths);
+            !(paths.any(|path| path.name == NODES) && original.is_given(&dependent.key))
+        });
+    }
+}
+
 /// Reads `[[parameters]]` and `[[rules]]`.
 pub(super) fn read_tables(
     table: &mut TableReader<'_>,

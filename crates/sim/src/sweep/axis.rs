@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hbsim_base::config::{Value, ValueKind, kind_first};
-use hbsim_base::error::{Diagnostics, SourceLocation, printable};
+use hbsim_base::error::{Diagnostics, SourceLocation, printable, without_control_chars};
 use hbsim_base::units::Span;
 
 use super::cases::NamedCase;
@@ -32,7 +32,9 @@ pub struct SweepAxis {
     /// The columns of its values in tables.
     pub columns: Vec<String>,
     /// On the axis `case`, the cases that the values name.
-    cases: Option<Vec<NamedCase>>,
+    pub(super) cases: Option<Vec<NamedCase>>,
+    /// The range that the values come from.
+    pub(super) range: Option<String>,
 }
 
 impl SweepAxis {
@@ -47,10 +49,12 @@ impl SweepAxis {
             None
         };
 
+        let mut range = None;
         let mut values = match written.value.kind {
             ValueKind::List(items) => items,
             ValueKind::Text(text) => match range_values(&text) {
                 Ok(kinds) => {
+                    range = Some(text);
                     kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect()
                 }
                 Err(RangeError { reason, help }) => return fail(origin, &reason, &help),
@@ -80,7 +84,7 @@ impl SweepAxis {
                 return fail(value_origin, &reason, "every value must be different");
             }
         }
-        Some(SweepAxis::new(written.steps, written.key, values))
+        Some(SweepAxis { range, ..SweepAxis::new(written.steps, written.key, values) })
     }
 
     /// The axis of one or more named cases.
@@ -103,7 +107,7 @@ impl SweepAxis {
                 columns.push(column);
             }
         }
-        SweepAxis { path, steps, key, values, columns, cases: None }
+        SweepAxis { path, steps, key, values, columns, cases: None, range: None }
     }
 
     /// What the value at `index` changes in the scenario.
@@ -158,7 +162,7 @@ fn label(value: &ValueKind) -> String {
         ValueKind::Float(number) if *number == 0.0 || (1e-9..1e15).contains(&number.abs()) => {
             number.to_string()
         }
-        other => other.without_quotes(),
+        other => without_control_chars(&other.without_quotes()),
     }
 }
 

@@ -1,0 +1,139 @@
+//! What `SECURITY.md` promises about a folder that comes from somebody else.
+#![cfg(unix)]
+
+use std::fs;
+
+use super::{SINGLE, TestFolder, files_in};
+
+#[test]
+fn no_link_is_followed_at_a_name_that_hbsim_has_made_up() {
+    for (link, command) in [
+        ("out.journal", "run small.toml --out out"),
+        ("out.journal", "run small.toml --out out --resume"),
+        ("a.csv.journal", "run small.toml --out a.csv --resume"),
+        ("a.csv", "run small.toml --out a.csv --replace"),
+        ("parts/1-of-1.part", "sweep small.toml --shard 1/1 --out parts --resume"),
+        (".out.7.earlier", "run small.toml --out out --replace"),
+        (".out.7.partial", "run small.toml --out out"),
+        ("report.html", "report home/results --show flaps"),
+        ("scenario.toml", "new"),
+    ] {
+        let folder = TestFolder::with_scenario("strangers-links", SINGLE);
+        folder.shell("mkdir home parts; touch home/empty");
+        folder.hbsim_ok("run small.toml --seed 2 --out home/results --report home/page.html");
+        let before = files_in(&folder.path("home"));
+        for target in ["missing", "empty", "results", "page.html"] {
+            let linked =
+                folder.shell(&format!("rm -rf out {link}; ln -s \"$PWD/home/{target}\" {link}"));
+            assert_eq!(linked.code, Some(0));
+            folder.hbsim(command);
+            assert!(files_in(&folder.path("home")) == before, "{link} to {target}: {command}");
+            assert!(folder.path(link).is_symlink(), "{link} to {target}: {command}");
+        }
+    }
+}
+
+#[test]
+fn only_the_numbers_of_a_private_file_reach_errors_and_results() {
+    let csv = "format = 'csv', column = 'time'";
+    for (content, format, error) in [
+        ("1ms\nSECRET", "format = 'lines'", Some("line 2 of ")),
+        ("SECRET,b\n1,2", csv, Some("line 1 of ")),
+        (r#"{"errorType": 1, "error": "SECRET"}"#, "format = 'ping'", Some("")),
+        ("# SECRET\n1ms", "format = 'lines'", None),
+        ("SECRET,time\nSECRET,1ms", csv, None),
+        ("64 bytes from SECRET: seq=1 time=12 ms", "format = 'ping'", None),
+        ("SECRET\nGC(0) Pause Full (SECRET) 3ms", "format = 'jvm-gc'", None),
+    ] {
+        for name in ["../private", "link", "up/private", ".env"] {
+            let latency =
+                format!("network.latency = {{ kind = 'empirical', file = '{name}', {format} }}");
+            let folder =
+                TestFolder::with_scenario("strangers-files", &format!("{SINGLE}{latency}"));
+            fs::write(folder.path("private"), content).expect("it can be written");
+            let output = folder.shell(
+                "mkdir work out; cp small.toml work; cp private work/.env
+                ln -s ../private work/link; ln -s .. work/up
+                hbsim run work/small.toml --out out/run
+                hbsim report out/run -o out/page.html
+                hbsim sweep work/small.toml --sweep seed=1 --shard 1/1 --out out/parts
+                hbsim merge out/parts --out out/sweep",
+            );
+
+            match error {
+                Some(line) => assert!(
+                    output.stderr.starts_with(&format!("error: {line}{name} does not fit")),
+                    "{}",
+                    output.stderr
+                ),
+                None => assert_eq!(output.code, Some(0), "{}", output.stderr),
+            }
+            let files = files_in(&folder.path("out")).into_values().collect::<Vec<_>>().concat();
+            let all = output.stdout + &output.stderr + &String::from_utf8_lossy(&files);
+            assert!(!all.contains("SECRET"), "{name} with {format}");
+        }
+    }
+}
+
+#[test]
+fn a_scenario_that_is_a_link_to_another_kind_of_file_is_not_quoted() {
+    let folder = TestFolder::with_scenario("strangers-linked-scenario", SINGLE);
+    folder.shell("mkdir work; ln -s ../private work/a.toml");
+    for (content, code) in
+        [("TOKEN=SECRET", 2), ("token = 'SECRET'", 2), ("SECRET\0", 2), (SINGLE, 0)]
+    {
+        fs::write(folder.path("private"), content).expect("it can be written");
+        for command in ["run work/a.toml", "compare work"] {
+            let output = folder.hbsim(command);
+            assert!(
+                output.code == Some(code) && !output.stderr.contains("SECRET"),
+                "{}",
+                output.stderr
+            );
+        }
+    }
+}
+
+#[test]
+fn no_name_sends_control_characters_to_the_terminal() {
+    let hostile = "x\u{1b}]0;a\u{7}\u{9b}\r\nFORGED";
+    let folder = TestFolder::with_scenario("strangers-names", SINGLE);
+    let escaped = hbsim_base::config::ValueKind::Text(hostile.to_owned());
+    let latency = "network.latency.kind = 'empirical'";
+    for (name, text) in [
+        (hostile.to_owned(), "1ms".to_owned()),
+        (format!("{hostile}.toml"), format!("{SINGLE}{latency}\nnetwork.latency.file = {escaped}")),
+        (
+            "sweep.toml".to_owned(),
+            format!("{SINGLE}{latency}\n[sweep]\nlatency.file = [{escaped}]"),
+        ),
+        ("texts.toml".to_owned(), format!("{SINGLE}[sweep]\nabout = ['a', \"b\\r\\nFORGED\"]")),
+    ] {
+        fs::write(folder.path(&name), text).expect("it can be written");
+    }
+
+    for command in [
+        "run NAME.toml --all --format markdown --out NAME.out",
+        "run NAME.toml --seed 2 --out NAME.out",
+        "run small.toml --in NAME",
+        "run small.toml --ping NAME",
+        "run small.toml --report NAME",
+        "check NAME.toml",
+        "why NAME.toml",
+        "explain NAME.toml",
+        "show NAME.toml --resolved",
+        "compare NAME.toml NAME.out --all",
+        "sweep sweep.toml --all",
+        "sweep sweep.toml --format csv",
+        "sweep texts.toml --dry-run",
+        "sweep NAME.toml --shard 1/2 --out NAME.parts",
+        "merge NAME.parts",
+        "new NAME.toml",
+        "new NAME.new",
+    ] {
+        let script = format!("hbsim {} 2>&1", command.replace("NAME", &format!("'{hostile}'")));
+        let text = folder.shell(&script).stdout;
+        let has_control = text.contains(|c: char| c.is_control() && c != '\n');
+        assert!(!has_control && !text.contains("\nFORGED"), "{command}: {text:?}");
+    }
+}
