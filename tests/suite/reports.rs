@@ -466,8 +466,9 @@ fn a_wrong_choice_of_a_chart_says_what_is_possible() {
     let chart = scratch("reports-wrong-name").join("chart.svg");
     for (options, words) in [
         (&["--title", "Mine"][..], "need a file that ends in .svg"),
-        (&["--report", utf8(&chart), "--chart", "pie"], "the names are trade-off, "),
-        (&["--report", utf8(&chart), "--chart", "heat-map"], "it has durations, "),
+        (&["--report", utf8(&chart), "--chart", "pie"], "the names are durations, "),
+        (&["--report", utf8(&chart), "--chart", "heat-map"], "a sweep of exactly two numbers"),
+        (&["--report", utf8(&chart), "--chart", "leaders"], "it has durations, "),
     ] {
         let output = hbsim(&[&["run", "game"], options].concat());
         assert!(output.code == Some(2) && output.stderr.contains(words), "{}", output.stderr);

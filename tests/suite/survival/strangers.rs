@@ -102,7 +102,8 @@ fn no_name_sends_control_characters_to_the_terminal() {
     let latency = "network.latency.kind = 'empirical'";
     for (name, text) in [
         (hostile.to_owned(), "1ms".to_owned()),
-        (format!("{hostile}.toml"), format!("{SINGLE}{latency}\nnetwork.latency.file = {escaped}")),
+        (format!("{hostile}.toml"), SINGLE.to_owned()),
+        ("file.toml".to_owned(), format!("{SINGLE}{latency}\nnetwork.latency.file = {escaped}")),
         (
             "sweep.toml".to_owned(),
             format!("{SINGLE}{latency}\n[sweep]\nlatency.file = [{escaped}]"),
@@ -118,6 +119,7 @@ fn no_name_sends_control_characters_to_the_terminal() {
         "run small.toml --in NAME",
         "run small.toml --ping NAME",
         "run small.toml --report NAME",
+        "run file.toml --all",
         "check NAME.toml",
         "why NAME.toml",
         "explain NAME.toml",

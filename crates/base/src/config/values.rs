@@ -152,7 +152,14 @@ impl<C> FromValue<C> for String {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<String> {
         match &value.kind {
-            ValueKind::Text(text) => Some(text.clone()),
+            // Any text can end up in a terminal, where a carriage return overwrites its line.
+            ValueKind::Text(text) => {
+                if text.contains(|c: char| c.is_control() && !"\r\n\t".contains(c)) {
+                    let reason = format!("`{}` contains control characters", position.key());
+                    return position.report_with_help(value, reason, "delete them");
+                }
+                Some(text.replace('\r', ""))
+            }
             other => position.report_invalid(
                 value,
                 format!("expected a text in quotes, found {}", other.describe()),

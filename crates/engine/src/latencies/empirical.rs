@@ -240,9 +240,10 @@ impl<C> FromValue<C> for Column {
         ])
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<Column> {
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Column> {
         match &value.kind {
             ValueKind::Text(name) if !name.trim().is_empty() => {
+                let name: String = position.read(value, context)?;
                 Some(Column::Named(name.trim().to_owned()))
             }
             ValueKind::Integer(Some(number)) if (1..=MAX_COLUMN).contains(number) => {

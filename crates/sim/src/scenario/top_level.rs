@@ -150,12 +150,7 @@ impl<C> FromValue<C> for Description {
             let reason = format!("`{key}` is longer than {MAX_BYTES} bytes");
             return position.report_with_help(value, reason, "write long texts as comments");
         }
-        if text.chars().any(|c| c.is_control() && !"\r\n\t".contains(c)) {
-            let reason = format!("`{key}` contains control characters");
-            return position.report_with_help(value, reason, "delete them");
-        }
-        // In a terminal, the text after a carriage return would overwrite its line.
-        Some(Description(text.replace('\r', "")))
+        Some(Description(text))
     }
 }
 
@@ -174,7 +169,7 @@ impl<C> FromValue<C> for ScenarioName {
             let help = "write a name, or delete the key to use the name of the file";
             return position.report_with_help(value, "the name is empty", help);
         }
-        if name.lines().count() > 1 {
+        if name.contains('\n') {
             let help = "write longer texts into `about`";
             return position.report_with_help(value, "the name must be a single line", help);
         }
