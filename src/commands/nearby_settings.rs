@@ -64,7 +64,7 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
     let document = input.document()?;
     let settings = Settings::of(document.clone(), input.input_files())?;
     let mut intervals = Choices::around(&settings.intervals, &HALF_AND_DOUBLE);
-    let mut timeouts = timeout_choices(&settings);
+    let mut timeouts = timeout_choices(&settings, input);
 
     // A formula, such as `3 * interval`, is a rule that the user wants to keep. So such an interval
     // is not swept, and such a timeout only gets margins.
@@ -109,12 +109,14 @@ pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignmen
 }
 
 /// The values to try for the key that decides how long the detector waits.
-fn timeout_choices(settings: &Settings) -> Choices {
+fn timeout_choices(settings: &Settings, input: &ScenarioInput) -> Choices {
     let scenario = &settings.current;
 
     // Start from the key that `tune` would vary. Some detectors have a more familiar one.
     let mut axis = settings.timeouts.clone();
-    if let Some(timeout) = misses_as_timeout(scenario) {
+    if let Some(timeout) = misses_as_timeout(scenario)
+        && input.clone().set(TIMEOUT, timeout).read().is_ok()
+    {
         axis = Axis::of_durations(TIMEOUT, Some(timeout));
     } else if axis.key == "detector.margin" && scenario.detector.kind.kind() == "misses" {
         axis = Axis::new("detector.misses", None, 1.0);

@@ -231,3 +231,11 @@ fn any_formula_for_the_timeout_can_be_swept_without_options() {
         assert_eq!(digests(&scenario, &["sweep", "-"]).len(), 9, "{formula}");
     }
 }
+
+#[test]
+fn a_key_of_a_table_from_set_can_be_swept() {
+    for detector in ["{kind='chen',margin='2s'}", "{kind='misses',misses=3,margin='500ms'}"] {
+        let rows = digests(SMALL, &["sweep", "-", &format!("--set=detector={detector}")]);
+        assert!(rows.len() >= 9, "{detector}: {rows:?}");
+    }
+}

@@ -64,9 +64,23 @@ impl Setting {
         }
     }
 
-    /// The command-line argument, such as `--set loss=0.2`, that this setting would overwrite.
+    /// The command-line argument, such as `--set loss=0.2`, of which this setting would leave
+    /// nothing. One key of a table from `--set` may be swept, because its other keys remain.
     pub(super) fn overwritten_argument<'a>(&self, document: &'a Document) -> Option<&'a str> {
-        argument_that_set(document.root().get(&self.steps)?)
+        let argument = argument_that_set(document.root().get(&self.steps)?)?;
+        let mut rest = document.clone();
+        rest.remove(&self.path());
+        (!has_value_from(argument, rest.root())).then_some(argument)
+    }
+}
+
+fn has_value_from(argument: &str, value: &Value) -> bool {
+    match &value.kind {
+        ValueKind::Table(entries) => {
+            entries.values().any(|entry| has_value_from(argument, &entry.value))
+        }
+        ValueKind::List(items) => items.iter().any(|item| has_value_from(argument, item)),
+        _ => value.origin == SourceLocation::Argument(argument.into()),
     }
 }
 
