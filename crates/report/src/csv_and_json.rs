@@ -213,7 +213,8 @@ struct Cell<'a> {
 }
 
 /// Columns that hold text even if it looks like a number.
-const TEXT_COLUMNS: [&str; 6] = ["scenario", "digest", "reference", "metric", "method", "note"];
+const TEXT_COLUMNS: [&str; 8] =
+    ["scenario", "case", "name", "digest", "reference", "metric", "method", "note"];
 
 impl Serialize for Cell<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -3,7 +3,7 @@
 use hbsim::{Request, ScenarioInput, Session};
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, shows};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, json_of, shows};
 
 #[test]
 fn a_short_name_does_the_same_as_its_path() {
@@ -238,4 +238,10 @@ fn a_key_of_a_table_from_set_can_be_swept() {
         let rows = digests(SMALL, &["sweep", "-", &format!("--set=detector={detector}")]);
         assert!(rows.len() >= 9, "{detector}: {rows:?}");
     }
+}
+
+#[test]
+fn the_name_of_a_case_stays_a_text_in_json() {
+    let rows = json_of(&format!("{SMALL}[sweep.cases.1e3]\n[sweep.cases.true]"), "sweep -");
+    assert_eq!([&rows[0]["case"], &rows[1]["case"]], ["1e3", "true"]);
 }
