@@ -113,7 +113,11 @@ fn by_kind_of_fault(path: &str, scenario: &Scenario) -> Option<String> {
 
     let (number, key) = path.strip_prefix("faults.")?.split_once('.')?;
     let kinds = Vec::from_iter(scenario.own_faults().iter().map(FaultConfig::kind));
-    let kind = kinds.get(number.parse::<usize>().ok()?)?;
+    // A fault of the kind `none` has a number, but is not in this list.
+    let number: usize =
+        number.parse().ok().filter(|number| !scenario.empty_faults.contains(number))?;
+    let empty_before = scenario.empty_faults.iter().filter(|empty| **empty < number).count();
+    let kind = kinds.get(number - empty_before)?;
     (kinds.iter().filter(|other| *other == kind).count() == 1).then(|| format!("{kind}.{key}"))
 }
 

@@ -245,3 +245,11 @@ fn the_name_of_a_case_stays_a_text_in_json() {
     let rows = json_of(&format!("{SMALL}[sweep.cases.1e3]\n[sweep.cases.true]"), "sweep -");
     assert_eq!([&rows[0]["case"], &rows[1]["case"]], ["1e3", "true"]);
 }
+
+#[test]
+fn a_swept_fault_keeps_its_name_after_one_that_is_switched_off() {
+    let faults = "faults = [{ kind = 'none' }, { kind = 'crash', nodes = 'n1' },";
+    let arguments = ["sweep", "-", "--sweep=faults.1.at=5s,9s"];
+    let table = hbsim_with_input(&SMALL.replace("faults = [", faults), &arguments).stdout;
+    assert!(table.contains("\ncrash.at "), "{table}");
+}
