@@ -193,9 +193,9 @@ impl ExperimentOptions {
     }
 
     /// Only checks that the results of a job could be stored.
-    pub(super) fn check_folder(&self, job: &Job) -> Result<(), Error> {
+    pub(super) fn check_folder(&self, job: &Job, session: &Session) -> Result<(), Error> {
         let inputs: Vec<_> = job.experiment.request.scenarios().iter().flat_map(paths_of).collect();
-        self.store(job).map_or(Ok(()), |store| store.check_writable(&inputs))
+        self.store(job).map_or(Ok(()), |store| store.claim(&mut Workspace::new(session), &inputs))
     }
 
     /// `None` without `--out`.

@@ -46,7 +46,7 @@ pub(super) fn sweep(arguments: &SweepArguments, session: &Session) -> Result<Sta
 
     let options = &arguments.options;
     if arguments.print_request {
-        options.check_folder(&job)?;
+        options.check_folder(&job, session)?;
         return print(
             serde_json::to_string(&job.experiment.request).expect("a request is valid JSON"),
         );

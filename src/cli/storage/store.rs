@@ -45,9 +45,20 @@ pub(crate) struct Store<'a> {
 }
 
 impl Store<'_> {
+    /// Like [`Self::claim`]. With `--resume`, finished results are not simulated again.
+    pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
+        self.claim(workspace, inputs)?;
+        if self.resume
+            && let Ok(mut runs) = self.runs_of_same_experiment(self.out)
+        {
+            workspace.journal.import(&mut runs)?;
+        }
+        Ok(())
+    }
+
     /// Opens the folder and its journal, so that errors are reported before the simulation.
     /// `inputs` are the files and folders that the command reads.
-    pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
+    pub(crate) fn claim(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
         let mut journal_name = self.out.file_name().unwrap_or_default().to_os_string();
         journal_name.push(".journal");
         let journal = self.out.with_file_name(journal_name);
@@ -62,13 +73,6 @@ impl Store<'_> {
         self.open_journal(workspace, &journal, Shard::ALL)?;
         folder.check_replaceable(&|earlier| self.objection(earlier)).map_err(refuse)?;
         workspace.folder = Some(folder);
-
-        // Finished results are not simulated again.
-        if self.resume
-            && let Ok(mut runs) = self.runs_of_same_experiment(self.out)
-        {
-            workspace.journal.import(&mut runs)?;
-        }
         Ok(())
     }
 
@@ -128,14 +132,6 @@ impl Store<'_> {
             ));
         }
         Ok(())
-    }
-
-    /// Checks that the results could be written, by creating their temporary folder and dropping it
-    /// again. `inputs` are the files and folders that the command reads.
-    pub(crate) fn check_writable(&self, inputs: &[PathBuf]) -> Result<(), Error> {
-        let refuse = |error| with_usable_folder(error, self.out);
-        let folder = ResultsFolder::create(self.out, inputs).map_err(refuse)?;
-        folder.check_replaceable(&|earlier| self.objection(earlier)).map_err(refuse)
     }
 
     /// Earlier results that are not provably the same experiment need `--replace`.

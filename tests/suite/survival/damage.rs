@@ -100,6 +100,7 @@ fn the_journal_of_another_experiment_is_rejected_with_the_difference() {
     };
     for (options, difference) in [
         ("--seed 7", "--seed not given there, 7 here"),
+        ("--seed 7 --print-request", "--seed not given there, 7 here"),
         ("--replications 4", "--replications not given there, 4 here"),
         ("--set verdict.successes=2", "--set not given there, verdict.successes=2 here"),
         ("--sweep cluster.nodes=5,6", "--sweep not given there, cluster.nodes=5,6 here"),
