@@ -16,6 +16,7 @@
 
 mod absences;
 mod agenda;
+mod books;
 mod busy_nodes;
 mod clocks;
 mod event_queue;
@@ -100,7 +101,11 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
     let simulate = || {
         let mut event_loop = EventLoop::start(state);
         let has_finished = event_loop.run(control);
-        has_finished.then(|| output::collect(event_loop.state, &event_loop.receive_queues))
+        if !has_finished {
+            return None;
+        }
+        books::check(&event_loop);
+        Some(output::collect(event_loop.state, &event_loop.receive_queues))
     };
 
     // If the user's own protocol fails, its error gets the events that led up to the failure.

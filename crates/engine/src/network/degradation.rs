@@ -78,6 +78,11 @@ impl Degradations {
         self.on_named_links.is_empty() && self.by_node.is_empty()
     }
 
+    pub(super) fn active_faults(&self) -> impl Iterator<Item = FaultId> {
+        let of_nodes = self.by_node.values().flatten().map(|(id, _)| *id);
+        self.on_named_links.iter().map(|(id, _)| *id).chain(of_nodes)
+    }
+
     /// A degradation starts. Without named links it affects all links of the `affected` node.
     pub(super) fn start(
         &mut self,

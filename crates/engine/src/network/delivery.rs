@@ -302,6 +302,11 @@ impl<'a> NetworkState<'a> {
         self.update_is_plain();
     }
 
+    /// The faults that degrade any channel.
+    pub(crate) fn active_degradations(&self) -> Vec<FaultId> {
+        self.degradations.iter().flat_map(Degradations::active_faults).collect()
+    }
+
     /// A degradation ends.
     pub(crate) fn end_degradation(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
         for degradations in &mut self.degradations {

@@ -64,6 +64,15 @@ impl Partitions {
         self.of_all_channels.is_empty() && self.of_one_channel.values().all(PartitionSet::is_empty)
     }
 
+    pub(crate) fn active_faults(&self) -> Vec<FaultId> {
+        let mut ids = Vec::new();
+        for set in self.of_one_channel.values().chain([&self.of_all_channels]) {
+            ids.extend(set.between_sides.iter().map(|partition| partition.fault_id));
+            ids.extend(set.isolating_faults.keys());
+        }
+        ids
+    }
+
     /// A partition starts. If it names no nodes, it isolates `node`.
     pub fn start(
         &mut self,

@@ -60,6 +60,10 @@ impl<M> ReceiveQueue<M> {
         }
     }
 
+    pub(crate) fn messages(&self) -> impl Iterator<Item = &M> {
+        self.queue.iter().map(|(_, message)| message)
+    }
+
     /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes
     /// `extra_delay` longer than the capacity says. Only messages that arrive after `warm_up_end`
     /// count in the waiting times.

@@ -355,6 +355,12 @@ impl<M> TcpConnections<M> {
         connection
     }
 
+    /// The messages on all connections that are not delivered yet.
+    pub(crate) fn messages(&self) -> impl Iterator<Item = &M> {
+        let streams = self.slots.iter().flat_map(|connection| &connection.streams);
+        streams.flat_map(|stream| &stream.segments).filter_map(|segment| segment.message.as_ref())
+    }
+
     /// The connection with this id, unless it has been renewed or released.
     #[inline]
     pub(crate) fn get(&mut self, id: ConnectionId) -> Option<&mut Connection<M>> {

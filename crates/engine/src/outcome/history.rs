@@ -157,6 +157,15 @@ impl History {
         self.partitions.values()
     }
 
+    /// The partitions, degradations and surges that have not ended.
+    pub(crate) fn open_faults(&self) -> impl Iterator<Item = FaultId> {
+        let partitions = self.partitions.iter().map(|(id, past)| (id, &past.period));
+        let degradations = self.degradations.iter().map(|(id, past)| (id, &past.period));
+        let open =
+            partitions.chain(degradations).filter(|(_, period)| period.end == Time::AFTER_ANY_RUN);
+        open.map(|(id, _)| id).chain(self.surges.keys()).copied()
+    }
+
     pub(crate) fn begin_partition(
         &mut self,
         id: FaultId,

@@ -58,6 +58,17 @@ impl<I: Copy> Payloads<I> {
         self.reference_counts[payload_id.0 as usize] += 1;
     }
 
+    /// Panics unless each reference belongs to one of the messages with these payloads.
+    pub(crate) fn assert_only_referenced_by(&self, carried: &[PayloadId]) {
+        let mut expected = vec![0; self.reference_counts.len()];
+        for PayloadId(id) in carried.iter().chain(&self.last_stored) {
+            expected[*id as usize] += 1;
+        }
+        assert!(self.reference_counts == expected, "a payload is neither released nor on its way");
+        let unused = expected.iter().filter(|count| **count == 0).count();
+        assert_eq!(self.free_ids.len(), unused, "the buffer of a released payload is not free");
+    }
+
     /// A message that carried the payload has been handled or lost.
     #[inline]
     pub(crate) fn release(&mut self, PayloadId(id): PayloadId) {

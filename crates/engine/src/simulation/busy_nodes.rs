@@ -36,7 +36,7 @@ const NEGLIGIBLE_SECONDS: f64 = 1e-3;
 /// The backlogs, and the tasks in them by node.
 pub(super) struct BusyNodes<T: FullTopology> {
     backlogs: Box<dyn Backlogs>,
-    /// Nothing iterates over it, so the order of a hash map cannot affect a run. A `BTreeMap`,
+    /// Only `books` iterates over it, so its order cannot affect a run. A `BTreeMap`,
     /// monomorphized for each topology `T`, would take much longer to compile.
     by_node: FxHashMap<NodeIndex, VecDeque<WaitingTask<T>>>,
 }
@@ -73,6 +73,14 @@ impl<T: FullTopology> BusyNodes<T> {
             state.agenda.periodic_timers.close_ring();
         }
         BusyNodes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
+    }
+
+    /// The messages that wait at any node, in no particular order.
+    pub(super) fn messages(&self) -> impl Iterator<Item = &T::Message> {
+        self.by_node.values().flatten().filter_map(|waiting| match &waiting.task {
+            Task::Message { in_flight, .. } => Some(&in_flight.message),
+            Task::Timer { .. } => None,
+        })
     }
 
     /// A message arrives. Returns whether it must wait behind requests.

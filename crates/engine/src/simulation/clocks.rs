@@ -31,6 +31,10 @@ impl DriftingClocks {
         self.rates.get(node_index.as_usize()).copied().unwrap_or(1.0)
     }
 
+    pub(super) fn active_faults(&self) -> Vec<FaultId> {
+        self.drifts.values().flatten().map(|(id, _)| *id).collect()
+    }
+
     /// Updates the rate of a clock. Returns whether any fault affects the clock afterwards.
     pub(super) fn change_drift(
         &mut self,

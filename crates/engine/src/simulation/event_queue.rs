@@ -126,7 +126,7 @@ impl<E: Copy> Queue<E> {
     #[inline(always)]
     pub(crate) fn push(&mut self, time: Time, event: E) {
         let entry = QueueEntry { time: time.nanos(), event };
-        debug_assert!(entry.time >= self.base, "an event is scheduled in the past");
+        assert!(entry.time >= self.base, "an event is scheduled in the past");
         if entry.time < self.opened_until {
             self.opened.push(entry);
             self.unordered += 1;

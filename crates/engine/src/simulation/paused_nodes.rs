@@ -13,8 +13,8 @@ use crate::protocol::{FaultId, PauseEffect, ResumeOrder};
 
 /// The nodes that have a pause of one scope, such as the whole process. `E` is an event.
 pub(super) struct PausedNodes<E> {
-    /// Nothing iterates over this map, so its order cannot affect results. A `BTreeMap` for each
-    /// topology would take much longer to compile.
+    /// Only `books` iterates over this map, so its order cannot affect results. A `BTreeMap` for
+    /// each topology would take much longer to compile.
     by_node: FxHashMap<NodeIndex, PausedNode<E>>,
 }
 
@@ -54,6 +54,11 @@ impl<E> PausedNodes<E> {
     /// When the pause of a node started, if it has one.
     pub(super) fn since(&self, node_index: NodeIndex) -> Option<Time> {
         self.by_node.get(&node_index).map(|paused_node| paused_node.since)
+    }
+
+    /// The events that wait at any node, in no particular order.
+    pub(super) fn delayed_events(&self) -> impl Iterator<Item = &E> {
+        self.by_node.values().flat_map(|node| &node.delayed_events).map(|(_, event)| event)
     }
 
     /// A pause fault starts.

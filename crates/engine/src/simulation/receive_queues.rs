@@ -50,6 +50,15 @@ impl<T: FullTopology> ReceiveQueues<T> {
         ReceiveQueues { by_node, slow_nodes: BTreeMap::new(), past_wait_times: None }
     }
 
+    /// The messages in all queues.
+    pub(super) fn messages(&self) -> impl Iterator<Item = &T::Message> {
+        self.by_node.values().flat_map(ReceiveQueue::messages).map(|(_, sent)| &sent.message)
+    }
+
+    pub(super) fn active_faults(&self) -> Vec<FaultId> {
+        self.slow_nodes.values().flatten().map(|(id, _)| *id).collect()
+    }
+
     /// Adds a message to the receive queue of a node.
     pub(super) fn enqueue(
         &mut self,

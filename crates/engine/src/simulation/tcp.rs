@@ -45,7 +45,7 @@ use crate::protocol::{Detector, FullTopology, MessageRole, NodeId, Topology};
 pub(super) struct TcpMessage<M> {
     /// How many messages its sender had sent before while handling the same event.
     position: u32,
-    in_flight: InFlight<M>,
+    pub in_flight: InFlight<M>,
 }
 
 /// All connections, with the messages that they have not delivered yet.

@@ -408,7 +408,7 @@ impl Shortcuts for Centralized {
             // A reply has replaced this timer, so it starts no round.
             Some(Role::Member(member)) if member.is_outdated(self, timer) => return None,
             Some(Role::Member(_)) => {
-                debug_assert!(self.acknowledge, "with standbys, `has_exchanges` is false");
+                assert!(self.acknowledge, "with standbys, `has_exchanges` is false");
                 receivers.extend(view.cluster.all_monitors());
                 exchange.reply = Some(Reply {
                     kind: Message::Reply(0).packed().kind(),
