@@ -19,9 +19,9 @@ jobs:
       matrix:
         arguments:
           - ""
-          - --exhaustive advice promises
-          - --exhaustive tests generated simulator survival other-tests documents exercises studies plots
-          - --exhaustive claims browser book libraries schema
+          - --exhaustive tune promises servers
+          - --exhaustive tests program simulator survival documents studies plots
+          - --exhaustive claims browser book theory libraries schema
           - --exhaustive measurements fuzz advisories
           - --exhaustive benchmarks
     steps:

@@ -91,16 +91,20 @@ fn memory_does_not_grow_with_the_detections() {
     assert!(many - few < 2e6, "{few} and {many} bytes");
 }
 
-#[test]
-#[ignore = "very long: run by .ci/all measurements"]
-fn a_sweep_with_100_000_combinations_needs_less_than_90_mb() {
-    let folder = TestFolder::with_scenario("memory-large", TINY);
-    for options in ["--dry-run", "--shard 1/1 --out parts", "--out out"] {
-        for combinations in [1_000, 10_000, 100_000] {
-            let peak = peak_memory(&folder, combinations, options);
-            println!("{options}: {combinations} combinations: {:.1} MB", peak / 1e6);
-            let max = 30e6 + combinations as f64 * MAX_PER_COMBINATION;
-            assert!(peak < max, "{options}: {combinations} combinations: {peak} bytes");
+mod exhaustive {
+    use super::*;
+
+    #[test]
+    #[ignore = "very long: run by .ci/all measurements"]
+    fn a_sweep_with_100_000_combinations_needs_less_than_90_mb() {
+        let folder = TestFolder::with_scenario("memory-large", TINY);
+        for options in ["--dry-run", "--shard 1/1 --out parts", "--out out"] {
+            for combinations in [1_000, 10_000, 100_000] {
+                let peak = peak_memory(&folder, combinations, options);
+                println!("{options}: {combinations} combinations: {:.1} MB", peak / 1e6);
+                let max = 30e6 + combinations as f64 * MAX_PER_COMBINATION;
+                assert!(peak < max, "{options}: {combinations} combinations: {peak} bytes");
+            }
         }
     }
 }
