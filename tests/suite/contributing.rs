@@ -87,10 +87,12 @@ fn the_recipes_work_to_the_letter() {
     let target = &Path::new(env!("CARGO_TARGET_TMPDIR")).join("recipes-build");
     for command in commands {
         // Without optimization it compiles much faster. One short run is enough.
-        let command = command.replace("--release -- run", "--quiet -- run --replications 1");
+        let unoptimised = "--config profile.dev.opt-level=0 \
+            --config profile.dev.package.hbsim-engine.opt-level=0";
+        let options = format!("{unoptimised} --quiet -- run --replications 1");
+        let command = command.replace("--release -- run", &options);
         let mut shell = Command::new("sh");
         shell.args(["-c", &command]).current_dir(&folder).env("CARGO_TARGET_DIR", target);
-        shell.env("CARGO_PROFILE_DEV_DEBUG", "false");
         assert!(shell.status().expect("a shell can be started").success(), "{command}");
     }
 
