@@ -26,6 +26,8 @@ mod code_block;
 mod command_folder;
 mod expected_output;
 mod links;
+#[cfg(unix)]
+mod transcripts;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -104,10 +104,13 @@ impl Page {
         let mut at = 0;
         while let Some(line) = lines.get(at) {
             let content = line.trim_start();
-            if let Some(language) = content.strip_prefix("```") {
+            if content.starts_with("```") {
+                // A block that contains a fence has a longer one.
+                let language = content.trim_start_matches('`');
+                let fence = &content[..content.len() - language.len()];
                 self.add_text(&std::mem::take(&mut paragraph));
                 let indent = line.len() - content.len();
-                let length = lines[at + 1..].iter().take_while(|line| line.trim() != "```").count();
+                let length = lines[at + 1..].iter().take_while(|line| line.trim() != fence).count();
                 let inner: Vec<&str> = lines[at + 1..][..length]
                     .iter()
                     .map(|line| line.get(indent..).unwrap_or(""))

@@ -82,24 +82,12 @@ impl<'a> CommandFolder<'a> {
             .any(|word| word.contains(['>', '.', '/']) || names.contains(&word) || word == "--out");
         if uses_files {
             self.add_files(command);
-            return self.run_in_shell(command);
+            return run_in_shell(command, &self.folder);
         }
         let mut cache = self.cache.0.lock().expect("no thread panics");
         let output = Arc::clone(cache.entry(command.to_owned()).or_default());
         drop(cache);
-        output.get_or_init(|| self.run_in_shell(command)).clone()
-    }
-
-    fn run_in_shell(&self, command: &str) -> ProgramOutput {
-        let program =
-            Path::new(env!("CARGO_BIN_EXE_hbsim")).parent().expect("the folder of the program");
-        let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
-        let mut shell = Command::new("sh");
-        shell
-            .args(["-c", &format!("exec 2>&1\n{command}")])
-            .env("PATH", path)
-            .env_remove("COLUMNS");
-        run(shell.current_dir(&self.folder).stdin(Stdio::null()))
+        output.get_or_init(|| run_in_shell(command, &self.folder)).clone()
     }
 
     /// Adds the files that a command reads and that do not exist yet.
@@ -120,7 +108,7 @@ impl<'a> CommandFolder<'a> {
             }
             match source {
                 Source::Command(command) => {
-                    let output = self.run_in_shell(command);
+                    let output = run_in_shell(command, &self.folder);
                     assert_eq!(output.code, Some(0), "{command}: {}", output.stdout);
                 }
                 Source::Project(path) => copy(&project().join(path), &target),
@@ -137,6 +125,20 @@ impl<'a> CommandFolder<'a> {
             }
         }
     }
+}
+
+/// Runs a command in a folder. `stdout` also contains standard error.
+pub(super) fn run_in_shell(command: &str, folder: &Path) -> ProgramOutput {
+    let program =
+        Path::new(env!("CARGO_BIN_EXE_hbsim")).parent().expect("the folder of the program");
+    let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-c", &format!("exec 2>&1\n{command}")])
+        .env("PATH", path)
+        .env_remove("COLUMNS")
+        .env_remove("CLICOLOR_FORCE");
+    run(shell.current_dir(folder).stdin(Stdio::null()))
 }
 
 /// The words of a command. The key and value of a setting are separate words.
