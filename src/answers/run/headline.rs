@@ -150,7 +150,7 @@ fn detection_sentence(report: &RunReport<'_>) -> Option<String> {
         report.total(Metric::Undetected) + report.total(Metric::Unnoticed) > 0.0;
     Some(if are_some_left_out {
         format!("If a {crash} is detected, that takes {mean} on average.")
-    } else if report.total(Metric::Detected) == 1.0 {
+    } else if report.total(Metric::Crashes) == 1.0 {
         format!("The only {crash} is detected after {mean}.")
     } else if mean == max {
         format!("A {crash} is detected after {mean}.")
