@@ -174,10 +174,13 @@ impl EventDescriber<'_> {
         position: usize,
         sent: &MessageInfo,
     ) -> Option<(Time, MessageStep)> {
+        // A node can send several equal messages at once, such as the replies to a backlog.
         for (next, logged) in self.context.events.iter().enumerate().skip(position + 1) {
             match &logged.event {
                 Event::Message { message, step, .. }
-                    if message == sent && !self.described.contains(&next) =>
+                    if message == sent
+                        && *step != MessageStep::Sent
+                        && !self.described.contains(&next) =>
                 {
                     self.described.insert(next);
                     return Some((logged.at, *step));
