@@ -286,6 +286,15 @@ impl Detection<'_> {
             );
         }
 
+        let closes = |event: &Event| matches!(event, Event::ConnectionClosed(pair) if self.context.is_observer(pair.observer));
+        if let Some(closed) = self.time_of_last(first_detected.just_after(), closes) {
+            self.add_with_pauses(
+                closed,
+                "until the observer learned that the connection was closed",
+                "A closed connection revealed the crash, so the timeout played no part.",
+            );
+        }
+
         // This step only takes time if there was no suspicion.
         self.add_with_pauses(
             first_detected,
