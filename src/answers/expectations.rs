@@ -237,6 +237,10 @@ fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -
 fn why_no_interval(metric: Metric, value: f64, runs: u32) -> &'static str {
     match metric.formula() {
         _ if runs == 1 => "one run gives no interval: use more replications",
+        _ if metric == Metric::Availability && value == 1.0 => {
+            "no request failed, so the extent of an outage is unknown: simulate longer, or add \
+             faults"
+        }
         MetricFormula::Accuracy(_) if value == 1.0 => {
             "no wrong opinion was seen, so their duration is unknown: simulate longer, or set an \
              expectation for wrong_opinions_per_pair_day"
