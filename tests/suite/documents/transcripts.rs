@@ -32,7 +32,14 @@ macro_rules! pages {
 }
 
 pages! {
+    check,
+    explain,
+    findings,
+    goals,
     run,
+    run_details,
+    trace,
+    why,
 }
 
 #[test]
