@@ -78,7 +78,7 @@ fn compare(changes: &[&str]) -> Report {
     comparison_report(&compared, &["a".to_owned(), "b".to_owned()], &[])
 }
 
-pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
+fn main_chart(report: &Report) -> Option<&Drawing> {
     report
         .overview
         .iter()
@@ -99,11 +99,6 @@ fn curves<'a>(report: &'a Report, title: &str) -> &'a [Curve] {
 /// The titles of all charts.
 fn chart_titles(report: &Report) -> Vec<&str> {
     report.charts().map(|chart| &*chart.title).collect()
-}
-
-/// A text with single spaces.
-pub(super) fn words(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]

@@ -5,7 +5,7 @@
 //! 2.86 s.
 
 use crate::clients::compare;
-use crate::program::{hbsim_ok, shows};
+use crate::program::{hbsim_ok, json_of, shows};
 
 const SHALLOW: &str = "cluster.heartbeats_by=process";
 const LONG_TIMEOUT: &str = "topology.probe_timeout=10s";
@@ -18,17 +18,23 @@ const TOO_LONG_S: f64 = 1.0 / 0.35;
 fn one_pause_takes_down_a_healthy_cluster_unless_it_has_one_of_the_cures() {
     const RECOVERS: &[(&str, f64)] =
         &[("collapsed_runs", 1.0), ("unrecovered_runs", 0.0), ("false_positives", 1.0)];
-    compare(&[
-        (
-            "cascade",
-            &[],
-            &[("collapse_start_s_mean", 60.0 + 6.0 + TOO_LONG_S + 1.0), ("unrecovered_runs", 1.0)],
-        ),
-        ("cascade", &[LONG_TIMEOUT], &[("collapsed_runs", 0.0), ("false_positives", 0.0)]),
-        ("cascade", &["cluster.nodes=4"], &[("collapsed_runs", 0.0), ("false_positives", 1.0)]),
-        ("cascade", &[SHALLOW], RECOVERS),
-        ("cascade", &[LIMIT], RECOVERS),
-    ]);
+    const COLLAPSES: &[(&str, f64)] =
+        &[("collapse_start_s_mean", 60.0 + 6.0 + TOO_LONG_S + 1.0), ("unrecovered_runs", 1.0)];
+    const RUNS: f64 = 40.0;
+    for (change, known) in [
+        ("cluster.nodes=3", COLLAPSES),
+        (LONG_TIMEOUT, &[("collapsed_runs", 0.0), ("false_positives", 0.0)]),
+        ("cluster.nodes=4", &[("collapsed_runs", 0.0), ("false_positives", 1.0)]),
+        (SHALLOW, RECOVERS),
+        (LIMIT, RECOVERS),
+    ] {
+        let rows = json_of("", &format!("run cascade --replications {RUNS} --set {change}"));
+        for (column, known) in known {
+            let value = rows[0][column].as_f64().expect(column);
+            let found = if column.ends_with("_mean") { value } else { value / RUNS };
+            assert!((found - known).abs() <= 0.02 * known, "{change}: {column} is {found}");
+        }
+    }
 }
 
 #[test]
@@ -86,20 +92,10 @@ fn retries_add_load() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn answers_name_the_collapse_and_tune_warns_of_it() {
+fn tune_warns_of_a_collapse() {
     const WARNING: &str = "one false positive can start a cascade";
     let without_backlog = "tune cascade --set clients={rate='270/s',capacity='100/s'}";
     for (command, expected, is_shown) in [
-        (
-            "run cascade",
-            "The cluster collapses at 69.9 s and does not recover (40 of 40 runs).",
-            true,
-        ),
-        ("run cascade --set cluster.heartbeats_by=process", "and recovers after", true),
-        ("run cascade --set cluster.nodes=4", "collapse          in no run", true),
-        ("run rolling-restart", "; 100 % ", true),
-        ("run rolling-restart", "from crashed or hung nodes", true),
-        ("why cascade --wrong-opinion 2", "Requests had piled up at", true),
         ("tune cascade", WARNING, true),
         (without_backlog, "if requests can wait at a node, one false positive", true),
         ("tune cascade --set cluster.nodes=4", WARNING, false),

@@ -30,7 +30,8 @@ fn number(value: &Value) -> f64 {
 /// The longer timeout once seemed to have a thousand times as many false positives.
 #[test]
 fn a_sweep_in_conditions_shows_what_its_runs_have_counted() {
-    let world = "bfd --in wan --nodes 10 --set faults=[] --set duration=5d --replications 2";
+    let world = "bfd --in wan --nodes 10 --set faults=[] --set latency=40ms --set duration=5d \
+                 --replications 2";
     let rows = json("", &format!("sweep {world} --sweep detect-multiplier=3,10"));
 
     let [short, long] = [0, 1].map(|row| number(&rows[row]["false_positives"]));

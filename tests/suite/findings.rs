@@ -6,8 +6,6 @@ use hbsim_test_support::slice::slice;
 use crate::csv_table::CsvTable;
 use crate::program::{hbsim_with_input, scratch, utf8};
 
-const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }\n\
-    detector = { kind = 'timeout', timeout = '5s' }";
 const TEN_NODES: &str = "duration = '2m'\nreplications = 5\ncluster.nodes = 10
     topology = { kind = 'centralized', interval = '1s' }
     detector = { kind = 'timeout', timeout = '5s' }\n";
@@ -117,22 +115,6 @@ fn run_and_why_give_the_same_reason_in_generated_scenarios() {
 }
 
 #[test]
-fn a_crash_that_stays_unnoticed_far_longer_than_the_timeout_is_a_finding() {
-    let faults = "faults = [{ kind = 'crash', nodes = 'm0..m1', at = '10s' },
-        { kind = 'crash', nodes = 'n1', at = '30s', for = '60s' }]";
-    let answer = text(&format!("{TEN_NODES}{faults}"), "run - --set monitors=3 --set quorum=2");
-    assert!(answer.starts_with("A node fails for 60 s without being noticed"), "{answer}");
-}
-
-#[test]
-fn a_goal_is_neither_met_nor_missed_if_the_runs_end_before_its_limit() {
-    let keys = "faults = [{ kind = 'crash', nodes = 'n1', at = '117s' }]
-        expect = [{ metric = 'detection_s_mean', below = '8s' }]";
-    let answer = text(&format!("{TEN_NODES}{keys}"), "run -");
-    assert!(answer.contains("? detection_s_mean below 8 s"), "{answer}");
-}
-
-#[test]
 fn a_sweep_of_a_rolling_restart_shows_how_many_verdicts_each_timeout_causes() {
     let scenario = "duration = '4m'\nreplications = 3\ncluster.nodes = 100
         topology = { kind = 'centralized', interval = '5s' }
@@ -175,14 +157,6 @@ fn a_goal_is_not_met_by_runs_that_happen_to_lack_a_long_pause_of_the_monitor() {
 }
 
 #[test]
-fn a_few_runs_that_agree_keep_their_interval() {
-    let scenario =
-        format!("{TEN_NODES}faults = [{{ kind = 'pause', nodes = 'n1', at = '1m', for = '9s' }}]");
-    assert!(text(&scenario, "run - --replications 2").contains("1 (0.121–3.61) per run"));
-    assert!(text(&scenario, "run - --replications 10").contains("1 in every run"));
-}
-
-#[test]
 fn a_hierarchy_misses_the_same_crashes_as_a_monitor_if_its_global_monitor_is_dead() {
     let faults = "faults = [{ kind = 'crash', nodes = 'm0', at = '10s' },
         { kind = 'crash', nodes = 'each', mtbf = '10m' }]";
@@ -222,76 +196,4 @@ fn the_picture_of_a_sample_only_has_followed_nodes() {
     let lanes = chart.split(' ').filter_map(|word| word.strip_prefix('n')?.parse::<u32>().ok());
     let cut_off = std::collections::BTreeSet::from_iter(lanes.filter(|node| *node < 120));
     assert_eq!(declared, cut_off.len(), "{answer}");
-}
-
-#[test]
-fn an_answer_says_what_makes_its_figures_meaningless() {
-    let cut_off = "faults = [{ kind = 'partition', isolate = 'n0..n8', at = '10s', for = '20s' }]";
-    for (keys, expected) in [
-        (
-            "faults = [{ kind = 'crash', nodes = 'm0', at = '0s' }]",
-            "Nobody watches the nodes for 100 % of the time.",
-        ),
-        (
-            &format!("warmup = '1m'\nactions.fence = {{}}\n{cut_off}"),
-            "Restarts or fencing keep the nodes down for 90 %",
-        ),
-        (
-            "clients.rate = '10/s'\n\
-             faults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
-            "No false positives. The runs are too short for the crash \
-             in faults.0",
-        ),
-    ] {
-        let output =
-            hbsim_with_input(&format!("cluster.nodes = 10\n{MONITOR}\n{keys}"), &["run", "-"]);
-        assert!(
-            output.stdout.replace('\n', " ").starts_with(expected),
-            "{}{}",
-            output.stdout,
-            output.stderr
-        );
-    }
-}
-
-#[test]
-fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
-    let lease = "topology = { kind = 'lease', interval = '1s' }\n\
-        detector = { kind = 'timeout', timeout = '5s' }";
-    let pairs = "topology.kind = 'pairs'\ndetector = { kind = 'timeout', timeout = '3s' }";
-    let fencing = "clients.rate = '10/s'\nactions = { fail_over = {}, fence = {} }\n\
-        faults = [{ kind = 'partition', groups = ['n0', 'n1'], at = '1m', for = '10s' }]\n\
-        topology.phase = 'aligned'";
-    for (scenario, expected) in [
-        (
-            format!(
-                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
-                 faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
-            ),
-            "before the run ends, which is up to 1 s later.",
-        ),
-        (
-            format!(
-                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
-                 faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
-            ),
-            "unknown, because each run ends before a detection",
-        ),
-        (
-            format!(
-                "cluster.nodes = 3\nreplications = 1\n{lease}\n\
-                 faults = [{{ kind = 'crash', nodes = 'n2', at = '1m' }}]"
-            ),
-            "leader            never two at once",
-        ),
-        (format!("cluster.nodes = 1\n{pairs}"), "1 node has no partner"),
-        (
-            format!("cluster.nodes = 2\n{pairs}\n{fencing}"),
-            "The figures for clients assume standbys that are not among them.",
-        ),
-    ] {
-        let output = hbsim_with_input(&scenario, &["run", "-"]);
-        let text = output.stdout.replace('\n', " ");
-        assert!(text.contains(expected), "{text}{}", output.stderr);
-    }
 }

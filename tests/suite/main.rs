@@ -3,6 +3,7 @@
 mod bad_input;
 mod cascades;
 mod causes;
+mod chart_data;
 mod clients;
 mod command_line;
 #[cfg(unix)]
@@ -43,4 +44,3 @@ mod sweeps;
 mod theory;
 mod trace;
 mod tuning;
-mod warnings;

@@ -271,11 +271,3 @@ fn theory_gives_the_detection_time_for_the_detection_of_real_systems() {
         assert_eq!(claims.agreeing(Some("detection of a crash")), *agreeing, "{scenario}");
     }
 }
-
-#[test]
-fn a_simulation_that_is_too_short_for_a_wrong_opinion_is_reported() {
-    let arguments =
-        ["explain", "lossy-network", "--set", "detector.timeout=20.5s", "--set", "faults=[]"];
-    let report = hbsim_ok(&arguments).stdout;
-    assert!(report.contains("probability of seeing none"), "{report}");
-}

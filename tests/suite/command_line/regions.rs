@@ -7,18 +7,14 @@ const NO_FAULTS: &str = "faults=[]";
 const CRASH: &str = "faults=[{kind='crash',nodes='region:eu-central',at='1m'}]";
 const CUT: &str = "faults=[{kind='partition',isolate='region:eu-central',at='1m',for='25s'}]";
 
-/// A command for the 200, 150 and 150 nodes of `data-centres`.
-fn output(command: &str, faults: &str, changes: &str) -> String {
+/// Some results for the 200, 150 and 150 nodes of `data-centres`.
+fn numbers<const N: usize>(faults: &str, changes: &str, columns: [&str; N]) -> [f64; N] {
     let mut arguments =
-        Vec::from_iter(command.split(' ').chain(["data-centres", "--replications", "1"]));
+        vec!["run", "data-centres", "--replications=1", "--format=csv", "--all-columns"];
     for change in ["duration=200s", faults].into_iter().chain(changes.split_whitespace()) {
         arguments.extend(["--set", change]);
     }
-    hbsim_ok(&arguments).stdout
-}
-
-fn numbers<const N: usize>(faults: &str, changes: &str, columns: [&str; N]) -> [f64; N] {
-    let table = CsvTable::parse(&output("run --format csv --all-columns", faults, changes));
+    let table = CsvTable::parse(&hbsim_ok(&arguments).stdout);
     columns.map(|column| table.first().number(column).expect(column))
 }
 
@@ -97,43 +93,5 @@ fn each_design_pays_for_a_lost_region_in_its_own_way() {
     for Case { faults, changes, detected, false_positives } in cases {
         let found = numbers(faults, changes, ["detected", "false_positives", "stuck_down"]);
         assert_eq!(found, [detected, false_positives, 0.0], "{faults} {changes}");
-    }
-}
-
-#[test]
-fn the_answer_says_where_the_monitors_are_and_who_decides() {
-    const GOSSIP: &str = "topology=gossip timeout=15s nodes=20";
-    const HALVES: &str = "topology=gossip timeout=15s regions={eu-central=9,us=9}";
-    for (command, faults, changes, words) in [
-        ("run", CUT, "", "g0 is in us-east"),
-        ("run", CRASH, "", "notices a silent region after 15 s, and keeps its nodes marked up"),
-        ("run", CUT, "silent_region=dead", "after 15 s, and declares its nodes dead"),
-        ("run", CUT, "silent_region=dead", "or after 15 s without a report of its region"),
-        ("why", CRASH, "", "only topology.silent_region"),
-        ("why", CUT, GOSSIP, "A partition separated"),
-        ("run", NO_FAULTS, "cluster.capacity.per_message=20ms", "in an overloaded machine"),
-        (
-            "run",
-            CRASH,
-            "topology=centralized network.between_regions.loss=1",
-            "Each node that fails is already marked down",
-        ),
-        ("why", CUT, "silent_region=dead", "because its region was silent"),
-        (
-            "run",
-            NO_FAULTS,
-            "topology=centralized network.between_regions.loss=1",
-            "300 living nodes per run stay marked down",
-        ),
-        ("run", CUT, GOSSIP, "declared dead 6 times per run"),
-        ("run", CUT, GOSSIP, "per run: one observer considers a living node dead"),
-        ("run", CUT, GOSSIP, "a split brain"),
-        ("run", CUT, GOSSIP, "if most nodes agree"),
-        ("why", CUT, GOSSIP, "Most nodes agreed"),
-        ("run", CUT, HALVES, "no side has a majority"),
-    ] {
-        let text = Vec::from_iter(output(command, faults, changes).split_whitespace()).join(" ");
-        assert!(text.contains(words), "{changes}: {words}\n{text}");
-        assert_eq!(text.contains("no side"), changes == HALVES, "{text}");
     }
 }

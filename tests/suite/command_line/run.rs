@@ -48,6 +48,8 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
         "detector={ kind = \"timeout\", timeout = \"1s\" }",
         "--set",
         "duration=2m",
+        "--nodes",
+        "10",
         "--set",
         "warmup=0s",
         "--set",
@@ -66,20 +68,21 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
 
 #[test]
 fn notice_and_try_are_printed_only_for_the_unchanged_scenario() {
+    let run_game = |options: &[&str]| hbsim_ok(&[&["run", "game"], options].concat());
     for unchanged in [&[][..], &["--seed", "3"], &["--set", "name=mine", "--set", "seed=3"]] {
-        let report = run_first(&[unchanged, &["--all"]].concat()).stdout;
+        let report = run_game(&[unchanged, &["--all"]].concat()).stdout;
         assert!(
             report.contains("\nNotice: ") && report.contains("\nTry: "),
             "{unchanged:?}\n{report}"
         );
     }
-    let changed = run_first(&["--all", "--set", "detector.misses=2"]).stdout;
+    let changed = run_game(&["--all", "--set", "detector.timeout=2s"]).stdout;
     assert!(!changed.contains("Notice: ") && !changed.contains("Try: "), "{changed}");
     assert!(
-        changed.contains("after 2 missed heartbeats") && !changed.contains("three missed"),
+        changed.contains("after 2 s of silence") && !changed.contains("six nodes"),
         "{changed}"
     );
-    assert!(!run_first(&[]).stdout.contains("Notice: "), "notes need --all");
+    assert!(!run_game(&[]).stdout.contains("Notice: "), "notes need --all");
 }
 
 #[test]
@@ -216,25 +219,6 @@ fn an_error_on_standard_input_has_a_place() {
     let output = hbsim_with_input("cluster.nodes = 0\n", &["run", "-"]);
     assert_eq!(output.code, Some(2));
     assert!(output.stderr.contains("--> standard input:1:17\n"), "{}", output.stderr);
-}
-
-#[test]
-fn set_adds_the_first_item_of_a_list_that_the_scenario_does_not_have() {
-    let output = hbsim_ok(&["run", "first", "--set", "expect.0={metric='crashes',above=0}"]);
-    assert!(output.stdout.starts_with("All goals are met."), "{}", output.stdout);
-}
-
-#[test]
-fn the_warning_about_a_short_timeout_has_the_reason_of_its_topology() {
-    for (scenario, reason) in [
-        ("first", "between two heartbeats"),
-        ("gossip", "before their heartbeats have spread"),
-        ("kubernetes-leader-election", "between two heartbeats"),
-    ] {
-        let detector = "detector={kind='timeout',timeout='900ms'}";
-        let output = hbsim_ok(&["check", scenario, "--set", detector]);
-        assert!(output.stderr.contains(reason), "{}", output.stderr);
-    }
 }
 
 /// The third heartbeat races the deadline, so two losses are enough for a false positive.

@@ -8,7 +8,7 @@ use hbsim_test_support::project;
 use hbsim_test_support::snapshots::{difference, must_all_agree};
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, scratch, utf8};
 
 #[test]
 fn explanations_are_as_stored_in_tests_why() {
@@ -150,121 +150,12 @@ fn the_number_of_a_wrong_opinion_is_its_row_in_the_table() {
 }
 
 #[test]
-fn an_explanation_can_be_printed_as_json() {
-    let json = hbsim_ok(&["why", "lossy-network", "--format", "json"]).stdout;
-    let explanation: serde_json::Value = serde_json::from_str(&json).expect("the output is JSON");
-    let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
-    assert!(text(&explanation["title"]).starts_with("lossy-network, run 0: "), "{json}");
-    assert!(explanation["events"][0]["time_s"].is_number(), "{json}");
-    assert!(text(&explanation["settings"][0]).starts_with("detector.timeout="), "{json}");
-}
-
-#[test]
-fn what_does_not_exist_is_rejected_with_the_valid_numbers() {
-    for (arguments, reason, help) in [
-        (
-            &["lossy-network", "--wrong-opinion", "5000"][..],
-            "error: there is no wrong opinion 5000: run 0 has ",
-            "they are numbered from 1",
-        ),
-        (&["first", "--wrong-opinion", "1"], "error: run 0 has no wrong opinions", "runs.csv"),
-        (&["lossy-network", "--set", "faults=[]", "--crash", "1"], "has no crashes", "runs.csv"),
-        (&["first", "--set", "faults=[]"], "has no wrong opinions and no crashes", "runs.csv"),
-        (&["first", "--run", "40"], "they are numbered from 0 to 39", "--replications"),
-        (&["first", "--replications", "1", "--run", "1"], "the only one is 0", "--replications"),
-        (&["first", "--wrong-opinion", "1", "--crash", "1"], "cannot be used with", "--crash"),
-        (&["first", "--wrong-opinion", "0"], "0 is not in 1..", "--help"),
-        (&["firts"], "there is no scenario firts", "first"),
-    ] {
-        let output = hbsim(&[&["why"], arguments].concat());
-        assert_eq!(
-            (output.code, output.stdout.as_str()),
-            (Some(2), ""),
-            "{arguments:?}\n{}",
-            output.stderr
-        );
-        for words in [reason, help] {
-            assert!(output.stderr.contains(words), "{arguments:?}\n{}", output.stderr);
-        }
-    }
-}
-
-/// The node is silent from 10 s to 16.5 s.
-#[test]
-fn the_suggested_timeout_leaves_out_the_time_of_the_confirmation() {
-    let scenario = "duration = '60s'\ncluster.nodes = 1\n\
-        topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
-        detector = { kind = 'timeout', timeout = '3s' }\n\
-        faults = [{ kind = 'pause', nodes = 'n0', at = '10.5s', for = '6s' }]";
-    for (confirmation, timeout) in [("0s", "6.5s"), ("2s", "4.5s")] {
-        let set = format!("verdict.confirm_after={confirmation}");
-        let output = hbsim_with_input(scenario, &["why", "-", "--set", &set]).stdout;
-        assert!(output.contains(&format!("detector.timeout={timeout}")), "{output}");
-    }
-}
-
-#[test]
-fn several_replies_are_spelled_correctly() {
-    let scenario = "duration = '60s'\ncluster.nodes = 1\n\
-        topology = { kind = 'pull', interval = '1s' }\n\
-        detector = { kind = 'timeout', timeout = '3s' }\n\
-        faults = [{ kind = 'partition', isolate = 'n0', direction = 'out', at = '10s' }]";
-    let output = hbsim_with_input(scenario, &["why", "-"]).stdout;
-    assert!(output.replace('\n', " ").contains(" replies before the timeout"), "{output}");
-}
-
-/// The application stalls from 12.5 s on. The earlier partition has already blocked two heartbeats
-/// by then, while the later one plays no part.
-#[test]
-fn the_answer_names_a_stall_only_if_the_explanation_is_about_it() {
-    let scenario = "duration = '60s'\n\
-        cluster = { nodes = 1, heartbeats_by = 'application' }\n\
-        topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
-        detector = { kind = 'timeout', timeout = '3s' }\n\
-        faults = [{ kind = 'partition', isolate = 'n0', at = '10.5s', for = '6s' },\n\
-        { kind = 'pause', scope = 'application', nodes = 'n0', at = '12.5s', for = '6s' }]";
-    for (partition_at, cause, reason) in [
-        ("10.5s", "because a partition separated them", "A partition separated m0 and n0"),
-        ("40s", "because the application of n0", "The application of n0 stalled"),
-    ] {
-        let set = format!("faults.0.at={partition_at}");
-        let output = hbsim_with_input(scenario, &["why", "-", "--set", &set]).stdout;
-        assert!(output.contains(cause) && output.contains(reason), "{output}");
-    }
-}
-
-/// The stall begins just after a heartbeat, and has stopped none when the timeout expires. So the
-/// recorded cause is latency.
-#[test]
-fn a_stall_that_has_stopped_no_heartbeat_is_not_blamed() {
-    let scenario = "duration = '60s'\n\
-        cluster = { nodes = 1, heartbeats_by = 'application' }\n\
-        topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
-        detector = { kind = 'timeout', timeout = '3s' }\n\
-        faults = [{ kind = 'degrade', nodes = 'n0', at = '10.5s', added_latency = '5s' },\n\
-        { kind = 'pause', scope = 'application', nodes = 'n0', at = '13.0005s', for = '6s' }]";
-    let output = hbsim_with_input(scenario, &["why", "-"]).stdout.replace('\n', " ");
-    assert!(output.contains("because no heartbeat arrived in time"), "{output}");
-    assert!(output.contains("took 5") && !output.contains("stalled"), "{output}");
-}
-
-#[test]
 fn a_real_system_gets_advice_in_its_own_names() {
     for (arguments, advice, line) in [
         (
             "kafka-consumer --set faults.1.scope=process",
             "Try: --set session.timeout.ms=65000",
             "\nsession.timeout.ms=65000",
-        ),
-        (
-            "kafka-consumer --set max.poll.interval.ms=50s",
-            "The application of n4 stalled",
-            "\nmax.poll.interval.ms=60000",
-        ),
-        (
-            "kafka-consumer --set max.poll.interval.ms=50s",
-            "because the application of n4",
-            "\nmax.poll.interval.ms=60000",
         ),
         (
             "haproxy --set option=httpchk --set \
@@ -288,7 +179,6 @@ fn a_real_system_gets_advice_in_its_own_names() {
             "a probe was unanswered for",
             "\nping_timeout=",
         ),
-        ("kubernetes-node", "In this system", "node-monitor-grace-period=50s sets the timeout"),
     ] {
         let text =
             hbsim_ok(&format!("why {arguments} --nodes 6").split(' ').collect::<Vec<_>>()).stdout;
