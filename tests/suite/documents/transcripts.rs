@@ -33,12 +33,18 @@ macro_rules! pages {
 
 pages! {
     check,
+    compare,
     explain,
     findings,
     goals,
+    help,
     run,
     run_details,
+    sweep_tables,
+    sweep_values,
+    topologies,
     trace,
+    tune,
     why,
 }
 
