@@ -15,6 +15,7 @@ mod determinism;
 #[cfg(unix)]
 mod differences;
 mod documents;
+mod drawings;
 mod exercises;
 mod features;
 mod findings;
