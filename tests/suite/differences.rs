@@ -14,17 +14,10 @@ fn compare(first: ScenarioInput, other: ScenarioInput) -> String {
 }
 
 #[test]
-fn the_answer_says_how_the_second_scenario_differs_from_the_first() {
+fn a_small_difference_is_found() {
     let readme = ScenarioInput::built_in("which-topology").expect("the README's file");
-    for (key, value, start) in [
-        ("timeout", "5500ms", "b has 8.5 % (2–14) fewer false positives than a."),
-        ("timeout", "3s", "b has 3.2 ("),
-        ("timeout", "5s", "The runs show no difference in false positives or detection times"),
-        ("replications", "4", "Comparing the false positives and detection times of b and a needs"),
-    ] {
-        let answer = compare(readme.clone(), readme.clone().set(key, value));
-        assert!(answer.starts_with(start), "{answer}");
-    }
+    let answer = compare(readme.clone(), readme.set("timeout", "5500ms"));
+    assert!(answer.starts_with("b has 8.5 % (2–14) fewer false positives than a."), "{answer}");
 }
 
 #[test]

@@ -169,7 +169,6 @@ fn report_of_a_comparison_or_of_several_results_folders() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
 fn report_of_a_comparison_under_conditions() {
     let (folder, file) = folder_with_scenario("reports-conditions");
     let compare = ["compare", utf8(&file), "leader-tight", "--replications", "3", "--in", "zone"];
@@ -354,7 +353,7 @@ fn the_trade_off_leaves_out_timeouts_with_which_restarts_loop() {
     let slow_start = [
         "tune",
         "kubernetes-liveness",
-        "--nodes=2",
+        "--nodes=1",
         "--set=cluster.startup=25s",
         "--set=failureThreshold=4",
     ];

@@ -28,11 +28,20 @@ fn read_sweep(name: &str) -> (Document, Sweep) {
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
 fn each_combination_is_a_valid_scenario_with_its_own_label() {
     let files = fs::read_dir(project().join("tests/data/sweeps")).expect("the folder can be read");
     assert_eq!(files.count(), SWEEPS.len(), "SWEEPS contains all files");
-    for (name, all, selected) in SWEEPS {
+    assert_valid_with_own_labels(&SWEEPS[..3]);
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn each_combination_of_a_huge_sweep_is_a_valid_scenario_with_its_own_label() {
+    assert_valid_with_own_labels(&SWEEPS[3..]);
+}
+
+fn assert_valid_with_own_labels(sweeps: &[(&str, u64, usize)]) {
+    for &(name, all, selected) in sweeps {
         let (document, sweep) = read_sweep(name);
         let columns = sweep.columns();
         assert_eq!(

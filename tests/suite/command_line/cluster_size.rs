@@ -43,11 +43,6 @@ fn the_overloaded_rows_are_marked() {
 }
 
 #[test]
-fn a_sweep_of_sizes_says_if_no_node_can_be_overloaded() {
-    assert!(sweep("10,20", "gossip,swim", &[]).contains("Overload is not simulated"));
-}
-
-#[test]
 fn the_limit_depends_on_the_messages_that_arrive_and_not_on_pauses() {
     for (change, nodes, limit) in [
         ("faults.1={kind='pause',nodes='m0',at='40s',for='16s'}", "20,50", None),

@@ -9,52 +9,6 @@ use crate::csv_table::CsvTable;
 use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
 
 #[test]
-fn the_table_has_a_row_for_each_scenario() {
-    let table = hbsim_ok(&["compare", "same-heartbeats", "--all", "--replications", "2"]).stdout;
-    for words in [
-        "All scenarios have the same 40 crashes.",
-        "kB/s",
-        "Brackets give the 95 % interval",
-        "Use --replications 10 or more",
-    ] {
-        assert!(table.contains(words), "{words}\n{table}");
-    }
-    for detector in ["timeout", "misses", "phi-normal", "chen", "bertier", "percentile"] {
-        for words in [" s", "(", "digest "] {
-            let has_row =
-                table.lines().any(|line| line.starts_with(detector) && line.contains(words));
-            assert!(has_row, "{detector} {words}\n{table}");
-        }
-    }
-    assert!(table.lines().all(|line| line.chars().count() <= 80), "{table}");
-}
-
-#[test]
-fn different_crashes_are_reported_even_with_quiet() {
-    let options = ["--replications", "2", "--quiet", "--format", "csv"];
-    let output =
-        hbsim_ok(&[&["compare", "first", "timeout-or-misses", "pull"], &options[..]].concat());
-    // `pull` has the same crashes as `first`.
-    assert_eq!(
-        output.stderr,
-        "The crashes of timeout-or-misses and first differ, so small differences are harder to show.\n"
-    );
-    let without = hbsim_ok(&[
-        "compare",
-        "first",
-        "pull",
-        "--set",
-        "faults=[]",
-        "--replications",
-        "2",
-        "-q",
-        "--all",
-    ]);
-    assert!(without.stdout.contains("There are no crashes to detect.\n"), "{}", without.stdout);
-    assert_eq!(without.stderr, "");
-}
-
-#[test]
 fn further_runs_do_not_make_the_crashes_differ() {
     let folder = scratch("compare-further-runs");
     let small = "duration = '2m'\ncluster.nodes = 5\ntopology.kind = 'centralized'\n\

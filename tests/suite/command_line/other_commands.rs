@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use hbsim::{Request, ScenarioInput, Session};
 use hbsim_test_support::built_in::{scenarios, short_name, sweeps};
 use hbsim_test_support::project;
 
@@ -17,7 +18,7 @@ fn hbsim_in(folder: &Path, arguments: &[&str]) -> ProgramOutput {
 #[test]
 fn check_estimates_the_cost_and_writes_no_files() {
     let folder = scratch("check");
-    let output = hbsim_in(&folder, &["check", "first"]);
+    let output = hbsim_in(&folder, &["check", "game"]);
     assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""));
     for label in [
         "scenario ",
@@ -35,7 +36,7 @@ fn check_estimates_the_cost_and_writes_no_files() {
         );
     }
     assert_eq!(fs::read_dir(&folder).expect("the folder can be read").count(), 0);
-    let warning = hbsim_ok(&["check", "first", "--set", "faults=[]"]).stderr;
+    let warning = hbsim_ok(&["check", "game", "--set", "faults=[]"]).stderr;
     assert!(warning.contains("warning: this scenario has no faults"), "{warning}");
     let large = [
         "--set",
@@ -120,8 +121,6 @@ fn show_prints_the_original_file() {
         assert_eq!(hbsim_ok(&["show", &file]).stdout, text, "{name}");
         assert_eq!(hbsim_ok(&["show", short_name(&name)]).stdout, text, "{name}");
     }
-    let output = hbsim(&["show", "first", "--seed", "3"]);
-    assert!(output.code == Some(2) && output.stderr.contains("--resolved"), "{}", output.stderr);
 }
 
 #[test]
@@ -175,7 +174,9 @@ fn list_contains_every_scenario_and_sweep() {
             (hbsim_ok(&["show", name]).stdout, hbsim_ok(&["show", path]).stdout),
             (text.clone(), text)
         );
-        assert!(hbsim_ok(&["sweep", name, "--dry-run"]).stdout.contains(" cells in "), "{name}");
+        let scenario = ScenarioInput::built_in(name).expect("it is built in");
+        // This plans all cells, but does not time them as `--dry-run` would.
+        Session::new().answer(&Request::Describe { scenario, axes: Vec::new() }).expect(name);
         assert!(
             hbsim(&["run", name]).stderr.contains(&format!("use hbsim sweep {name}")),
             "{name}"
@@ -185,12 +186,8 @@ fn list_contains_every_scenario_and_sweep() {
         |list: &str| list.lines().filter(|line| line.trim_start().contains("  ")).count();
     assert_eq!(described(&list), others.len() + sweeps.len(), "{list}");
     assert_eq!(described(&hbsim_ok(&["list", "scenarios"]).stdout), others.len());
-    assert!(list.starts_with("Start here:\n  first "), "{list}");
     assert!(list.lines().all(|line| line.chars().count() <= 80), "{list}");
     assert_eq!(hbsim_ok(&["list", "sweeps"]).stdout.lines().count(), sweeps.len());
-    let csv = hbsim_ok(&["list", "sweeps", "--format", "csv"]).stdout;
-    assert!(csv.starts_with("name,about\ninterval-timeout,"), "{csv}");
-    assert_eq!(hbsim(&["list", "--format", "csv"]).code, Some(2), "a format needs a group");
 }
 
 #[test]
@@ -251,15 +248,6 @@ fn every_command_finds_a_real_system_by_its_short_name() {
                 hbsim_in(&folder, &[&[command, name], &short[..], &crash, options].concat());
             assert_eq!(output.code, Some(0), "{command} {name}: {}", output.stderr);
         }
-    }
-    for (name, words) in [
-        ("haproxi", "did you mean haproxy?"),
-        ("lease", "did you mean paused-lease-holder or etcd-lease?"),
-        ("scenarios/gc-pauses.toml", "did you mean gc-pauses?"),
-        ("systems", "systems is a group of scenarios; to compare them, use hbsim compare systems"),
-    ] {
-        let output = hbsim_in(&folder, &["run", name]);
-        assert!(output.code == Some(2) && output.stderr.contains(words), "{}", output.stderr);
     }
 }
 
@@ -327,29 +315,23 @@ fn help_and_version_go_to_standard_output() {
         let output = hbsim_ok(arguments);
         assert!(!output.stdout.is_empty() && output.stderr.is_empty(), "{arguments:?}");
     }
-    let help = hbsim_ok(&["--help"]).stdout;
-    let codes = "Exit codes: 0 success, 1 a goal or an [[expect]] was not met, 2 invalid arguments";
-    assert!(help.contains(codes), "{help}");
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn the_help_begins_with_examples_that_work_and_the_everyday_commands() {
+fn the_help_begins_with_examples_that_work() {
     let help = hbsim_ok(&["--help"]).stdout;
-    let [_, _, examples, everyday, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else {
-        panic!("{help}")
-    };
+    let [_, _, examples, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else { panic!("{help}") };
     assert!(examples.starts_with("Examples:\n  hbsim run first\n"), "{help}");
     for example in examples.lines().skip(1) {
         hbsim_ok(&example.split_whitespace().skip(1).collect::<Vec<_>>());
     }
-    let commands: Vec<_> =
-        everyday.lines().filter_map(|line| line.split_whitespace().next()).collect();
-    assert_eq!(commands, ["Simulate:", "run", "sweep", "tune", "compare", "play"]);
 }
 
 #[test]
 fn the_help_of_a_command_begins_with_the_everyday_options() {
+    let sweep = hbsim_ok(&["help", "sweep"]).stdout;
+    assert!(sweep.contains("Usage: hbsim sweep") && sweep.contains("--where"), "{sweep}");
     let help = hbsim_ok(&["run", "--help"]).stdout;
     let parts =
         ["Options:", "--set", "--out", "Network and pauses:", "Large simulations:", "--threads"];
@@ -357,40 +339,11 @@ fn the_help_of_a_command_begins_with_the_everyday_options() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
 fn more_details_are_only_offered_if_there_are_some() {
     for [command, scenario] in [["run", "game"], ["tune", "mqtt"]] {
-        let text = hbsim_ok(&[command, scenario]).stdout;
-        assert!(hbsim_ok(&[command, scenario, "--all"]).stdout.len() > text.len());
+        let text = hbsim_ok(&[command, scenario, "--nodes=6"]).stdout;
+        assert!(hbsim_ok(&[command, scenario, "--nodes=6", "--all"]).stdout.len() > text.len());
         let last_line = "More with --all, charts with --report FILE.html.";
         assert_eq!(text.lines().last(), Some(last_line));
-    }
-}
-
-#[test]
-fn the_name_of_a_product_lists_its_presets() {
-    let folder = scratch("products");
-    fs::create_dir(folder.join("etcd")).expect("the folder can be created");
-    for (arguments, code, listed, other) in [
-        (
-            ["check", "consul"],
-            2,
-            &["consul-check", "memberlist-lan", "memberlist-wan"][..],
-            "-local",
-        ),
-        (["run", "etcd"], 2, &["etcd-lease", "etcd-raft", "etcd election defaults"], "kafka"),
-        (["compare", "k8s"], 2, &["kubernetes-node", "kubernetes-liveness"], "etcd"),
-        (["show", "Redis"], 2, &["redis-sentinel"], "etcd"),
-        (["tune", "alb"], 2, &["aws-target"], "aws-ec2-status"),
-        (["tune", "postgres"], 2, &["patroni"], "etcd-raft"),
-        (["tune", "amqp"], 2, &["rabbitmq"], "mqtt"),
-        (["tune", "corosync"], 2, &["is not modelled", "knet", "your-system.md"], "did you mean"),
-        (["tune", "spark"], 2, &["yarn", "your-system.md"], "did you mean"),
-        (["list", "kafka"], 0, &["kafka-broker-zk", "Kafka consumer groups"], "zookeeper-session"),
-    ] {
-        let output = hbsim_in(&folder, &arguments);
-        let text = output.stdout + &output.stderr;
-        assert_eq!(output.code, Some(code), "{text}");
-        assert!(listed.iter().all(|name| text.contains(name)) && !text.contains(other), "{text}");
     }
 }

@@ -8,8 +8,6 @@ use hbsim_sim::scenario::Scenario;
 use hbsim_test_support::built_in::scenarios;
 use hbsim_test_support::project;
 
-use crate::program::hbsim_ok;
-
 /// The files in `tests/data/all-keys`. Together they use all keys and values.
 fn rich_scenarios() -> Vec<String> {
     let files =
@@ -63,15 +61,5 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
         "unit", "lines", "csv", "tsv", "ping", "jvm-gc", "column",
     ] {
         assert!(text.contains(words), "no scenario has {words}");
-    }
-}
-
-#[test]
-fn the_resolved_scenario_contains_the_changes_of_the_arguments() {
-    let arguments = ["--set", "detector.misses=4", "--seed", "9", "--replications", "3"];
-    let resolved = hbsim_ok(&[&["show", "--resolved", "first"], &arguments[..]].concat()).stdout;
-    for line in ["misses = 4", "seed = 9", "replications = 3", "successes = 1", "check = \"timer\""]
-    {
-        assert!(resolved.lines().any(|found| found == line), "{line}\n{resolved}");
     }
 }

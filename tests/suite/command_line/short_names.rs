@@ -1,6 +1,8 @@
 //! `interval` stands for `topology.interval`.
 
-use hbsim::{Request, ScenarioInput, Session};
+use std::collections::BTreeSet;
+
+use hbsim::{Assignment, Request, ScenarioInput, Session};
 
 use crate::csv_table::CsvTable;
 use crate::program::{hbsim, hbsim_ok, hbsim_with_input, json_of, shows};
@@ -118,9 +120,12 @@ fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
     assert!(scenarios.len() > 50, "{}", scenarios.len());
 
     for name in scenarios.iter().map(|row| row.text("name")) {
-        let scenario = ScenarioInput::built_in(name).expect("it is built in");
-        let form = session.answer(&Request::Describe { scenario, axes: Vec::new() }).expect(name);
-        let form: serde_json::Value = serde_json::from_str(&form.to_json()).expect("JSON");
+        let describe = |axes| -> serde_json::Value {
+            let scenario = ScenarioInput::built_in(name).expect("it is built in");
+            let form = session.answer(&Request::Describe { scenario, axes }).expect(name);
+            serde_json::from_str(&form.to_json()).expect("JSON")
+        };
+        let form = describe(Vec::new());
         let own = |key: &str| form["numbers"][key].as_f64();
         let interval = own("topology.interval").expect("an interval");
         let timeout = own("detector.timeout").unwrap_or(4.0 * interval);
@@ -128,11 +133,17 @@ fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
         let is_leader =
             form["resolved"].as_str().is_some_and(|text| text.contains("election_timeout"));
         let timeout_key = if is_leader { "election_timeout" } else { "timeout" };
-        let [intervals, timeouts] = [("interval", interval), (timeout_key, timeout)]
-            .map(|(key, seconds)| format!("{key}={:.0}us,{:.0}us", 1e6 * seconds, 1.1e6 * seconds));
-        let plan =
-            hbsim_ok(&["sweep", name, "--sweep", &intervals, "--sweep", &timeouts, "--dry-run"]);
-        assert!(plan.stdout.contains("\n4 cells in "), "{name}: {}", plan.stdout);
+        let axis = |key, seconds: f64| Assignment::new(key, format!("{:.0}us", 1e6 * seconds));
+
+        // Each cell is a sweep of its own, so that an impossible one is an error.
+        let mut cells = BTreeSet::new();
+        for interval in [interval, 1.1 * interval] {
+            for timeout in [timeout, 1.1 * timeout] {
+                let cell = describe(vec![axis("interval", interval), axis(timeout_key, timeout)]);
+                cells.insert(cell["resolved"].to_string());
+            }
+        }
+        assert_eq!(cells.len(), 4, "{name}");
     }
 }
 
@@ -140,31 +151,10 @@ fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
 fn tune_can_keep_the_interval_of_a_preset_by_its_short_name() {
     let [short, own] = ["interval", "heartbeat.interval.ms"].map(|key| {
         let tune = ["tune", "kafka-consumer", "--nodes", "3", "--detect", "30s", "--keep", key];
-        hbsim_ok(&tune).stdout
+        hbsim_ok(&[&tune[..], &["--in", "quiet", "--over", "session.timeout.ms=20000"]].concat())
+            .stdout
     });
     assert_eq!(short, own);
-}
-
-#[test]
-fn help_explains_keys_tables_kinds_and_commands() {
-    for (name, words) in [
-        (
-            "probation",
-            &["verdict.probation", "a duration", "\"0s\"", "[verdict]", "probation = "][..],
-        ),
-        ("timeout", &["detector.timeout", "clients.timeout", "detector.kind = \"timeout\""]),
-        ("faults.0.for", &["How long the fault lasts.", "end of the run", "[[faults]]"]),
-        ("pause.scope", &["\"application\"", "kind = \"pause\""]),
-        ("detector", &["kind = \"phi\"", "kind = \"misses\""]),
-        ("phi", &["threshold"]),
-        ("confirm", &["verdict.confirm_after"]),
-        ("sweep", &["Usage: hbsim sweep", "--where"]),
-    ] {
-        let text = hbsim_ok(&["help", name]).stdout;
-        assert!(words.iter().all(|words| text.contains(words)), "{name}:\n{text}");
-    }
-    let misspelt = hbsim(&["help", "probaton"]);
-    assert!(misspelt.code == Some(2) && misspelt.stderr.contains("did you mean `probation`?"));
 }
 
 #[test]

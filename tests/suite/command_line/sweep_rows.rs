@@ -26,10 +26,9 @@ fn an_impossible_combination_is_a_row_with_its_reason() {
         ["1,1,2,", "1,3,0,impossible", "3,1,2,", "3,3,2,"]
     );
     assert!(rows(&line, &["note"])[1].contains("cannot reach a quorum of 3"));
-    for options in ["", "--dry-run"] {
-        let text = hbsim_ok(&words(&format!("{line} {options}"))).stdout;
-        assert_eq!(text.matches("impossible: 1 monitor cannot").count(), 1, "{text}");
-    }
+    let plan = hbsim_ok(&words(&format!("{line} --dry-run"))).stdout;
+    assert_eq!(plan.matches("impossible: 1 monitor cannot").count(), 1, "{plan}");
+    assert!(plan.contains("\n3 cells in "), "{plan}");
 
     let line = format!("{SMALL} --set quorum=3 --sweep topology=centralized,gossip");
     assert_eq!(rows(&line, &["topology", "finding"]), ["centralized,impossible", "gossip,"]);

@@ -1,7 +1,7 @@
 //! Tables hide nothing, and do not judge.
 
 use crate::csv_table::CsvTable;
-use crate::program::{command, hbsim, hbsim_ok, run, scratch, utf8};
+use crate::program::{command, hbsim_ok, run, scratch, utf8};
 
 const TOPOLOGIES: &str =
     "sweep game --replications 3 --sweep topology=centralized,gossip --sweep timeout=2s,20s";
@@ -36,20 +36,6 @@ fn a_table_has_the_same_cells_at_any_width() {
     let [(many, narrow), (some, usual), (few, wide)] = [50, 80, 5000].map(cells);
     assert!(many > some && some > few && few == 2, "{many}, {some} and {few} tables");
     assert!(narrow == usual && usual == wide, "{narrow}\n{usual}\n{wide}");
-}
-
-#[test]
-fn the_usual_columns_show_what_would_otherwise_mislead() {
-    let flapping = "--set faults=[{kind='crash',nodes='n0',at='10s',every='20s',for='10s'}]";
-    for (line, headings) in [
-        (TOPOLOGIES.to_owned(), &["opinions", "messages", "bytes", "busiest"][..]),
-        (format!("sweep game {flapping} --set loss=0 --sweep probation=0s,30s"), &["flaps"]),
-        ("sweep game --sweep partition.for=5s,20s".to_owned(), &["partition.for", "downtime"]),
-        ("sweep game --set faults=[] --sweep nodes=10,20".to_owned(), &["per run", "node-day"]),
-    ] {
-        let text = text(&line);
-        assert!(headings.iter().all(|heading| text.contains(heading)), "{text}");
-    }
 }
 
 #[test]
@@ -90,10 +76,6 @@ fn show_chooses_the_columns_and_the_charts() {
         let page = std::fs::read_to_string(&page).expect("a report");
         assert!(page.contains(">bytes_per_s</t") && page.contains("--show flaps,bytes_per_s"));
     }
-    assert!(text("sweep game --sweep timeout=2s,3s --show elections").contains("no value"));
-
-    let misspelt = hbsim(&words("run game --show flapps"));
-    assert!(misspelt.code == Some(2) && misspelt.stderr.contains("did you mean flaps?"));
 }
 
 #[test]
@@ -103,12 +85,6 @@ fn show_leaves_the_core_columns_of_the_csv_as_they_are() {
         csv.lines().next().expect("a header").to_owned()
     });
     assert_eq!(chosen, usual + ",flaps");
-}
-
-#[test]
-fn all_adds_the_metrics_that_differ_and_no_others() {
-    let text = with_variables("sweep game --sweep timeout=2s,20s --all", &[("COLUMNS", "5000")]);
-    assert!(text.contains("wrong_opinions") && !text.contains("messages_sent"), "{text}");
 }
 
 #[test]

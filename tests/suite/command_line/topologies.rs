@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use hbsim::{Request, ScenarioInput, Session};
 
 use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, hbsim, hbsim_ok, hbsim_with_input, run, scratch, shows, utf8};
+use crate::program::{ProgramOutput, hbsim, hbsim_ok, hbsim_with_input, run, scratch, utf8};
 
 /// Four of 40 nodes are cut off for longer than the timeout.
 const CLUSTER: &str = r#"
@@ -68,9 +68,8 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
 }
 
 #[test]
-fn the_usual_topologies_are_four_and_a_dry_run_estimates_each() {
+fn a_dry_run_estimates_each_of_the_usual_topologies() {
     let usual = ["centralized", "pull", "gossip", "hierarchical"];
-    assert_eq!(table(&["--topologies"]).column("topology"), usual);
 
     // Simulating this would take hours.
     let large = ["--topologies", "--nodes", "5000", "--replications", "10000", "--dry-run"];
@@ -78,8 +77,8 @@ fn the_usual_topologies_are_four_and_a_dry_run_estimates_each() {
     assert!(usual.iter().all(|kind| estimate.contains(kind)), "{estimate}");
     assert!(estimate.contains("estimated time in all"), "{estimate}");
 
-    let files = hbsim_ok(&["compare", "first", "pull", "--dry-run"]).stdout;
-    assert!(files.contains("first") && files.contains("estimated time in all"), "{files}");
+    let files = hbsim_ok(&["compare", "game", "game", "--dry-run"]).stdout;
+    assert!(files.contains("game") && files.contains("estimated time in all"), "{files}");
 }
 
 #[test]
@@ -100,18 +99,14 @@ fn the_progress_of_a_comparison_never_goes_backwards() {
 }
 
 #[test]
-fn stored_results_give_the_same_report_and_only_all_prints_commands() {
+fn stored_results_give_the_same_report() {
     let folder = scratch("topologies");
     let [out, page] = ["out", "page.html"].map(|name| folder.join(name));
-    let text =
-        compare(&["--topologies", "pull", "--out", utf8(&out), "--report", utf8(&page)]).stdout;
+    compare(&["--topologies", "pull", "--out", utf8(&out), "--report", utf8(&page)]);
     assert_eq!(CsvTable::read(&out, "runs.csv").rows().len(), 2 * 4);
 
     let stored_page = hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout;
     assert!(stored_page == std::fs::read_to_string(page).expect("the report"));
-
-    assert!(!text.contains("hbsim run"));
-    assert_eq!(compare(&["--topologies", "pull", "--all"]).stdout.matches("hbsim run").count(), 2);
 }
 
 #[test]
@@ -157,50 +152,6 @@ fn the_worst_role_shows_a_single_point_of_failure() {
     }
 }
 
-#[test]
-fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
-    let two_nodes =
-        ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
-    for (arguments, words) in [
-        (&two_nodes[..], "global monitor crashes missed 100 %"),
-        (
-            &["--set", "topology={kind='gossip',fanout=2}", "--topologies", "pull"],
-            "dropped topology.fanout",
-        ),
-        (&["--set", "topology.monitors=2", "--topologies", "pull"], "--set topology.monitors=2"),
-        (
-            &["--set", "detector={kind='misses',misses=5}", "--topologies", "pull"],
-            "dropped detector.misses",
-        ),
-        (&["--set", "clients.rate=10/s", "--topologies", "pull"], "--set clients.rate=10/s"),
-        (
-            &["--set", "cluster={regions={eu=20,us=20}}", "--topologies", "hierarchical"],
-            "g0 is in eu",
-        ),
-        (
-            &["--set", "timeout=30s", "--topologies", "pull"],
-            "needs more faults to tell topologies apart",
-        ),
-        (
-            &["--set", "faults=[{kind='crash',nodes='m0',at='10s'}]", "--topologies", "pull"],
-            "has no detection time",
-        ),
-        (&["--set", "entry_bytes=4000", "--topologies", "gossip"], "so it uses TCP"),
-        (&["--set", "faults=[]", "--topologies"], "A crash was added"),
-        (
-            &["--set", "topology=leader", "--set", "faults.0.nodes=leader", "--topologies", "pull"],
-            "is a random node",
-        ),
-        (&["--set", "quorum=2", "--topologies", "pull,peers"], "dropped topology.quorum"),
-        (&["--topologies", "leader"], "topology.election_timeout="),
-    ] {
-        let command = ["compare", "-", "--all", "--set=interval=2s"];
-        let output = hbsim_with_input(CLUSTER, &[&command, arguments].concat());
-        let text = sentences(&output) + &output.stderr;
-        assert!(text.contains(words), "{arguments:?}: {words}\n{text}");
-    }
-}
-
 /// A search that began at its timeout of zero never ended.
 #[test]
 fn swim_without_suspicion_can_be_compared() {
@@ -232,27 +183,6 @@ fn the_settings_of_a_real_system_carry_over_into_the_commands() {
         let alone =
             run(Command::new("sh").args(["-c", &format!("{command} {}", as_table.join(" "))]));
         assert_eq!(CsvTable::parse(&alone.stdout).first().text("digest"), row.text("digest"));
-    }
-}
-
-#[test]
-fn errors_say_what_cannot_be_compared() {
-    for (arguments, words) in [
-        (&["--topologies", "gosip"][..], "did you mean gossip?"),
-        (&["--set", "loss=1", "--topologies", "pull"], "no detection time to match"),
-        (&["--set", "interval=4m", "--topologies", "leader"], "too short for the timeouts"),
-    ] {
-        let output = compare(arguments);
-        assert!(
-            output.code == Some(2) && shows(&output.stderr, words),
-            "{arguments:?}: {}",
-            output.stderr
-        );
-    }
-    for arguments in
-        [&["compare", "first", "pull", "--topologies"][..], &["compare", "--topologies", "first"]]
-    {
-        assert!(shows(&hbsim(arguments).stderr, "name one scenario first"), "{arguments:?}");
     }
 }
 

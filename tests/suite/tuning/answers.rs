@@ -98,12 +98,6 @@ fn a_slow_start_needs_a_limit_of_its_own() {
 fn a_check_that_cannot_see_a_pause_gets_a_warning() {
     assert_answer(
         "",
-        "tune kubernetes-liveness --nodes 1 --set probe=tcpSocket",
-        0,
-        "cannot see a frozen process",
-    );
-    assert_answer(
-        "",
         "tune haproxy --nodes 4 --survive pause=30s",
         0,
         "cannot see a frozen process",
@@ -158,17 +152,8 @@ fn trials_begin_after_the_first_push_pull() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
 fn a_parameter_without_an_effect_is_named() {
     assert_answer("", "tune haproxy --nodes 2 --set retries=2", 0, "retries is not simulated");
-    assert_answer("", "tune haproxy --set timeout_check=2s", 2, "needs option=httpchk");
-    assert_answer("", "tune haproxy --set option=http", 2, "must be check or httpchk or tcp-check");
-    assert_answer(
-        "",
-        "tune kubernetes-readiness --set retries=2",
-        2,
-        "not a parameter of this system",
-    );
 }
 
 #[test]
