@@ -3,7 +3,6 @@
 mod bad_input;
 mod cascades;
 mod causes;
-mod chart_data;
 mod clients;
 mod command_line;
 #[cfg(unix)]
@@ -12,8 +11,8 @@ mod counting;
 mod csv_table;
 mod deployments;
 mod determinism;
-#[cfg(unix)]
 mod differences;
+#[cfg(unix)]
 mod documents;
 mod drawings;
 mod exercises;
