@@ -36,7 +36,7 @@ use super::node_fault::NodeFault;
 use super::recommendation::Tuning;
 use super::review::Breakdown;
 use crate::answers::setup::{evidence_text, list_text};
-use crate::answers::{caveats, conditions_notes, write_scenario};
+use crate::answers::{FileCopies, caveats, conditions_notes};
 use changes::{changes_text, is_unconfigurable_system, lines_to_paste};
 use options::options;
 use warnings::{assumptions, basis_of_count, warnings};
@@ -129,7 +129,10 @@ impl Advice {
         scenario.about = self.answer();
         scenario.notice.clear();
         scenario.suggestion.clear();
-        write_scenario(folder, "recommended.toml", &scenario.to_resolved_toml()?, &scenario.files)
+        // Its files are written with the reviewed scenario.
+        let text =
+            FileCopies::new(&scenario.files, "files").rename_in(&scenario.to_resolved_toml()?)?;
+        Ok(folder.write("recommended.toml", &text)?)
     }
 
     /// Whether the chosen setting meets the goals beyond doubt.

@@ -114,7 +114,8 @@ fn scenarios_in(name: &str) -> Result<Vec<String>, Error> {
         let mut names = Vec::new();
         for entry in std::fs::read_dir(path).map_err(failed)? {
             let file = entry.map_err(failed)?.path();
-            if file.extension().is_some_and(|extension| extension == "toml") {
+            let is_hidden = file.file_name().unwrap_or_default().to_string_lossy().starts_with('.');
+            if !is_hidden && file.extension().is_some_and(|extension| extension == "toml") {
                 names.push(file.to_string_lossy().into_owned());
             }
         }

@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use flate2::bufread::MultiGzDecoder;
-use hbsim_base::config::{Assignment, Document, InputFile};
+use hbsim_base::config::{Assignment, Document, InputFile, ValueKind};
 use hbsim_base::error::{Error, printable};
-use hbsim_base::files::{file_error, is_private};
+use hbsim_base::files::{ResultsFolder, file_error, is_private};
 use hbsim_base::logs::decode;
+use hbsim_sim::scenario::keys::ALL_KEYS;
 
 use crate::built_in::presets_of;
 use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
@@ -170,6 +171,13 @@ fn find_scenario(name: &str) -> Result<ScenarioInput, Error> {
         if built_in.is_ok() || is_missing || is_folder_of_product {
             return built_in;
         }
+        if ResultsFolder::contains_results(path) {
+            let folder = printable(name);
+            return Err(Error::invalid(format!("{folder} holds results, and is not a scenario"))
+                .with_help(format!(
+                    "see them with hbsim report {folder}, or name a scenario in that folder"
+                )));
+        }
     }
 
     let mut scenario = ScenarioInput::new(file_name(name), &read_text(name)?);
@@ -199,21 +207,39 @@ fn read_text(name: &str) -> Result<String, Error> {
     read.map_err(|error| file_error("read", Path::new(file_name(name)), &error))?;
 
     // A stranger's `scenario.toml` can be a link to any file, which errors would then quote.
-    let path = Path::new(name);
-    if path.is_symlink() && path.is_file() && is_private(path, path.parent().unwrap_or(path)) {
+    if leads_elsewhere(Path::new(name)) {
         check_without_quoting(name, &bytes)?;
     }
     Document::decode_text(file_name(name), &bytes)
 }
 
+/// Whether a file, or its folder, is a link to a place outside the folder of that link.
+fn leads_elsewhere(file: &Path) -> bool {
+    // A shell passes pipes under names such as `/dev/fd/63`, which are links, too.
+    if file.starts_with("/dev") || file.starts_with("/proc") {
+        return false;
+    }
+    let mut links = file.ancestors().take(2).filter(|path| path.is_symlink());
+    links.any(|link| is_private(file, link.parent().unwrap_or(link)))
+}
+
+/// Whether a TOML file is meant to be a scenario or conditions, although it may have errors.
+fn is_meant_for_hbsim(document: &Document) -> bool {
+    let ValueKind::Table(keys) = &document.root().kind else { return false };
+    let main_tables = ["cluster", "topology", "detector", "sweep"];
+    let is_scenario = main_tables.iter().filter(|name| keys.contains_key(**name)).count() > 1;
+    let is_of_conditions = |name: &String| {
+        ALL_KEYS.iter().any(|key| key.table == "conditions" && key.declaration.name == name)
+    };
+    is_scenario || (keys.len() > 1 && keys.keys().all(is_of_conditions))
+}
+
 /// Refuses a file that is neither a scenario nor conditions. The error has at most a line number.
 fn check_without_quoting(name: &str, bytes: &[u8]) -> Result<(), Error> {
-    /// Scenarios and conditions have one of these keys, and other TOML files hardly do.
-    const TYPICAL_KEYS: [&str; 5] = ["topology", "sweep", "latency", "loss", "faults"];
-
-    let mut reason = format!("{} is a link to a file that is not a scenario", printable(name));
+    let mut reason =
+        format!("{} leads through a link to a file that is not a scenario", printable(name));
     match Document::decode_text(name, bytes).and_then(|text| Document::parse(name, &text)) {
-        Ok(document) if TYPICAL_KEYS.iter().any(|key| document.at(key).is_some()) => return Ok(()),
+        Ok(document) if is_meant_for_hbsim(&document) => return Ok(()),
         Ok(_) => (),
         Err(error) => {
             if let Some(range) = error.diagnostics()[0].range() {

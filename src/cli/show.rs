@@ -38,7 +38,8 @@ pub(super) fn show(arguments: &ShowArguments, session: &Session) -> Result<Statu
             create_new(file, &text)?;
             Ok(Status::Success)
         }
-        _ => print(text),
+        // In a comment, TOML allows the control characters beyond ASCII.
+        _ => print(text.replace(|c: char| c.is_control() && !c.is_ascii(), "\u{fffd}")),
     }
 }
 

@@ -130,7 +130,14 @@ impl ScenarioInput {
     }
 
     pub(super) fn input_files(&self) -> InputFiles {
-        InputFiles::new(self.files.clone(), self.folder.clone())
+        let files = InputFiles::new(self.files.clone(), self.folder.clone());
+        // Conditions name their files from the folder of the scenario, which may not be their own.
+        match self.conditions.as_ref().and_then(ConditionsInput::file) {
+            Some(conditions) if conditions.parent() != self.folder.as_deref() => {
+                files.all_private()
+            }
+            _ => files,
+        }
     }
 
     /// Reads the scenario with all changes.

@@ -12,7 +12,7 @@
 //! 3. It renames `.out.17.partial` to `out`, and deletes `.out.17.earlier`.
 //!
 //! A single file needs no second step. If the process is killed on the way, the next command that
-//! writes `out` deletes both temporary names. But if `out` is missing, it first renames
+//! writes `out` deletes both temporary names. But if the third step has not begun, it first renames
 //! `.out.17.earlier` back.
 //!
 //! The folder around a target may come from a stranger. So a link is only followed at a name that
@@ -20,6 +20,7 @@
 
 mod permissions;
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::ErrorKind::{AlreadyExists, CrossesDevices, NotFound, ResourceBusy};
 use std::io::{self, BufWriter, Read, Write};
@@ -100,7 +101,9 @@ impl OutputFile {
             permissions::create_file(partial, /* is_private */ target.exists()).map(Some)
         });
         let partial = created.map_err(failed)?;
-        partial.check_target_can_move().map_err(failed)?;
+        if partial.is_target_a_mounted_file() {
+            return refuse("it is mounted, so it cannot be replaced", "mount its folder instead");
+        }
         Ok(OutputFile { partial, replaces })
     }
 
@@ -167,11 +170,13 @@ impl ResultsFolder {
 
     fn prepare(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
         if target.file_name().is_none() {
-            return Err(refusal("it has no name", "use the name of a new folder"));
+            return Err(refusal(
+                "it has no name of its own, so it cannot be replaced",
+                "use the name of a new folder",
+            ));
         }
         let partial = Partial::create(target, |path, target| {
-            fs::create_dir(path)?;
-            copy_permissions(target, path);
+            permissions::create_folder(path, target)?;
             // Windows cannot open a folder in this way.
             Ok(File::open(path).ok())
         })?;
@@ -221,7 +226,7 @@ impl ResultsFolder {
     pub fn file(&self, name: &str) -> io::Result<ResultFile> {
         let path = self.partial.path.join(name);
         let user_path = self.partial.user_path.join(name);
-        let made = fs::create_dir_all(parent_folder(&path)).and_then(|()| File::create(&path));
+        let made = fs::create_dir_all(parent_folder(&path)).and_then(|()| File::create_new(&path));
         let file = made.map_err(|error| file_error("write", &user_path, &error))?;
         Ok(ResultFile { file: BufWriter::new(file), user_path })
     }
@@ -249,7 +254,10 @@ impl ResultsFolder {
         // Texts and numbers can always be written as TOML.
         let text = MANIFEST_COMMENT.to_owned() + &toml::to_string(&manifest).unwrap_or_default();
         let file = path.join(MANIFEST);
-        let written = fs::write(&file, text).and_then(|()| sync(&file));
+        let written = File::create_new(&file).and_then(|mut file| {
+            file.write_all(text.as_bytes())?;
+            file.sync_all()
+        });
         written.map_err(|error| file_error("write", &user_path.join(MANIFEST), &error))?;
 
         self.move_to_target(objection).map_err(failed)
@@ -265,11 +273,12 @@ impl ResultsFolder {
         if has_earlier_results {
             // The folder may have changed during the simulation.
             check_may_replace(target, objection)?;
-            for name in files_in(path)? {
-                // The file, its subfolders, and the folder itself.
-                for part in Path::new(&name).ancestors() {
-                    copy_permissions(&target.join(part), &path.join(part));
-                }
+            // Folders come after their files, because others may then write to them.
+            let names = files_in(path)?;
+            let parts =
+                BTreeSet::from_iter(names.iter().flat_map(|name| Path::new(name).ancestors()));
+            for part in parts.into_iter().rev() {
+                copy_permissions(&target.join(part), &path.join(part));
             }
             fs::rename(target, &earlier)?;
         }
@@ -366,7 +375,7 @@ fn check_may_replace(folder: &Path, objection: Objection<'_>) -> io::Result<()> 
             Some(_) => "was changed after hbsim wrote it",
         };
         let reason = format!("it holds {}, which {flaw}", printable(&name));
-        return Err(refusal(&reason, OTHER_FOLDER));
+        return Err(refusal(&reason, &format!("move that away, or {OTHER_FOLDER}")));
     }
 
     match objection(folder) {
@@ -446,7 +455,15 @@ impl Partial {
         }
     }
 
-    /// Moves an existing target aside and back. Only trying shows whether it can be replaced: it
+    /// Nothing can be renamed to a mounted file. It is recognised because it allows no second name.
+    fn is_target_a_mounted_file(&self) -> bool {
+        let second_name = self.path.with_extension(EARLIER);
+        let linked = fs::hard_link(&self.target, &second_name);
+        remove(&second_name);
+        linked.is_err_and(|error| error.kind() == CrossesDevices)
+    }
+
+    /// Moves an existing folder aside and back. Only trying shows whether it can be replaced: it
     /// may be a mount point, lie in a lower layer of a container, or belong to another user.
     fn check_target_can_move(&self) -> io::Result<()> {
         if !self.target.exists() {
@@ -507,13 +524,15 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
             continue;
         }
 
-        // If the folder of the target does not exist yet, earlier results are those of a namesake.
-        if earlier.exists() && folder != parent_folder(target) {
-            continue;
-        }
-        let is_only_copy = earlier.exists() && !target.exists();
-        if is_only_copy && fs::rename(&earlier, target).is_err() {
-            continue;
+        // While `partial` exists, nothing has replaced the earlier results. They can only be those
+        // of this target if they lie beside it.
+        let is_only_copy = earlier.is_dir() && (partial.exists() || !target.exists());
+        if is_only_copy {
+            let are_results =
+                folder == parent_folder(target) && check_may_replace(&earlier, &|_| None).is_ok();
+            if !are_results || fs::rename(&earlier, target).is_err() {
+                continue;
+            }
         }
         remove(&earlier);
         remove(&partial);

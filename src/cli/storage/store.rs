@@ -99,8 +99,14 @@ impl Store<'_> {
                 return Err(Error::invalid(format!("another command is still writing {name}"))
                     .with_help("wait until it ends, or use another name for --out"));
             }
-            // Nobody must be told to delete a file that is not a journal.
-            Journal::read::<Experiment>(path)?;
+            // This also refuses a file that is not a journal, which nobody must be told to delete.
+            if let Some(stored) = Journal::read(path)?
+                && let Some(difference) = self.experiment.difference(&stored.experiment)
+            {
+                let reason = format!("{name} has the runs of another experiment: {difference}");
+                return Err(Error::invalid(reason)
+                    .with_help("use another name for --out, or delete the file to give them up"));
+            }
             // A part stays when its command has finished.
             let command = if is_part { "an earlier command" } else { "an interrupted command" };
             return Err(Error::invalid(format!("{name} is left from {command}"))

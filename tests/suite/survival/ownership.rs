@@ -97,6 +97,33 @@ fn results_that_appear_during_the_simulation_stay_and_no_run_is_lost() {
 }
 
 #[test]
+fn only_real_results_are_restored_after_a_kill() {
+    let folder = TestFolder::with_scenario("ownership-restored", SINGLE);
+    folder.hbsim_ok("run small.toml --out out");
+    let earlier = folder.results("out");
+    folder.shell("mv out .out.7.earlier; mkdir out .out.7.partial; echo x >.a.csv.7.earlier");
+
+    assert_eq!(folder.hbsim("run small.toml --seed 2 --out out").code, Some(3));
+    assert!(folder.results("out") == earlier);
+    folder.hbsim_ok("run small.toml --out a.csv");
+    assert_eq!(folder.names(), ["a.csv", "out", "small.toml"]);
+}
+
+#[test]
+fn nobody_else_can_write_to_unfinished_results() {
+    let folder = TestFolder::new("ownership-unfinished");
+    folder.shell("mkdir -m 777 out");
+    let child = folder.start("sweep small.toml --replications 10000 --out out");
+    while folder.runs("out.journal") == 0 {
+        sleep(Duration::from_millis(1));
+    }
+    let partial = folder.path(&format!(".out.{}.partial", child.id())).metadata();
+    send_signal("TERM", &child);
+    wait(child);
+    assert_eq!(partial.expect("it exists").permissions().mode() & 0o777, 0o700);
+}
+
+#[test]
 fn replaced_results_keep_their_permissions() {
     let folder = TestFolder::with_scenario("ownership-permissions", SINGLE);
     let mode_of = |name| folder.path(name).metadata().expect(name).permissions().mode() & 0o777;

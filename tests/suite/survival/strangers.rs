@@ -80,7 +80,7 @@ fn a_scenario_that_is_a_link_to_another_kind_of_file_is_not_quoted() {
     let folder = TestFolder::with_scenario("strangers-linked-scenario", SINGLE);
     folder.shell("mkdir work; ln -s ../private work/a.toml");
     for (content, code) in
-        [("TOKEN=SECRET", 2), ("token = 'SECRET'", 2), ("SECRET\0", 2), (SINGLE, 0)]
+        [("TOKEN=SECRET", 2), ("token = 'SECRET'\nloss = 0", 2), ("SECRET\0", 2), (SINGLE, 0)]
     {
         fs::write(folder.path("private"), content).expect("it can be written");
         for command in ["run work/a.toml", "compare work"] {
@@ -95,6 +95,22 @@ fn a_scenario_that_is_a_link_to_another_kind_of_file_is_not_quoted() {
 }
 
 #[test]
+fn no_detour_quotes_a_private_file() {
+    for script in [
+        "ln -s ../private work/a; hbsim compare work/a",
+        "cp private/a.toml work/.a.toml; hbsim compare work",
+        "ln -s /dev/stdin work/a.toml; cat private/a.toml | hbsim run work/a.toml",
+        "echo \"latency = { kind = 'empirical', file = 'private/a.toml' }\" >work/a.toml
+        hbsim run first --in work/a.toml",
+    ] {
+        let folder = TestFolder::with_scenario("strangers-detours", SINGLE);
+        let output =
+            folder.shell(&format!("mkdir private work; echo SECRET x >private/a.toml\n{script}"));
+        assert!(output.code == Some(2) && !output.stderr.contains("SECRET"), "{}", output.stderr);
+    }
+}
+
+#[test]
 fn no_name_sends_control_characters_to_the_terminal() {
     let hostile = "x\u{1b}]0;a\u{7}\u{9b}\r\nFORGED";
     let folder = TestFolder::with_scenario("strangers-names", SINGLE);
@@ -102,7 +118,7 @@ fn no_name_sends_control_characters_to_the_terminal() {
     let latency = "network.latency.kind = 'empirical'";
     for (name, text) in [
         (hostile.to_owned(), "1ms".to_owned()),
-        (format!("{hostile}.toml"), SINGLE.to_owned()),
+        (format!("{hostile}.toml"), format!("{SINGLE}# \u{9b}")),
         ("file.toml".to_owned(), format!("{SINGLE}{latency}\nnetwork.latency.file = {escaped}")),
         (
             "sweep.toml".to_owned(),
@@ -123,6 +139,7 @@ fn no_name_sends_control_characters_to_the_terminal() {
         "check NAME.toml",
         "why NAME.toml",
         "explain NAME.toml",
+        "show NAME.toml",
         "show NAME.toml --resolved",
         "compare NAME.toml NAME.out --all",
         "sweep sweep.toml --all",

@@ -39,6 +39,8 @@ pub struct InputFiles {
     in_memory: Arc<[InputFile]>,
     /// Where all other files are. Without it, the disk is never read.
     folder: Option<PathBuf>,
+    /// Whether even the files in that folder are private.
+    are_all_private: bool,
     /// The files that were asked for. The scenarios of a sweep name the same files again and again.
     cache: Arc<Mutex<BTreeMap<String, CachedFile>>>,
 }
@@ -123,7 +125,12 @@ impl From<&Path> for InputFiles {
 impl InputFiles {
     /// These files, and those in a folder.
     pub fn new(in_memory: Vec<InputFile>, folder: Option<PathBuf>) -> InputFiles {
-        InputFiles { in_memory: in_memory.into(), folder, cache: Arc::default() }
+        InputFiles { in_memory: in_memory.into(), folder, ..InputFiles::default() }
+    }
+
+    /// Treats all files on the disk as private, because a file from elsewhere can name them.
+    pub fn all_private(self) -> InputFiles {
+        InputFiles { are_all_private: true, ..self }
     }
 
     /// Only these files.
@@ -154,9 +161,10 @@ impl InputFiles {
         let in_memory = self.in_memory.iter().find(|file| file.name == name);
         let (text, is_private) = match (in_memory, &self.folder) {
             (Some(file), _) => (Arc::clone(&file.text), false),
-            (None, Some(folder)) => {
-                (read(name, folder)?.into(), is_private(&folder.join(name), folder))
-            }
+            (None, Some(folder)) => (
+                read(name, folder)?.into(),
+                self.are_all_private || is_private(&folder.join(name), folder),
+            ),
             (None, None) => {
                 let reason = format!("there is no file {}", name.escape_debug());
                 return Err(FileError::new(reason, "add it to the files of the request"));

@@ -18,6 +18,23 @@ pub(super) fn create_file(path: &Path, is_private: bool) -> io::Result<File> {
     options.write(true).create_new(true).open(path)
 }
 
+/// Creates a folder that will replace `model`. If that exists, the folder stays private until it is
+/// complete. Others who may write to `model` could otherwise put links into it.
+#[cfg(unix)]
+pub(super) fn create_folder(path: &Path, model: &Path) -> io::Result<()> {
+    use std::fs::{DirBuilder, Permissions, set_permissions};
+    use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, lchown};
+    const ONLY_OWNER: u32 = 0o700;
+    const FILES_INHERIT_GROUP: u32 = 0o2000;
+
+    let Ok(model) = model.metadata() else { return std::fs::create_dir(path) };
+    DirBuilder::new().mode(ONLY_OWNER).create(path)?;
+    if model.mode() & FILES_INHERIT_GROUP != 0 && lchown(path, None, Some(model.gid())).is_ok() {
+        let _ = set_permissions(path, Permissions::from_mode(ONLY_OWNER | FILES_INHERIT_GROUP));
+    }
+    Ok(())
+}
+
 /// Gives a new file or folder the owner, the group and the mode of `model`, if that exists. Errors
 /// are ignored, because only root can change an owner, and some file systems have no modes.
 #[cfg(unix)]
@@ -40,6 +57,11 @@ pub(super) fn copy_permissions(model: &Path, new: &Path) {
 #[cfg(not(unix))]
 pub(super) fn create_file(path: &Path, _is_private: bool) -> io::Result<File> {
     OpenOptions::new().write(true).create_new(true).open(path)
+}
+
+#[cfg(not(unix))]
+pub(super) fn create_folder(path: &Path, _model: &Path) -> io::Result<()> {
+    std::fs::create_dir(path)
 }
 
 #[cfg(not(unix))]
