@@ -188,7 +188,8 @@ pub fn column_name(text: &str) -> String {
 /// Puts an apostrophe before a text that a spreadsheet would execute as a formula.
 fn escape_formula(cell: &str) -> String {
     // A negative number begins like a formula, but must stay a number.
-    let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@'])
+    // Apostrophes that are there already get a further one, so that a reader can undo this.
+    let is_formula = cell.trim_start_matches('\'').trim_start().starts_with(['=', '+', '-', '@'])
         && !cell.parse().is_ok_and(f64::is_finite);
     if is_formula { format!("'{cell}") } else { cell.to_owned() }
 }

@@ -17,7 +17,7 @@ def assert_labels(results: hbsim.Results, column: str, labels: list[str]) -> Non
         assert list(results.tables[name][column].unique()) == labels, name
 
 
-@pytest.mark.parametrize("names", [*NAMES, ["+10%", "-10%", "=a", "@b", "'c", 'd, "e"', "-1"]], ids=str)
+@pytest.mark.parametrize("names", [*NAMES, ["+10%", "-10%", "=a", "'=a", "@b", "'c", 'd, "e"', "-1"]], ids=str)
 def test_cases_keep_their_names(names: list[str]) -> None:
     scenario = tomllib.loads(Path("small.toml").read_text())
     scenario["sweep"] = {"cases": {name: {} for name in names}}

@@ -330,9 +330,10 @@ impl Value {
         let text = text.trim();
         match DeValue::parse(text) {
             Ok(value) => Ok(Value::from_toml(&value, &|_| origin.clone())),
-            Err(_) if text.starts_with(['{', '[', '"', '\'']) => {
-                Err(format!("`{}` is not a TOML value", printable(text)))
-            }
+            Err(_) if text.starts_with(['{', '[', '"', '\'']) => Err(format!(
+                "`{}` is not a TOML value; within brackets, texts and durations need quotes",
+                printable(text)
+            )),
             Err(_) => Ok(Value { kind: ValueKind::Text(text.to_owned()), origin: origin.clone() }),
         }
     }

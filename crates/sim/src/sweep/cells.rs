@@ -19,7 +19,7 @@ use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 
 use super::conditions::{CellValues, SweptValues};
 use super::{Cell, Combination, Sweep};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, main_key};
 
 /// All valid cells with their positions. The iterator ends after the first error.
 pub struct SweepCells<'a> {
@@ -223,12 +223,20 @@ impl PathSearch {
     /// Help for a path that no cell has.
     fn suggestion(&self, name: &str) -> String {
         let full_path = self.known_paths.iter().find(|path| path.ends_with(&format!(".{name}")));
-        match (closest_match(name, self.known_paths.iter().map(String::as_str)), full_path) {
-            (Some(meant), _) => format!("did you mean `{meant}`?"),
-            (None, Some(path)) => {
+        let short_names = self
+            .known_paths
+            .iter()
+            .filter_map(|path| path.rsplit('.').next())
+            .filter(|short| main_key(short).is_some());
+        let names = self.known_paths.iter().map(String::as_str).chain(short_names);
+        match (closest_match(name, names), full_path) {
+            (Some(meant), None) => format!("did you mean `{meant}`?"),
+            (_, Some(path)) => {
                 format!("write {path}, or write '{name}' in quotes if it is a text")
             }
-            (None, None) if !name.contains('.') => format!("write texts in quotes: '{name}'"),
+            (None, None) if !name.contains('.') => format!(
+                "use keys of the scenario, not results, and write texts in quotes: '{name}'"
+            ),
             (None, None) => "hbsim show --resolved lists all paths of a scenario".to_owned(),
         }
     }

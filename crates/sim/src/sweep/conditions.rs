@@ -3,19 +3,19 @@
 //! A name means the same key as in `--set` and `--sweep`. Its value is the one with which the cell
 //! is simulated, even if that is a default or the result of a formula.
 
-use hbsim_base::config::formula::{Formula, FormulaError, FormulaValue, PathLookup};
-use hbsim_base::config::{Document, closest_match, parse_path};
+use std::collections::BTreeSet;
+
+use hbsim_base::config::formula::{Formula, FormulaError, FormulaPath, FormulaValue, PathLookup};
+use hbsim_base::config::{Document, ValueType, closest_match, parse_path, without_item_numbers};
 use hbsim_base::error::{Diagnostics, Error, printable};
-use hbsim_engine::detectors::DetectorKind;
-use hbsim_engine::topologies::TopologyConfig;
 
 use super::{Combination, Sweep, SweepAxis};
+use crate::scenario::keys::ALL_KEYS;
 use crate::scenario::{
-    DETECTOR_KIND, NODES_KEY, Parameter, Scenario, TOPOLOGY_KIND, full_path, keys_with_formulas,
-    path_of_word,
+    NODES_KEY, Parameter, Scenario, TOPOLOGY_KIND, full_path, keys_with_formulas, path_of_word,
 };
 
-/// Replaces short names such as `interval` and `topology` by their paths. A misspelt kind is
+/// Replaces short names such as `interval` and `topology` by their paths. A misspelt word is
 /// reported, because `topology != 'gosip'` would silently hold for gossip.
 pub(super) fn expand_names(
     condition: &mut Formula,
@@ -29,10 +29,45 @@ pub(super) fn expand_names(
         }
     }
 
-    let mut topologies = TopologyConfig::KINDS.to_vec();
-    topologies.extend(document.added_kinds.iter().map(|kind| kind.name));
-    report_other_words(condition, TOPOLOGY_KIND, &topologies, diagnostics);
-    report_other_words(condition, DETECTOR_KIND, DetectorKind::KINDS, diagnostics);
+    for FormulaPath { steps, .. } in &condition.paths {
+        let path = steps.join(".");
+        if let Some(mut words) = words_of_key(steps) {
+            if path == TOPOLOGY_KIND {
+                words.extend(document.added_kinds.iter().map(|kind| kind.name));
+            }
+            report_other_words(condition, &path, &words, diagnostics);
+        }
+    }
+}
+
+/// The words that a key can have as its value; `None` if it is unknown or takes any text.
+fn words_of_key(steps: &[String]) -> Option<Vec<&'static str>> {
+    let path = without_item_numbers(&steps.join("."));
+    let mut words = BTreeSet::new();
+    let mut is_known = false;
+    let mut types = Vec::new();
+    for key in ALL_KEYS.iter() {
+        if path == key.path() {
+            types.push(&key.declaration.value_type);
+            is_known = true;
+        } else if path == key.path() + ".kind" {
+            words.extend(
+                key.declaration.value_type.table()?.all_kinds().iter().map(|(kind, _)| *kind),
+            );
+            is_known = true;
+        }
+    }
+
+    while let Some(value_type) = types.pop() {
+        match value_type {
+            ValueType::Text { .. } => return None,
+            ValueType::OneOf(own) => words.extend(own),
+            ValueType::AnyOf(others) => types.extend(others),
+            ValueType::List(item, _) => types.push(item),
+            _ => (),
+        }
+    }
+    is_known.then(|| Vec::from_iter(words))
 }
 
 /// Reports comparisons of the key at `path` with a text that is none of its `words`.
@@ -48,6 +83,7 @@ pub(super) fn report_other_words(
         }
         let help = match closest_match(text, words.iter().copied()) {
             Some(meant) => format!("did you mean '{meant}'?"),
+            None if words.is_empty() => "compare it with a value without quotes".to_owned(),
             None => format!("use one of {}", words.join(", ")),
         };
         let reason = format!("`{path}` is never '{}'", printable(text));

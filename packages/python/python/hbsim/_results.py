@@ -23,7 +23,7 @@ TEXT_COLUMN = re.compile(r"scenario|setting|digest|(.*_)?(case|name|about|kind|f
 # How the program writes a swept value that is not a text. It never writes `007`, `1e3` or `TRUE`.
 NUMBER_OR_BOOLEAN = r"-?(?:(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d\d+)?|inf)|true|false"
 # The program writes `'+10%` for `+10%`, so that a spreadsheet does not take it for a formula.
-APOSTROPHE_BEFORE_FORMULA = r"^'(\s*[-+=@])"
+APOSTROPHE_BEFORE_FORMULA = r"^'('*\s*[-+=@])"
 
 
 @dataclass(frozen=True)

@@ -172,6 +172,10 @@ impl FormulaValue {
             }
             (Text(a), Text(b)) if tests_equality => Some(a.cmp(b)),
             (Bool(a), Bool(b)) if tests_equality => Some(a.cmp(b)),
+            // A number in quotes is a mistake, and not a word.
+            (Number(_), Text(text)) | (Text(text), Number(_)) if text.parse::<f64>().is_ok() => {
+                return Err(self.type_mismatch(operator, other));
+            }
             // Some keys take a word, or else a table or a number: `check = "timer"`, `observers =
             // "all"`. So it is no error to test those for equality.
             (Compound(_) | Text(_), _) | (_, Compound(_) | Text(_)) if tests_equality => {

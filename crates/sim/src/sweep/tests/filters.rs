@@ -221,6 +221,10 @@ fn paths_that_no_cell_has_are_reported() {
         ),
         ("where = 'detector.kind == phi'", "6:27: no cell has `phi`", "in quotes: 'phi'"),
         ("where = \"topology != 'gosip'\"", "6:22: `topology.kind` is never", "mean 'gossip'?"),
+        ("where = \"transport != 'tpc'\"", "`network.transport` is never", "tcp"),
+        ("where = \"latency.kind != 'normel'\"", "is never 'normel'", "mean 'normal'?"),
+        ("where = \"nodes != '4'\"", "`cluster.nodes` is never '4'", "without quotes"),
+        ("where = 'node < 9'", "no cell has `node`", "mean `nodes`?"),
         ("where = 'a.b.c.d.e.f.g > 1s'", "no cell has `a.b.c.d.e.f.g`", "hbsim show --resolved"),
         ("where = 'detector.timeout > 9s and false'", "6:9: none of the 2 cells matches", "relax"),
     ] {
