@@ -324,6 +324,7 @@ impl std::str::FromStr for Span {
             return Err(ParseSpanError::Empty);
         }
 
+        let mut last_unit = u64::MAX;
         while !rest.is_empty() {
             let number_end =
                 rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
@@ -339,6 +340,12 @@ impl std::str::FromStr for Span {
                 return Err(ParseSpanError::MissingUnit(number.to_owned()));
             }
             total = total.checked_add(nanos_of(number, unit)?).ok_or(ParseSpanError::TooLong)?;
+            // `2s 3s` is rather a list without its comma than a sum.
+            let size = nanos_of("1", unit)?;
+            if size >= last_unit {
+                return Err(ParseSpanError::InvalidNumber(text.trim().to_owned()));
+            }
+            last_unit = size;
             rest = after.trim_start();
         }
         if total > Span::LONGEST.0 { Err(ParseSpanError::TooLong) } else { Ok(Span(total)) }
@@ -450,6 +457,7 @@ mod tests {
             ("1.2.3s", ParseSpanError::InvalidNumber("1.2.3s".into())),
             (".s", ParseSpanError::InvalidNumber(".s".into())),
             ("1e9s", ParseSpanError::UnknownUnit("e".into())),
+            ("2s 3s", ParseSpanError::InvalidNumber("2s 3s".into())),
             ("0.5ns", ParseSpanError::TooPrecise("0.5ns".into())),
             ("3651d", ParseSpanError::TooLong),
             ("99999999999.999999999999999d", ParseSpanError::TooLong),
