@@ -7,14 +7,16 @@ use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::{Estimates, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_alone;
-use hbsim_test_support::generated::{Generated, are_rare, for_each_scenario};
+use hbsim_test_support::generated::{
+    Generated, for_each_past_failure, for_each_seed, write_scenario,
+};
 use hbsim_test_support::slice::{is_exhaustive, slice};
 use serde_json::{Value, json};
 
 use crate::program::hbsim_with_input;
 
 /// Most scenarios get a review, which is the first step of every search, too.
-const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--messages", "5/s"]];
+const GOALS: [&str; 3] = ["--detect 12s", "--survive 6s", "--messages 5/s"];
 /// So many scenarios share these goals. The number has no divisor in common with that of the
 /// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
@@ -59,129 +61,83 @@ const LONG_FAULT: f64 = 120.0;
 const MAX_SHARE_BROKEN: f64 = 0.05;
 const TIME_TOLERANCE: f64 = 0.1;
 
-/// Scenarios whose answers were far off. They have tests of their own.
-const ONCE_FAILED: [u64; 10] = [33, 56, 81, 96, 102, 178, 183, 189, 220, 256];
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn plain_runs_keep_all_promises_where_they_once_failed() {
+    let checked = for_each_past_failure(|generated| {
+        let promises = try_promises(generated);
+        assert!(!promises.is_empty(), "nothing is promised");
+        for promise in promises {
+            assert!(promise.is_kept, "{}", promise.what);
+        }
+    });
+    assert!(!checked.is_empty());
+}
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune() {
-    judge_slice(&check_promises(slice(4, 0..20)));
+    judge_slice(&for_each_seed(slice(4, 0..20), with_goal, try_promises));
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_with_messages_of_other_sizes() {
-    let generate = |seed| Generated::for_tuning(seed).with_sizes();
-    judge_slice(&for_each_scenario(slice(2, 0..12), generate, try_promises));
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn swim_keeps_the_promises_with_a_long_outage() {
-    assert!(!check_promises([56])[0].is_empty());
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn swim_keeps_the_promises_with_a_lossy_link() {
-    assert!(!check_promises([96])[0].is_empty());
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn swim_keeps_the_promises_with_a_short_outage() {
-    assert!(!check_promises([256])[0].is_empty());
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_fixed_election_timeout_gets_a_range() {
-    // A fault to survive makes `tune` search the timeouts.
-    let promises = try_promises_for(&Generated::for_tuning(178), &["--survive", "6s"]);
-    assert!(!promises.is_empty());
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_learning_detector_keeps_the_promises_with_a_drifting_clock() {
-    assert!(!check_promises([183])[0].is_empty());
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_lease_keeps_the_promises_with_a_limit_on_verdicts() {
-    assert!(!check_promises([189])[0].is_empty());
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn leaves_keep_the_promised_detection_with_a_limit_on_verdicts() {
-    assert!(!check_promises([220])[0].is_empty());
-}
-
-/// The winner of an election had often just restarted, and so never declared the old leader dead.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_leader_that_gets_a_successor_is_no_reason_to_refuse_the_settings() {
-    assert!(!check_promises([18])[0].is_empty());
-}
-
-/// A node that is nearly always being fenced seems to be detected at once.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_loop_of_fencing_does_not_pass_for_fast_detection() {
-    assert!(!check_promises([33])[0].is_empty());
-}
-
-/// In the first, fencing removes nodes for good. In the second, the check cannot see a hang.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn frequent_false_positives_do_not_pass_for_a_detection() {
-    assert!(check_promises([81, 102]).iter().all(|promises| !promises.is_empty()));
+    let generate = |seed| with_goal(seed).with_sizes();
+    judge_slice(&for_each_seed(slice(2, 0..12), generate, try_promises));
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
-    let seeds = (20..355).filter(|seed| !ONCE_FAILED.contains(seed));
-    judge_slice(&check_promises(slice(2, seeds)));
+    judge_slice(&for_each_seed(slice(2, 20..355), with_goal, try_promises));
 }
 
-/// A promise that is far off has failed before. The share of those that are a little off can only
-/// be judged with all scenarios.
+/// The options for `tune` are in the key `try`, so that the file of a failure has them, too.
+fn with_goal(seed: u64) -> Generated {
+    let generated = Generated::for_tuning(seed);
+    let Some(goal) = GOALS.get(seed as usize % SCENARIOS_PER_GOALS) else { return generated };
+    generated.changed(&[], &format!("try = '{goal}'")).expect("any scenario can have this key")
+}
+
+/// A promise that is far off has failed before. A slice has so few promises that the number of
+/// those that may be a little off is rounded up.
 fn judge_slice(by_scenario: &[Vec<Promise>]) {
-    assert!(by_scenario.iter().any(|promises| !promises.is_empty()));
     if is_exhaustive() {
-        assert_most_are_kept(by_scenario);
+        return assert_most_are_kept(by_scenario);
     }
+    let promises = Vec::from_iter(by_scenario.iter().flatten());
+    let broken = count("broken promises", &promises, |one| !one.is_kept);
+    assert!(broken <= (MAX_SHARE_BROKEN * promises.len() as f64).ceil());
 }
 
-/// Fails if a promise is far off.
-fn check_promises(seeds: impl IntoIterator<Item = u64>) -> Vec<Vec<Promise>> {
-    for_each_scenario(seeds, Generated::for_tuning, try_promises)
+/// Counts the bad promises, and prints each with the file of its scenario.
+#[expect(clippy::print_stdout, reason = "the figures for the documents")]
+fn count(what: &str, promises: &[&Promise], is_bad: fn(&Promise) -> bool) -> f64 {
+    assert!(!promises.is_empty(), "nothing is promised");
+    let bad = Vec::from_iter(promises.iter().filter(|one| is_bad(one)));
+    println!("{what}: {} of {}", bad.len(), promises.len());
+    for promise in &bad {
+        println!("  {}; {}", promise.what, write_scenario(&promise.generated).display());
+    }
+    bad.len() as f64
 }
 
 pub(super) fn assert_most_are_kept(by_scenario: &[Vec<Promise>]) {
-    let promises: Vec<&Promise> = by_scenario.iter().flatten().collect();
-    let broken: Vec<_> = promises
-        .iter()
-        .filter(|one| !one.is_kept)
-        .map(|one| (one.seed, one.what.clone()))
-        .collect();
-    assert!(are_rare("broken promises", &broken, promises.len(), MAX_SHARE_BROKEN));
+    let promises = Vec::from_iter(by_scenario.iter().flatten());
+    let broken = count("broken promises", &promises, |one| !one.is_kept);
+    assert!(broken <= MAX_SHARE_BROKEN * promises.len() as f64);
 
-    let lengths = promises.iter().filter(|one| one.is_tight.is_some());
-    let cautious = lengths.clone().filter(|one| one.is_tight == Some(false));
-    let cautious = Vec::from_iter(cautious.map(|one| (one.seed, one.what.clone())));
-    assert!(are_rare("too cautious", &cautious, lengths.count(), MAX_SHARE_BROKEN));
+    let lengths = Vec::from_iter(promises.iter().copied().filter(|one| one.is_tight.is_some()));
+    let cautious = count("too cautious", &lengths, |one| one.is_tight == Some(false));
+    assert!(cautious <= MAX_SHARE_BROKEN * lengths.len() as f64);
 
     // Each scenario can have four. Caution is no way to keep them.
     assert!(2 * promises.len() >= 4 * by_scenario.len(), "only {} promises", promises.len());
 }
 
-#[derive(Debug)]
 pub(super) struct Promise {
-    seed: u64,
+    generated: Generated,
     pub what: String,
     pub is_kept: bool,
     /// For a survived length: whether a fault that is a third longer does harm.
@@ -235,24 +191,22 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
     }
 }
 
-fn try_promises(generated: &Generated) -> Vec<Promise> {
-    let goal =
-        GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
-    try_promises_for(generated, goal)
-}
-
 #[expect(clippy::print_stdout, reason = "all seeds take an hour, and should show their progress")]
-fn try_promises_for(generated: &Generated, goal: &[&str]) -> Vec<Promise> {
-    let Some(recommendation) = recommendation_for(generated, goal) else { return Vec::new() };
+fn try_promises(generated: &Generated) -> Vec<Promise> {
+    let options = generated.table.get("try").and_then(toml::Value::as_str).unwrap_or_default();
+    let goal = Vec::from_iter(options.split_whitespace());
+    let Some(recommendation) = recommendation_for(generated, &goal) else { return Vec::new() };
     recommendation.assert_same_count();
     let promises = recommendation.try_times();
-    println!("{promises:?}");
+    for Promise { what, is_kept, .. } in &promises {
+        println!("seed {}: {what}; kept: {is_kept}", generated.seed());
+    }
     promises
 }
 
 impl Recommendation {
     fn promise(&self, what: String, is_kept: bool) -> Promise {
-        Promise { seed: self.generated.seed(), what, is_kept, is_tight: None }
+        Promise { generated: self.generated.clone(), what, is_kept, is_tight: None }
     }
 
     /// Each promised time in words, and whether plain runs keep it.

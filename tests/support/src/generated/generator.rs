@@ -11,6 +11,9 @@
 //! key leaves a setting or a choice in its place, mostly an empty one, which draws the same random
 //! numbers.
 
+use std::fs;
+use std::path::Path;
+
 use hbsim_base::config::Document;
 use hbsim_engine::protocol::{Random, RandomPurpose, RandomStreams};
 use hbsim_sim::scenario::Scenario;
@@ -362,6 +365,10 @@ const MAX_FAULTS: u32 = 6;
 const CURRENT_FACTORS: [f64; 6] = [1.0, 1.0, 1.0, 0.6, 1.5, 2.0];
 const CHANGED_FACTORS: [f64; 2] = [0.5, 3.0];
 
+/// The folder of the measurements, as the settings above name it, and as a stored scenario does.
+const MEASURED: &str = "measured/";
+const MEASURED_IN_FILES: &str = "../../../../scenarios/measured/";
+
 /// A valid scenario.
 #[derive(Clone)]
 pub struct Generated {
@@ -625,6 +632,17 @@ impl Generated {
         text_of(&self.table)
     }
 
+    pub(super) fn write_to(&self, file: &Path) {
+        let text = self.table.to_string().replace(MEASURED, MEASURED_IN_FILES);
+        fs::write(file, text).expect("the file can be written");
+    }
+
+    pub(super) fn from_file(file: &Path) -> Generated {
+        let text = fs::read_to_string(file).expect("the file can be read");
+        let table = text.replace(MEASURED_IN_FILES, MEASURED).parse().expect("it is TOML");
+        Generated::read(table).expect("the scenario is valid; if not, `hbsim check` says why")
+    }
+
     fn try_to_add(&mut self, mut setting: Table) {
         if let Some(Value::String(kinds)) = setting.remove("only_for")
             && !kinds.contains(self.scenario.topology.kind())
@@ -647,7 +665,7 @@ impl Generated {
 /// Files have their full paths, so that the text works in any folder.
 fn text_of(table: &Table) -> String {
     let folder = project().join("scenarios/measured/").to_string_lossy().replace('\\', "/");
-    table.to_string().replace("measured/", &folder)
+    table.to_string().replace(MEASURED, &folder)
 }
 
 /// Adds the keys of `new`. Faults are appended, and a table with another `kind` replaces the old

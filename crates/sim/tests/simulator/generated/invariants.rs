@@ -22,16 +22,6 @@ fn all_invariants_hold() {
     check(FEW);
 }
 
-/// A write may wait for nodes that
-/// restart. Verdicts came after a join or a restart. Requests waited through two troubles in a row,
-/// or for a process that ended.
-#[test]
-fn all_invariants_hold_where_they_once_failed() {
-    for seed in [1611, 1769, 2068, 2599, 3855, 4806, 6516, 8430, 12_356, 14_802] {
-        check_scenario(&Generated::new(seed));
-    }
-}
-
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn all_invariants_hold_in_many_more_scenarios() {
