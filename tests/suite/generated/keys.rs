@@ -12,9 +12,7 @@ use crate::program::hbsim_ok;
 const SEEDS: u64 = 2_000;
 
 /// Keys and words that change no run.
-const WITHOUT_EFFECT: [&str; 17] = [
-    // It only keeps the random numbers of later faults, which the simulator's `same_world` tests.
-    "FaultConfig.kind=none",
+const WITHOUT_EFFECT: [&str; 16] = [
     // All faults share the keys for their timing, but a surge has no nodes, and rejects this one.
     "FaultConfig(surge).stagger",
     "Scenario.name",

@@ -6,10 +6,6 @@
 //!
 //! Settings are TOML. `<a|b>` is a random choice, and a word in capitals stands for an entry of
 //! [`WORDS`]. A setting with `only_for = 'pull peers'` is only tried with these topologies.
-//!
-//! Tests name the seeds that once failed, so a seed must keep its scenario. That is why a deleted
-//! key leaves a setting or a choice in its place, mostly an empty one, which draws the same random
-//! numbers.
 
 use std::fs;
 use std::path::Path;
@@ -59,7 +55,6 @@ const DETECTION: &[&str] = &[
     "detector = { check = { every = '1s' }, timestamp = 'noticed' }",
     "detector.at_deadline = <'in-time'|'late'>",
     "detector.timestamp = <'arrival'|'sent'>",
-    "<|>",
     "detector.cutoff = <'150ms'|'2s'>",
     "detector.margin = '300ms'",
     "detector.count_by = <'elapsed'|'ticks'>",
@@ -74,7 +69,7 @@ const DETECTION: &[&str] = &[
     "detector.max_interval = '2s'",
     "detector.outages = <'learn'|'skip'>",
     "detector = { min = '2s', max = '6s' }",
-    "detector = { hold = '20s' }",
+    "detector.hold = '20s'",
     "verdict = { confirm_after = <'300ms'|'1s', confirm_jitter = '700ms'> }",
     "verdict.probation = <'1s'|'4s'>",
     "verdict.successes = <2|3>",
@@ -126,7 +121,7 @@ const SETTINGS: &[&str] = &[
     "topology.push_pull_interval = <'0s'|'10s'>",
     "topology.gossip_to_dead = <'5s'|'1h'>",
     "topology = { reconnect_interval = <'4s'|'30s'><|, gossip_to_dead = '3s'> }",
-    "topology = { tcp_fallback = true<|> }",
+    "topology.tcp_fallback = true",
     "topology = { coordinators = 2<|, takeover_timeout = '2s', election_delay = '1s'> }",
     "topology = { globals = <2|3>, quorum = <1|2> }",
     "topology.uplink = { interval = <'2s'|'5s'>, report = <'event'|'periodic'> }",
@@ -147,7 +142,6 @@ const SETTINGS: &[&str] = &[
     "network.latency = LATENCY",
     "network.loss = <0.01|0.05>",
     "network.loss = <0.01|0.2>",
-    "",
     "network.bursts = BURSTS",
     "network.transport = <'udp'|'tcp'>",
     "network = { transport = 'tcp', rto = '700ms' }",
@@ -229,6 +223,15 @@ const OF_SIZES: &[&str] = &[
 ];
 const CHANCE_OF_SIZES: f64 = 0.6;
 
+/// These only fit a scenario that already has restarts, channels or a hierarchy.
+const REFINEMENTS: &[&str] = &[
+    "actions.restart = { startup_misses = 3, startup_interval = '1s' }",
+    "faults = [{ kind = 'partition', channel = 'a', at = '40s', for = '20s' }, \
+     { kind = 'degrade', channel = 'b', nodes = 'n1', loss = 0.6, at = '50s', for = '40s' }]",
+    "topology.groups = 2",
+];
+const CHANCE_OF_REFINEMENTS: f64 = 0.4;
+
 const WORDS: &[(&str, &[&str])] = &[
     (
         "LEAVE",
@@ -241,8 +244,7 @@ const WORDS: &[(&str, &[&str])] = &[
             "kind = 'crash', nodes = NODES, TIMING",
             "kind = 'crash', nodes = NODES, connections = <'time-out'|'refused'>, TIMING",
             "kind = 'hang', nodes = NODES, TIMING",
-            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|>, \
-             TIMING",
+            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'>, TIMING",
             "kind = 'pause', nodes = NODES, scope = <'process'|'application'|'io'|'io'>, TIMING",
             "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = \
              '300ms' }>, TIMING",
@@ -254,6 +256,7 @@ const WORDS: &[(&str, &[&str])] = &[
             "kind = 'clock', nodes = NODES, drift = <-500000|-90000|900|70000|3000000>, TIMING",
             "kind = 'replay', nodes = NODES, period = '1m'<|, offset = '5s'>, events = [EVENT, \
              EVENT]",
+            "kind = 'none'",
         ],
     ),
     (
@@ -341,7 +344,7 @@ const CHANCE_FOR_LONG_TERM: f64 = 0.3;
 const MAX_LASTING_FAULTS: u32 = 3;
 /// The lower streams choose other detectors.
 const LONG_TERM_STREAM: u64 = 1000;
-const OPERATIONS_STREAM: u64 = 1001;
+const REFINEMENTS_STREAM: u64 = 1001;
 const MACHINES_STREAM: u64 = 1002;
 const SMALL_STREAM: u64 = 1003;
 const SIZES_STREAM: u64 = 1004;
@@ -352,8 +355,6 @@ const OF_SMALL_CLUSTERS: &[&str] = &[
     "cluster.startup = <'1s'|'5s'|'45s'>",
     "actions.restart = { takes = '1s'<|, startup_misses = 8, startup_interval = '2s'> }",
 ];
-/// The seeds before it were in use already.
-const FIRST_SMALL_SEED: u64 = 305;
 
 /// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not
 /// hide the common ones.
@@ -394,11 +395,7 @@ impl Generated {
         for _ in 0..=choices.0.below(MAX_FAULTS) {
             generated.try_to_add(choices.table("faults = [{ FAULT }]"));
         }
-        Choices::new(seed, OPERATIONS_STREAM).add_some(
-            &mut generated,
-            OF_OPERATIONS,
-            CHANCE_OF_OPERATIONS,
-        );
+        choices.add_some(&mut generated, OF_OPERATIONS, CHANCE_OF_OPERATIONS);
         generated
     }
 
@@ -435,16 +432,8 @@ impl Generated {
         if seed % 7 == 6 {
             generated = generated.with_sizes();
         }
-        // They need no random number, so that all other choices of a seed stay.
-        let probes = "actions.restart = { startup_misses = 3, startup_interval = '1s' }";
-        let broken_channel = "faults = [\
-            { kind = 'partition', channel = 'a', at = '40s', for = '20s' }, \
-            { kind = 'degrade', channel = 'b', nodes = 'n1', loss = 0.6, at = '50s', for = '40s' }]";
-        for (keys, period) in [(probes, 4), (broken_channel, 2), ("topology.groups = 2", 7)] {
-            if seed % period == period - 1 {
-                generated = generated.changed(&[], keys).unwrap_or(generated);
-            }
-        }
+        let mut choices = Choices::new(seed, REFINEMENTS_STREAM);
+        choices.add_some(&mut generated, REFINEMENTS, CHANCE_OF_REFINEMENTS);
         generated
     }
 
@@ -474,11 +463,11 @@ impl Generated {
         generated
     }
 
-    /// The scenario of [`Generated::for_long_term`]. From [`FIRST_SMALL_SEED`] on, it has one or
+    /// The scenario of [`Generated::for_long_term`]. For a seventh of the seeds, it has one or
     /// two nodes, a slow start and restarts, as far as its topology allows.
     pub fn for_tuning(seed: u64) -> Generated {
         let mut generated = Generated::for_long_term(seed);
-        if seed >= FIRST_SMALL_SEED {
+        if seed % 7 == 6 {
             Choices::new(seed, SMALL_STREAM).add_some(&mut generated, OF_SMALL_CLUSTERS, 1.0);
         }
         generated
