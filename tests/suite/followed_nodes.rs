@@ -57,36 +57,47 @@ fn detection_times_and_messages_are_exact_where_opinions_do_not_change_the_partn
     }
 }
 
-#[test]
-#[ignore = "very long: run by .ci/all measurements"]
-fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_simulation() {
-    const SEEDS: u32 = 20;
-    let scenarios = [
-        (format!("{LARGE} {WITHOUT_PARTITION}"), 0.0),
-        (LARGE.to_owned(), 0.0),
-        (CASSANDRA_FAULTS.to_owned(), 0.02),
-    ];
-    for (scenario, tolerance) in scenarios {
-        let both = |seed| {
-            ["sample", "all"]
-                .map(|follow| simulate(&format!("{scenario} --nodes 500 --seed {seed}"), follow))
-        };
-        let runs: Vec<[Value; 2]> = (1..=SEEDS).map(both).collect();
-        let ratio = |column: &str| {
-            let [sampled, full] =
-                [0, 1].map(|kind| runs.iter().map(|run| number(&run[kind], column)).sum::<f64>());
-            sampled / full
-        };
-        let contained =
-            runs.iter().filter(|[sampled, full]| contains_false_positives(sampled, full)).count();
-        let ratios = (DETECTION.map(ratio), ["false_positives", "wrong_opinions"].map(ratio));
-        let result = format!("{scenario}: {contained} of {SEEDS} contain it; ratios {ratios:.4?}");
-        #[expect(clippy::print_stdout, reason = "the figures for docs/internals/performance.md")]
-        {
-            println!("{result}");
+mod exhaustive {
+    use super::*;
+
+    #[test]
+    #[ignore = "very long: run by .ci/all --exhaustive"]
+    fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_simulation() {
+        const SEEDS: u32 = 20;
+        let scenarios = [
+            (format!("{LARGE} {WITHOUT_PARTITION}"), 0.0),
+            (LARGE.to_owned(), 0.0),
+            (CASSANDRA_FAULTS.to_owned(), 0.02),
+        ];
+        for (scenario, tolerance) in scenarios {
+            let both = |seed| {
+                ["sample", "all"].map(|follow| {
+                    simulate(&format!("{scenario} --nodes 500 --seed {seed}"), follow)
+                })
+            };
+            let runs: Vec<[Value; 2]> = (1..=SEEDS).map(both).collect();
+            let ratio = |column: &str| {
+                let [sampled, full] = [0, 1]
+                    .map(|kind| runs.iter().map(|run| number(&run[kind], column)).sum::<f64>());
+                sampled / full
+            };
+            let contained = runs
+                .iter()
+                .filter(|[sampled, full]| contains_false_positives(sampled, full))
+                .count();
+            let ratios = (DETECTION.map(ratio), ["false_positives", "wrong_opinions"].map(ratio));
+            let result =
+                format!("{scenario}: {contained} of {SEEDS} contain it; ratios {ratios:.4?}");
+            #[expect(
+                clippy::print_stdout,
+                reason = "the figures for docs/internals/performance.md"
+            )]
+            {
+                println!("{result}");
+            }
+            assert!(ratios.0.iter().all(|ratio| (ratio - 1.0).abs() <= tolerance), "{result}");
+            assert!(10 * contained as u32 >= 9 * SEEDS, "{result}");
         }
-        assert!(ratios.0.iter().all(|ratio| (ratio - 1.0).abs() <= tolerance), "{result}");
-        assert!(10 * contained as u32 >= 9 * SEEDS, "{result}");
     }
 }
 
