@@ -4,7 +4,8 @@
 //! others get 135. So their wait grows by 0.35 s each second, and exceeds the timeout of 1 s after
 //! 2.86 s.
 
-use crate::clients::compare;
+use hbsim_test_support::runs::compare;
+
 use crate::program::{hbsim_ok, json_of, shows};
 
 const SHALLOW: &str = "cluster.heartbeats_by=process";

@@ -1,150 +1,78 @@
-//! The cause of each wrong opinion is correct. The scenarios here are small enough that the cause
-//! is known.
-//!
-//! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says
-//! which cause counts if several apply.
+//! The answer names the cause of false positives, also where a majority decides.
 
-mod false_positives;
-mod latency;
-mod loss;
-mod observer;
-mod overload;
-mod partition;
-mod pause;
-mod recovery;
-mod relay;
-mod start_up;
+use crate::csv_table::CsvTable;
+use crate::program::{hbsim_ok, hbsim_with_input};
 
-use std::path::Path;
+const GOSSIP: &str =
+    "topology = { kind = 'gossip' }\ndetector = { kind = 'timeout', timeout = '8s' }";
+const SWIM: &str = "topology = { kind = 'swim' }";
+const MONITORS: &str = "topology = { kind = 'centralized', monitors = 3, quorum = 2 }
+    detector = { kind = 'timeout', timeout = '8s' }";
 
-use hbsim_base::config::Document;
-use hbsim_engine::control::RunControl;
-use hbsim_engine::metrics::RunRecord;
-use hbsim_engine::outcome::{Cause, WrongOpinion};
-use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
-
-/// A scenario and the wrong opinions in it.
-struct Case {
-    name: &'static str,
-    /// The keys that differ from the defaults of [`scenario`].
-    scenario: &'static str,
-    wrong_opinions: WrongOpinions,
+/// The answer for 50 nodes that lose 1 % of their messages, and have many short pauses.
+fn answer(protocol: &str, fault: &str) -> String {
+    let scenario = format!(
+        "duration = '3m'\nwarmup = '30s'\nreplications = 3\ncluster.nodes = 50\nnetwork.loss = 0.01
+        {protocol}
+        faults = [{{ kind = 'pause', nodes = 'each', mtbf = '5s', for = '20ms' }}, {fault}]"
+    );
+    let output = hbsim_with_input(&scenario, &["run", "-"]);
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+    Vec::from_iter(output.stdout.split_whitespace()).join(" ")
 }
 
-/// All wrong opinions of a run.
-enum WrongOpinions {
-    /// One row for each: observer, subject, start and end in seconds, ending, cause, time of the
-    /// last heartbeat, and the numbers of messages that were lost, blocked, waiting and not sent.
-    /// The last column is how late the heartbeat was. `-` means none.
-    Rows(&'static [&'static str]),
-    /// The pairs of observer and cause that occur. `*` is any observer.
-    Causes(&'static [(&'static str, Cause)]),
-}
-
-/// Reads a scenario. By default, three nodes send a heartbeat each full second to a monitor with a
-/// timeout of 3.5 s.
-fn scenario(text: &str) -> Scenario {
-    let mut complete = String::new();
-    // With one region, a hierarchy has one active coordinator.
-    let size = if text.contains("hierarchical") { "cluster.regions.all" } else { "cluster.nodes" };
-    for (key, value) in [
-        ("duration", "\"30s\""),
-        (size, "3"),
-        ("topology", "{ kind = \"centralized\", phase = \"aligned\" }"),
-        ("detector", "{ kind = \"timeout\", timeout = \"3500ms\" }"),
+#[test]
+fn the_answer_names_the_fault_that_has_caused_the_false_positives() {
+    for (fault, cause) in [
+        ("kind = 'pause', nodes = 'n7'", "pauses"),
+        ("kind = 'partition', isolate = 'n7'", "partitions"),
+        ("kind = 'partition', isolate = 'n0..n9'", "partitions"),
+        ("kind = 'degrade', nodes = 'n7', loss = 1.0", "packet loss"),
     ] {
-        let is_set =
-            text.lines().any(|line| line.trim_start().trim_start_matches('[').starts_with(key));
-        // SWIM takes no detector.
-        if !(is_set || key == "detector" && text.contains("swim")) {
-            complete += &format!("{key} = {value}\n");
-        }
-    }
-    complete += text;
-    Document::parse("case.toml", &complete)
-        .and_then(|document| Scenario::read(&document, Path::new(".")))
-        .unwrap_or_else(|error| panic!("{complete}\n{error}"))
-}
-
-/// All runs of a scenario.
-fn run(scenario: &Scenario) -> Vec<RunRecord> {
-    let control = RunControl::default();
-    (0..scenario.replications)
-        .map(|number| run_alone(scenario, number, &control).expect("nothing stops it"))
-        .collect()
-}
-
-/// A wrong opinion as in [`WrongOpinions::Rows`].
-fn row(scenario: &Scenario, opinion: &WrongOpinion) -> String {
-    let WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late } = opinion;
-    let [observer, subject] = [pair.observer, pair.subject].map(|node| scenario.node_name(node));
-    let [start, end] = [start, end].map(|time| seconds(time.nanos()));
-    let last_heartbeat = last_heartbeat.map_or("-".to_owned(), |time| seconds(time.nanos()));
-    let late = late.map_or("-".to_owned(), |span| seconds(span.nanos()));
-    let ending = ending.name();
-    let cause = cause.name();
-    let [lost, blocked, waiting, not_sent] =
-        [missing.lost, missing.blocked, missing.waiting(), missing.not_sent];
-    format!(
-        "{observer} {subject} {start} {end} {ending} {cause} {last_heartbeat} {lost} {blocked} \
-         {waiting} {not_sent} {late}"
-    )
-}
-
-/// Nanoseconds as seconds, without zeros at the end.
-fn seconds(nanos: u64) -> String {
-    let text = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
-}
-
-impl WrongOpinions {
-    fn matches(&self, scenario: &Scenario, opinions: &[WrongOpinion]) -> bool {
-        match self {
-            WrongOpinions::Rows(rows) => {
-                opinions.iter().map(|opinion| row(scenario, opinion)).eq(rows.iter().copied())
-            }
-            WrongOpinions::Causes(expected) => {
-                let is_one = |opinion: &WrongOpinion, (observer, cause): &(&str, Cause)| {
-                    let name = scenario.node_name(opinion.pair.observer);
-                    (*observer == "*" || *observer == name) && opinion.cause == *cause
-                };
-                let is_expected = |opinion| expected.iter().any(|one| is_one(opinion, one));
-                let occurs = |one| opinions.iter().any(|opinion| is_one(opinion, one));
-                opinions.iter().all(is_expected) && expected.iter().all(occurs)
-            }
+        for protocol in [GOSSIP, SWIM, MONITORS] {
+            let answer = answer(protocol, &format!("{{ {fault}, at = '1m', for = '40s' }}"));
+            assert!(answer.contains(&format!("because of {cause}")), "{fault}: {answer}");
         }
     }
 }
 
-fn is_gossip(scenario: &Scenario) -> bool {
-    scenario.topology.kind() == "gossip"
+/// The silence reaches most nodes only when the pause is over.
+#[test]
+fn a_pause_is_the_cause_even_if_it_has_ended_before_the_verdict() {
+    let pause = "{ kind = 'pause', nodes = 'n7', at = '1m', for = '8s' }";
+    assert!(answer(GOSSIP, pause).contains("because of pauses"));
 }
 
-/// Runs each case and compares the wrong opinions.
-fn check(cases: &[Case]) {
-    let mut failures = String::new();
-    for Case { name, scenario: text, wrong_opinions } in cases {
-        let scenario = scenario(text);
-        let outcome = &run(&scenario)[0].outcome;
-        let mut causes = [0; Cause::ALL.len()];
-        outcome.wrong_opinions.iter().for_each(|opinion| causes[opinion.cause as usize] += 1);
-        // Suspicions have no other causes than wrong opinions.
-        let suspicions = outcome.false_suspicions_by_cause;
-        let has_other_cause =
-            causes.iter().zip(suspicions).any(|(opinions, count)| *opinions == 0 && count > 0);
-        // Gossip only finds these causes for the list, so its results do not count them.
-        let counted = if is_gossip(&scenario) { [0; Cause::ALL.len()] } else { causes };
-        let is_correct = wrong_opinions.matches(&scenario, &outcome.wrong_opinions)
-            && counted == outcome.wrong_opinions_by_cause
-            && !has_other_cause;
-        if !is_correct {
-            let rows =
-                outcome.wrong_opinions.iter().take(20).map(|opinion| row(&scenario, opinion));
-            let rows = rows.collect::<Vec<_>>().join("\n  ");
-            failures +=
-                &format!("{name}: {causes:?}, suspicions {suspicions:?}\n  {rows}\n{text}\n\n");
-        }
+#[test]
+fn a_short_pause_within_a_long_one_does_not_hide_it() {
+    let pauses = "{ kind = 'pause', nodes = 'n7', at = '1m', for = '40s' },
+        { kind = 'pause', scope = 'io', nodes = 'n7', at = '61s', for = '100ms' }";
+    assert!(answer(&GOSSIP.replace("8s", "20s"), pauses).contains("because of pauses"));
+}
+
+#[test]
+fn a_false_positive_that_lasts_from_the_warm_up_keeps_its_cause() {
+    let pause = "{ kind = 'pause', nodes = 'n7', at = '5s', for = '15s' }";
+    for protocol in [GOSSIP, MONITORS] {
+        let answer = answer(&format!("{protocol}\nverdict.probation = '1h'"), pause);
+        assert!(answer.contains("because of pauses"), "{answer}");
     }
-    assert!(failures.is_empty(), "{failures}");
+}
+
+#[test]
+fn a_verdict_that_was_only_reported_does_not_inherit_an_old_cause() {
+    let faults = "faults=[{kind='pause',nodes='all',at='20s',for='15s'},\
+        {kind='partition',isolate='region:eu-central',at='2m',for='25s'}]";
+    let command = "run data-centres --replications 1 --set duration=200s --set warmup=60s \
+        --set silent_region=dead --format csv --all-columns --set";
+    let table =
+        CsvTable::parse(&hbsim_ok(&Vec::from_iter(command.split(' ').chain([faults]))).stdout);
+    assert!(table.first().number("false_positives") > Some(0.0));
+    assert_eq!(table.column("false_positives_relay"), table.column("false_positives"));
+}
+
+#[test]
+fn a_timeout_that_is_too_short_for_gossip_is_not_blamed_on_a_little_loss() {
+    let answer = answer(&GOSSIP.replace("8s", "1100ms"), "");
+    assert!(answer.contains("because of heartbeats that spread too slowly"), "{answer}");
 }

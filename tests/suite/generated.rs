@@ -1,6 +1,5 @@
 //! The answers of the program hold for random scenarios, too.
 
-mod keys;
 mod presets;
 mod promises;
 mod regions;

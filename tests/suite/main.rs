@@ -9,7 +9,6 @@ mod command_line;
 mod contributing;
 mod counting;
 mod csv_table;
-mod deployments;
 mod determinism;
 mod differences;
 #[cfg(unix)]
@@ -22,7 +21,6 @@ mod followed_nodes;
 mod generated;
 mod golden;
 mod layers;
-mod leases;
 mod library;
 mod message_sizes;
 mod metrics;

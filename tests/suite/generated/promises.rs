@@ -3,13 +3,12 @@
 
 use hbsim::Metric;
 use hbsim_base::statistics::Bounds;
-use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::{Estimates, RunRecord};
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
 use hbsim_test_support::generated::{
     Generated, for_each_past_failure, for_each_seed, write_scenario,
 };
+use hbsim_test_support::runs::first_runs;
 use hbsim_test_support::slice::{is_exhaustive, slice};
 use serde_json::{Value, json};
 
@@ -265,7 +264,7 @@ impl Recommendation {
         let promised = self.json["detection"]["high"].as_f64()?;
         let scenario = self.with_lasting_failure(3.0 * promised);
         let is_slow = scenario.warmup.seconds() > LONG_WARMUP;
-        let runs = simulate(&scenario, if is_slow { CRASHES_AFTER_LONG_WARMUP } else { CRASHES });
+        let runs = first_runs(&scenario, if is_slow { CRASHES_AFTER_LONG_WARMUP } else { CRASHES });
         // A crash that recurs may be too rare for these runs.
         let found = Bounds::from(Some(Estimates::of(&runs).get(Metric::DetectionP99)?));
         let what = format!("detection within {promised} s, but {found:?}");
@@ -335,7 +334,8 @@ impl Recommendation {
                 self.scenario(&alone, &format!("{keys}\ncluster.startup = '{startup:.4}s'"))?;
             let loops = |run: &&RunRecord| run.outcome.restarts.unwrap_or_default().repeated > 0;
             Some(
-                simulate(&scenario, TRIALS).iter().filter(loops).count() as f64 / f64::from(TRIALS),
+                first_runs(&scenario, TRIALS).iter().filter(loops).count() as f64
+                    / f64::from(TRIALS),
             )
         };
 
@@ -375,7 +375,7 @@ impl Recommendation {
         let with_length = |seconds: f64| {
             let keys = self
                 .with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
-            Some(simulate(&self.scenario(&alone, &keys)?, trials))
+            Some(first_runs(&self.scenario(&alone, &keys)?, trials))
         };
         let harmed = |runs: &[RunRecord]| runs.iter().map(harm).sum::<u64>() as f64;
         let with = harmed(&with_length(length)?);
@@ -388,7 +388,7 @@ impl Recommendation {
     fn assert_same_count(&self) {
         let settings = self.json["set"].as_array().expect("a list").iter();
         let scenario = self.generated.with_settings(settings.filter_map(Value::as_str));
-        let run = &simulate(&scenario, 1)[0];
+        let run = &first_runs(&scenario, 1)[0];
 
         let stated = ["false_positives", "simulated_s"].map(|key| self.json[key].as_f64());
         assert_eq!(stated, [run.outcome.false_positives as f64, run.counted_s].map(Some));
@@ -404,12 +404,6 @@ fn all_harm(RunRecord { outcome, .. }: &RunRecord) -> u64 {
 
 fn any_harm(run: &RunRecord) -> u64 {
     all_harm(run).min(1)
-}
-
-fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
-    (0..runs)
-        .map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it"))
-        .collect()
 }
 
 fn is_of_kind(fault: &toml::Value, kinds: &[&str]) -> bool {

@@ -5,7 +5,8 @@ use hbsim_engine::clients::ClientOutcome;
 use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::outcome::Status;
-use hbsim_sim::single_run::{run_alone, run_in_detail};
+use hbsim_sim::single_run::run_in_detail;
+use hbsim_test_support::runs::first_runs;
 use hbsim_test_support::snapshots;
 
 use super::{Experiment, Sample, experiments, file, presets, samples_of};
@@ -24,11 +25,7 @@ fn mean(values: impl IntoIterator<Item = f64>) -> Option<f64> {
 
 impl Experiment<'_> {
     fn clients(&self, changes: &[String]) -> Vec<ClientOutcome> {
-        let scenario = self.scenario(changes);
-        let run = |run| {
-            run_alone(&scenario, run, &RunControl::default()).as_ref().map(RunRecord::clients)
-        };
-        (0..RUNS).map(|number| run(number).expect("nothing stops it")).collect()
+        first_runs(&self.scenario(changes), RUNS).iter().map(RunRecord::clients).collect()
     }
 
     /// The real and the simulated mean of each column that the samples have.

@@ -5,7 +5,9 @@ use std::fs;
 use std::sync::LazyLock;
 
 use hbsim_base::config::InputFiles;
+use hbsim_sim::scenario::Scenario;
 
+use crate::runs::read_with;
 use crate::{files_in, project};
 
 /// A single scenario.
@@ -49,6 +51,13 @@ pub fn systems() -> impl Iterator<Item = &'static ScenarioFile> {
 /// The scenario with this name or path.
 pub fn find(name: &str) -> Option<&'static ScenarioFile> {
     all_scenarios().find(|file| file.path == name || file.name() == name)
+}
+
+/// The scenario or the base of the sweep with this name, with changes such as `cluster.nodes=5`.
+pub fn read(name: &str, changes: &[&str]) -> Scenario {
+    let path = scenarios().into_iter().chain(sweeps()).find(|path| short_name(path) == name);
+    let file = ScenarioFile::read(path.expect(name));
+    read_with(file.text, file.input_files(), changes)
 }
 
 /// The folders in `scenarios/` whose files are not single scenarios.

@@ -3,6 +3,7 @@
 
 pub mod built_in;
 pub mod generated;
+pub mod runs;
 pub mod slice;
 pub mod snapshots;
 

@@ -4,6 +4,7 @@
 mod definitions;
 mod invariants;
 mod judge;
+mod keys;
 mod same_world;
 mod shortcuts;
 

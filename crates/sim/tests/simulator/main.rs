@@ -1,10 +1,14 @@
 //! Tests of the simulator, without the program. Each module tests one promise to users.
 
+mod causes;
+mod clients;
+mod deployments;
 mod fast_path;
 mod fault_plans;
 mod generated;
 mod intervals;
 mod known_answers;
+mod leases;
 mod papers;
 mod selectors;
 mod shared_traffic;

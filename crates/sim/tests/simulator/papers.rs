@@ -8,14 +8,11 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::ops::RangeInclusive;
 
-use hbsim_base::config::Document;
 use hbsim_base::statistics::Bounds;
 use hbsim_base::units::short_number;
-use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
-use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
 use hbsim_test_support::project;
+use hbsim_test_support::runs::{all_runs, read_with};
 use hbsim_test_support::snapshots::assert_stored;
 
 /// Times and messages agree within this share, and counts of false positives within this factor.
@@ -25,12 +22,8 @@ const FACTOR_FOR_COUNTS: f64 = 3.0;
 fn simulate(paper: &str, changes: &[String]) -> Vec<RunRecord> {
     let text =
         fs::read_to_string(project().join(format!("tests/data/papers/{paper}.toml"))).expect(paper);
-    let mut document = Document::parse(paper, &text).expect("it is TOML");
-    changes.iter().for_each(|change| document.set(change).expect(change));
-    let scenario = Scenario::read(&document, project()).unwrap_or_else(|error| panic!("{error}"));
-    let run =
-        |number| run_alone(&scenario, number, &RunControl::default()).expect("nothing stops it");
-    (0..scenario.replications).map(run).collect()
+    let changes = Vec::from_iter(changes.iter().map(String::as_str));
+    all_runs(&read_with(&text, project().into(), &changes))
 }
 
 fn estimate(runs: &[RunRecord], metric: &str) -> f64 {

@@ -7,13 +7,11 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use hbsim_base::config::Document;
 use hbsim_base::units::Span;
-use hbsim_engine::control::RunControl;
 use hbsim_engine::outcome::CrashRecord;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
 use hbsim_sim::theory::{PredictedValue, Prediction};
+use hbsim_test_support::runs::{all_runs, first_run};
 use hbsim_test_support::{built_in, project, snapshots};
 
 /// How far the simulated mean may be from the known one.
@@ -225,23 +223,15 @@ const CONNECTIONS: &[Row] = &[
 
 /// The scenario of a row.
 fn scenario((name, settings, replications, ..): &Row) -> Scenario {
-    let built_in = built_in::find(name).unwrap_or_else(|| panic!("there is no preset {name}"));
-    let mut document =
-        Document::parse(name, built_in.text).unwrap_or_else(|diagnostic| panic!("{diagnostic}"));
-    for setting in settings.iter().copied().chain([format!("replications={replications}").as_str()])
-    {
-        document.set(setting).unwrap_or_else(|diagnostic| panic!("{diagnostic}"));
-    }
-    Scenario::read(&document, built_in.input_files())
-        .unwrap_or_else(|diagnostic| panic!("{diagnostic}"))
+    built_in::read(
+        name,
+        &[settings, &[format!("replications={replications}").as_str()][..]].concat(),
+    )
 }
 
 /// The crashes of each run.
 fn simulate(scenario: &Scenario) -> Vec<Vec<CrashRecord>> {
-    let control = RunControl::default();
-    let run =
-        |number| run_alone(scenario, number, &control).expect("nothing stops it").outcome.crashes;
-    (0..scenario.replications).map(run).collect()
+    all_runs(scenario).into_iter().map(|run| run.outcome.crashes).collect()
 }
 
 fn detection_time(crash: &CrashRecord, detection: Detection) -> Option<f64> {
@@ -457,14 +447,10 @@ fn every_preset_is_compared() {
 fn every_preset_recovers_from_a_long_partition() {
     for preset in built_in::all_scenarios().filter(|preset| preset.path.starts_with("systems/")) {
         for isolated in ["n0", "n0..n1"] {
-            let mut document = Document::parse(preset.path, preset.text).expect("it is TOML");
             let partition =
                 format!("faults=[{{kind='partition',isolate='{isolated}',at='1m',for='30m'}}]");
-            for change in ["cluster.nodes=5", "warmup=40m", "duration=41m", &partition] {
-                document.set(change).expect(change);
-            }
-            let scenario = Scenario::read(&document, preset.input_files()).expect(preset.path);
-            let run = run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it");
+            let changes = ["cluster.nodes=5", "warmup=40m", "duration=41m", &partition];
+            let run = first_run(&built_in::read(preset.name(), &changes));
             let leaderless =
                 run.outcome.leadership.map_or(0, |leadership| leadership.leaderless_nanos);
             let harm =

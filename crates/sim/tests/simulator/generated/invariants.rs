@@ -9,9 +9,9 @@ use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::outcome::{Cause, CrashRecord, MissingCounts, Status};
 use hbsim_engine::protocol::Authority;
 use hbsim_sim::runner::is_plausible;
-use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::{run_alone, run_in_detail};
+use hbsim_sim::single_run::run_in_detail;
 use hbsim_test_support::generated::{FEW, Generated, MANY, for_each_scenario};
+use hbsim_test_support::runs::first_run;
 use hbsim_test_support::slice::slice;
 
 /// Sums of requests are floating-point numbers.
@@ -38,7 +38,7 @@ fn check(seeds: impl IntoIterator<Item = u64>) {
 /// Returns whether its messages could be counted.
 fn check_scenario(generated: &Generated) -> bool {
     let scenario = &generated.scenario;
-    let run = simulate(&generated.scenario);
+    let run = first_run(&generated.scenario);
     assert!(is_plausible(&run, scenario), "a journal would reject this run");
     assert_causes_sum_to_totals(&run);
     assert_each_false_positive_has_a_wrong_opinion(generated, &run);
@@ -51,10 +51,6 @@ fn check_scenario(generated: &Generated) -> bool {
     assert_all_messages_are_counted(generated).is_some()
 }
 
-fn simulate(scenario: &Scenario) -> RunRecord {
-    run_alone(scenario, 0, &RunControl::default()).expect("nothing stops it")
-}
-
 /// Each message was delivered, lost, blocked or dropped.
 ///
 /// No message may be on its way at the end. So all nodes crash long before, and nothing replaces
@@ -64,7 +60,7 @@ fn assert_all_messages_are_counted(generated: &Generated) -> Option<()> {
         faults = [{ kind = 'crash', nodes = 'everybody', at = '150s' }]";
     let quiet_at_end =
         generated.changed(&["topology.replaced_after", "actions", "clients"], ending)?;
-    let traffic = simulate(&quiet_at_end.scenario).traffic;
+    let traffic = first_run(&quiet_at_end.scenario).traffic;
     for (kind, name) in traffic.kinds.iter().enumerate() {
         let ends = [&traffic.delivered, &traffic.lost, &traffic.blocked, &traffic.dropped];
         let sent = traffic.sent[kind];
@@ -174,7 +170,7 @@ fn assert_leaves_and_joins_are_no_crashes(generated: &Generated) {
     if let Some(planned) =
         planned.changed(&["conditions"], "").filter(|planned| !planned.scenario.faults.is_empty())
     {
-        assert_eq!(simulate(&planned.scenario).outcome.crashes, []);
+        assert_eq!(first_run(&planned.scenario).outcome.crashes, []);
     }
 }
 
@@ -200,7 +196,7 @@ fn assert_a_backlog_only_matters_beyond_the_capacity(generated: &Generated) {
         * peak_load
         * (periods as f64 / f64::from(plain.scenario.cluster().members) + 1.0);
     let [expected, found] =
-        [plain, with_backlog].map(|one| simulate(&one.scenario).clients().failed_total());
+        [plain, with_backlog].map(|one| first_run(&one.scenario).clients().failed_total());
     assert!(
         (expected - found).abs() <= tolerance,
         "{found} requests fail with a backlog, {expected} without"
@@ -225,7 +221,7 @@ fn assert_only_the_ratio_of_rate_and_capacity_matters(generated: &Generated, run
     let keys = format!(
         "clients = {{ rate = '{rate}/s', capacity = '{capacity}/s', backlog = {backlog} }}"
     );
-    let larger = simulate(&generated.changed(&[], &keys).expect("it is as valid").scenario);
+    let larger = first_run(&generated.changed(&[], &keys).expect("it is as valid").scenario);
     assert_eq!((larger.digest, larger.collapse()), (run.digest, run.collapse()));
     assert_eq!(larger.clients().failed_total(), FACTOR as f64 * run.clients().failed_total());
 }
@@ -261,7 +257,7 @@ fn assert_only_a_majority_commits(generated: &Generated) {
     let seconds = times.filter(lacks_majority).count() as f64 * STEP as f64 / 1e9;
     // Sampling can miss a step at both ends of each period.
     let periods: usize = history.nodes().map(|(_, periods)| periods.len()).sum();
-    let clients = simulate(&scenario).clients();
+    let clients = first_run(&scenario).clients();
     assert!(
         clients.failed_total() >= seconds - (periods as u64 * 2 * STEP) as f64 / 1e9,
         "{seconds} s: {clients:?}"

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use hbsim_base::statistics::Bounds;
 use hbsim_engine::control::RunControl;
-use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
+use hbsim_engine::metrics::{Estimates, Metric};
 use hbsim_engine::simulation::RunDetails;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::{run_alone, run_together};
+use hbsim_sim::single_run::run_together;
 use hbsim_test_support::generated::{FEW, Generated, MANY, for_each_scenario};
+use hbsim_test_support::runs::first_run;
 use hbsim_test_support::slice::{is_exhaustive, slice};
 
 use crate::fast_path::compare_both_ways;
@@ -111,7 +112,7 @@ fn compare_shared_traffic(generated: &Generated) -> usize {
     let counted = run_together(&scenarios, None, RunDetails::NONE, 0, &RunControl::default())
         .expect("nothing stops it");
     for ((one, shared), counted) in all.iter().zip(shared).zip(counted) {
-        let mut alone = simulate(&one.scenario, 0);
+        let mut alone = first_run(&one.scenario);
         assert_eq!(
             format!("{shared:?}"),
             format!("{alone:?}"),
@@ -122,10 +123,6 @@ fn compare_shared_traffic(generated: &Generated) -> usize {
         assert_eq!(format!("{counted:?}"), format!("{alone:?}"), "details change\n{}", one.text());
     }
     others.len()
-}
-
-fn simulate(scenario: &Scenario, run: u32) -> RunRecord {
-    run_alone(scenario, run, &RunControl::default()).expect("nothing stops it")
 }
 
 fn compare_followed_samples(seeds: impl IntoIterator<Item = u64>) -> Vec<bool> {
@@ -158,7 +155,7 @@ fn compare_followed_sample(generated: &Generated) -> Option<bool> {
     let [sample, all] = ["sample", "all"].map(|follow| {
         let larger = generated
             .changed(&removed, &format!("cluster.nodes = {NODES}\ntopology.follow = '{follow}'"))?;
-        Some(simulate(&larger.scenario, 0))
+        Some(first_run(&larger.scenario))
     });
     let sample = sample?;
     let all = all?;

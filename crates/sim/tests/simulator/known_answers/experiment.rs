@@ -1,13 +1,10 @@
 //! Scenarios that are built from numbers.
 
 use std::fmt;
-use std::path::Path;
 
-use hbsim_base::config::Document;
-use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::RunRecord;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
+use hbsim_test_support::runs::{all_runs, read};
 
 /// A distribution of latencies or pauses, in seconds.
 #[derive(Clone, Copy, Debug)]
@@ -84,23 +81,8 @@ impl Experiment {
 
     /// Simulates that scenario.
     pub(super) fn run(&self, nodes: u32, lines: &str) -> Vec<RunRecord> {
-        simulate(&self.scenario(nodes, lines))
+        all_runs(&self.scenario(nodes, lines))
     }
-}
-
-/// Parses a scenario.
-pub(super) fn read(text: &str) -> Scenario {
-    Document::parse("known-answer.toml", text)
-        .and_then(|document| Scenario::read(&document, Path::new(".")))
-        .unwrap_or_else(|diagnostic| panic!("{text}\n{diagnostic}"))
-}
-
-/// Runs all runs on one thread, because tests run in parallel.
-pub(super) fn simulate(scenario: &Scenario) -> Vec<RunRecord> {
-    let control = RunControl::default();
-    (0..scenario.replications)
-        .map(|number| run_alone(scenario, number, &control).expect("nothing stops it"))
-        .collect()
 }
 
 /// Seconds as a duration in a scenario file.

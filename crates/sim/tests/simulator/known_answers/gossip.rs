@@ -4,11 +4,8 @@
 //! of the verdict less the timeout shows when that heartbeat arrived: at half of the observers and
 //! at all.
 
-use hbsim_base::config::{Document, FileLoader};
-use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::RunRecord;
-use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
+use hbsim_test_support::runs::{first_run, read};
 
 use super::answer_table::AnswerTable;
 use super::calculations::gossip_reference::Gossip;
@@ -137,9 +134,7 @@ fn crashes_are_detected_as_fast_after_many_rounds() {
              faults = [{{ kind = 'crash', nodes = 'n0', at = '70000s', for = '10s' }}, {{ kind = \
              'crash', nodes = 'n1', at = '70020s' }}]"
         );
-        let document = Document::parse("long.toml", &text).expect("it is TOML");
-        let scenario = Scenario::read(&document, FileLoader::default()).expect("it is valid");
-        let run = run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it");
+        let run = first_run(&read(&text));
         let times = super::experiment::detection_times(std::slice::from_ref(&run));
         assert!(
             times.len() == 2 && times.iter().all(|time| (4.0..5.1).contains(time)),

@@ -2,9 +2,10 @@
 //! after its coordinator crashed.
 
 use hbsim_engine::metrics::RunRecord;
+use hbsim_test_support::runs::{all_runs, read};
 
 use super::answer_table::AnswerTable;
-use super::experiment::{between, crash, detection_times, read, runs, s, simulate};
+use super::experiment::{between, crash, detection_times, runs, s};
 
 /// A scenario with coordinators that are nodes of their own.
 struct Hierarchy {
@@ -42,7 +43,7 @@ impl Hierarchy {
         let Hierarchy { seed, intervals: (local, global), topology, uplink, loss, .. } = self;
         let region = |(number, size): (usize, &u32)| format!("r{number:05} = {size}");
         let regions: Vec<String> = self.regions.iter().enumerate().map(region).collect();
-        simulate(&read(&format!(
+        all_runs(&read(&format!(
             "seed = {seed}\ncluster.regions = {{ {} }}\n\
              topology = {{ kind = 'hierarchical', interval = {}, uplink = {{ interval = {}{uplink} \
              }}{topology} }}\n\

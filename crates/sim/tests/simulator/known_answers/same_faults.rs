@@ -4,8 +4,9 @@
 use hbsim_base::units::Time;
 use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::protocol::NodeId;
+use hbsim_test_support::runs::{all_runs, read};
 
-use super::experiment::{crash, read, s, simulate};
+use super::experiment::{crash, s};
 
 /// The topologies except `lease`, each with a detector that it supports.
 const DESIGNS: [(&str, &str); 12] = [
@@ -62,7 +63,7 @@ drift = -20000
 ";
 
 fn run((topology, detector): (&str, &str), network: &str, faults: &str) -> Vec<RunRecord> {
-    simulate(&read(&format!(
+    all_runs(&read(&format!(
         "seed = 6101\nduration = '10m'\nreplications = 3\ncluster.nodes = 24\n\
          topology = {{ interval = '1s', {topology} }}\n{detector}\nnetwork = {{ {network} }}\n\
          {faults}"

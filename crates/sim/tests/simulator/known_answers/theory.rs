@@ -3,10 +3,11 @@
 
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::theory::wrong_opinions_per_pair_day;
+use hbsim_test_support::runs::all_runs;
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Exponential, Toml, Uniform};
-use super::experiment::{Distribution, Experiment, runs, simulate, timeout_detector};
+use super::experiment::{Distribution, Experiment, runs, timeout_detector};
 use super::wrong_opinions::count_and_seconds;
 
 /// name; keys of `[topology]` and `[detector]`, loss, latency, more lines
@@ -135,7 +136,7 @@ fn frequent_wrong_opinions() {
         let scenario = experiment.scenario(10, &(runs(40, 100.0, 2000.0) + lines));
         let known = calculated_per_second(&scenario, case);
         answers.case(case);
-        answers.ratio("wrong opinions per second", known, &simulate(&scenario), count_and_seconds);
+        answers.ratio("wrong opinions per second", known, &all_runs(&scenario), count_and_seconds);
     }
     answers.close();
 }

@@ -1,16 +1,7 @@
 //! Planned leaves, joins and slow starts. All answers are derived by hand.
 
-use std::path::Path;
-
-use hbsim_base::config::Document;
-use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::RunRecord;
-use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::run_alone;
-
-use crate::clients::compare;
-use crate::csv_table::CsvTable;
-use crate::program::hbsim_ok;
+use hbsim_test_support::runs::{compare, first_run, read};
 
 /// Each has a timeout of about 6 s.
 const TOPOLOGIES: [&str; 11] = [
@@ -39,10 +30,7 @@ fn simulate(topology: &str, rest: &str) -> RunRecord {
         "duration = '3m'\ncluster.nodes = 8\n{cluster}\ntopology = {{ {topology} }}\n{detector}\n\
          {rest}"
     );
-    let document = Document::parse("test", &text).expect("it is TOML");
-    let scenario =
-        Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
-    run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it")
+    first_run(&read(&text))
 }
 
 /// The mean time until a leave is known. It must be neither a crash nor a reason for a wrong
@@ -232,26 +220,4 @@ fn a_node_that_starts_too_slowly_for_its_check_is_killed_again_unless_the_check_
             &[("restarts", 1.0), ("failover_s_mean", 26.0 + 1.0 + 40.0), ("false_positives", 0.0)],
         ),
     ]);
-}
-
-/// The first probe comes after 1 s on average, and the third 4 s later. Unless it is refused, it
-/// fails after 1 s.
-#[test]
-fn each_layer_of_checks_finds_one_more_kind_of_failure() {
-    let table = hbsim_ok(&["sweep", "layers", "--format", "csv", "--replications", "200"]).stdout;
-    let rows = CsvTable::parse(&table);
-    let never = f64::INFINITY;
-    // A dead machine, a crashed process and a hang; each with a check of the machine, the process
-    // and the service.
-    let known = [6.0, 6.0, 6.0, never, 5.0, 5.0, never, never, 6.0];
-    let found: Vec<f64> =
-        rows.rows().map(|row| row.number("detection_s_mean").unwrap_or(never)).collect();
-    assert!(found.len() == known.len(), "{table}");
-    assert!(
-        found
-            .iter()
-            .zip(known)
-            .all(|(found, known)| *found == known || (found - known).abs() < 0.05),
-        "{table}"
-    );
 }

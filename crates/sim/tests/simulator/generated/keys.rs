@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use hbsim_sim::scenario::scenario_schema;
 use hbsim_test_support::generated::Generated;
 use serde_json::Value;
-
-use crate::program::hbsim_ok;
 
 /// Enough for the rarest combinations.
 const SEEDS: u64 = 2_000;
@@ -117,8 +116,7 @@ impl<'a> Keys<'a> {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_generator_sets_every_key_that_affects_the_simulation() {
-    let schema: Value =
-        serde_json::from_str(&hbsim_ok(&["generate", "schema"]).stdout).expect("JSON");
+    let schema: Value = serde_json::from_str(&scenario_schema()).expect("JSON");
     let [mut declared, mut set] =
         [(); 2].map(|()| Keys { schema: &schema, found: BTreeSet::new() });
     declared.add_keys("Scenario", &schema, None);

@@ -1,6 +1,8 @@
 //! Crashes are still detected after a pause, and by observers whose clock is fast or slow.
 
-use super::{run, scenario};
+use hbsim_test_support::runs::all_runs;
+
+use super::scenario;
 
 /// A name, and a scenario with crashes. All of them must be detected.
 const CASES: [(&str, &str); 9] = [
@@ -101,7 +103,7 @@ const CASES: [(&str, &str); 9] = [
 #[test]
 fn crashes_are_detected_after_pauses_and_with_wrong_clocks() {
     for (name, text) in CASES {
-        let runs = run(&scenario(&format!("duration = \"60s\"\n{text}")));
+        let runs = all_runs(&scenario(&format!("duration = \"60s\"\n{text}")));
         let crashes = &runs[0].outcome.crashes;
         assert!(!crashes.is_empty(), "{name}");
         assert!(crashes.iter().all(|crash| crash.declared.is_some()), "{name}: {crashes:#?}");

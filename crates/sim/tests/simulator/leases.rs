@@ -1,0 +1,29 @@
+//! How a leader or a monitor loses its role when it is cut off.
+
+use hbsim_sim::{Estimates, Metric};
+use hbsim_test_support::runs::{first_run, read};
+
+#[test]
+fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
+    let scenario = "cluster.nodes = 4\ntopology = { kind = 'lease', interval = '1s' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\n\
+        network.latency = { kind = 'constant', value = '0s' }\n\
+        faults = [{ kind = 'partition', isolate = 'leader', at = '20s', for = '10s' }]";
+    let estimates = Estimates::of(&[first_run(&read(scenario))]);
+    assert_eq!(estimates.value(Metric::TwoLeaders), Some(0.0));
+}
+
+/// The monitor is isolated for 8 s. It would declare all nodes dead after 5 s, and is only replaced
+/// after 10 s.
+#[test]
+fn a_monitor_exits_even_if_it_could_be_replaced_later() {
+    for (exit, false_positives) in [("", 4), (", exits_after = '3s'", 0)] {
+        let scenario = read(&format!(
+            "cluster.nodes = 4
+            topology = {{ kind = 'centralized', interval = '1s', replaced_after = '10s'{exit} }}
+            detector = {{ kind = 'timeout', timeout = '5s' }}
+            faults = [{{ kind = 'partition', isolate = 'm0', at = '1m', for = '8s' }}]"
+        ));
+        assert_eq!(first_run(&scenario).outcome.false_positives, false_positives, "{exit}");
+    }
+}

@@ -1,0 +1,63 @@
+//! Reads and simulates scenarios, on one thread, because tests run in parallel.
+
+use hbsim_base::config::{Document, InputFiles};
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
+
+use crate::{built_in, project};
+
+/// A valid scenario.
+pub fn read(text: &str) -> Scenario {
+    read_with(text, project().into(), &[])
+}
+
+/// A valid scenario with changes such as `cluster.nodes=5`. Of a sweep, it is the base.
+pub fn read_with(text: &str, files: InputFiles, changes: &[&str]) -> Scenario {
+    let mut document = Document::parse("test.toml", text).unwrap_or_else(|error| panic!("{error}"));
+    document.remove("sweep");
+    for change in changes {
+        document.set(change).expect(change);
+    }
+    Scenario::read(&document, files).unwrap_or_else(|error| panic!("{text}\n{error}"))
+}
+
+/// The first run.
+pub fn first_run(scenario: &Scenario) -> RunRecord {
+    first_runs(scenario, 1).remove(0)
+}
+
+/// So many runs, whatever the scenario asks for.
+pub fn first_runs(scenario: &Scenario, count: u32) -> Vec<RunRecord> {
+    let control = RunControl::default();
+    (0..count).map(|run| run_alone(scenario, run, &control).expect("nothing stops it")).collect()
+}
+
+/// As many runs as the scenario asks for.
+pub fn all_runs(scenario: &Scenario) -> Vec<RunRecord> {
+    first_runs(scenario, scenario.replications)
+}
+
+/// A built-in scenario, changes, and for some metrics the known value of one run.
+pub type Row<'a> = (&'a str, &'a [&'a str], &'a [(&'a str, f64)]);
+
+/// Each known value holds within 2 %. The standard error of the mean is below 0.7 % in all rows.
+pub fn compare(rows: &[Row<'_>]) {
+    const RUNS: u32 = 400;
+    let mut wrong = Vec::new();
+    for (name, changes, known) in rows {
+        let estimates = Estimates::of(&first_runs(&built_in::read(name, changes), RUNS));
+        for (metric, known) in *known {
+            let mut found =
+                estimates.value(Metric::from_name(metric).expect(metric)).expect(metric);
+            if !metric.ends_with("_mean") && *metric != "availability" {
+                found /= f64::from(RUNS);
+            }
+            if (found - known).abs() > 0.02 * known {
+                wrong.push(format!("{name} {changes:?}: {metric} is {found}, not {known}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
