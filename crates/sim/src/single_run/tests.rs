@@ -47,27 +47,22 @@ fn outcome(scenario: &Scenario, event_filter: Option<EventFilter>) -> EngineOutp
     run_in_detail(scenario, 0, event_filter, &RunControl::default()).expect("an outcome")
 }
 
+/// These checks share a test, because the full logs take most of the time.
 #[test]
-fn logging_does_not_change_the_outcome() {
-    each_scenario(|name, scenario| {
-        let plain = outcome(scenario, None);
-        assert!(plain.event_log.events.is_empty());
-        let logged = outcome(scenario, Some(everything()));
-        assert_eq!(logged.digest, plain.digest, "{name}");
-        assert!(!logged.event_log.events.is_empty(), "{name}");
-    });
-}
-
-#[test]
-fn the_log_contains_every_message_crash_and_wrong_opinion() {
+fn the_log_changes_no_run_and_contains_every_message_crash_and_wrong_opinion() {
     let mut lost = 0;
     let mut blocked = 0;
     let mut dropped = 0;
     let mut crashes = 0;
     let mut wrong_opinions = 0;
     each_scenario(|name, scenario| {
-        let EngineOutput { outcome, traffic, event_log, .. } =
+        let plain = outcome(scenario, None);
+        let EngineOutput { outcome, traffic, event_log, digest, .. } =
             outcome(scenario, Some(everything()));
+        assert_eq!(digest, plain.digest, "{name}");
+        assert!(plain.event_log.events.is_empty() && !event_log.events.is_empty(), "{name}");
+        assert_a_time_range_equals_its_part(&event_log, name, scenario);
+
         assert_eq!(event_log.omitted, 0, "{name}");
         let from = Time::ZERO + scenario.warmup;
         let messages = |steps: &[MessageStep]| {
@@ -136,26 +131,22 @@ fn crashes_in(events: &[TimedEvent]) -> impl Iterator<Item = (Time, NodeId)> {
     crashes.flat_map(|logged| logged.event.nodes().map(|(_, node)| (logged.at, node)))
 }
 
-#[test]
-fn a_log_of_a_time_range_equals_that_part_of_the_full_log() {
-    each_scenario(|name, scenario| {
-        let from = Time::ZERO + scenario.duration.times(2).fraction(0.25);
-        let until = Time::ZERO + scenario.duration.times(3).fraction(0.25);
-        let whole = outcome(scenario, Some(everything())).event_log;
-        let part = outcome(scenario, Some(EventFilter { from, until, ..everything() })).event_log;
-        let expected = whole.events.iter().filter(|logged| (from..=until).contains(&logged.at));
-        let text = |logged: &TimedEvent| format!("{logged:?}");
-        assert!(part.events.iter().map(text).eq(expected.map(text)), "{name}");
-        // What lasts at the start is the same as what the earlier events of the full log say.
-        let lasting = whole.periods(until);
-        let mut lasting: Vec<String> = lasting
-            .into_iter()
-            .filter(|period| period.from < from && period.until >= from)
-            .map(|period| text(&TimedEvent { at: period.from, event: period.event }))
-            .collect();
-        let mut before: Vec<String> = part.active_before.iter().map(text).collect();
-        lasting.sort_unstable();
-        before.sort_unstable();
-        assert_eq!(before, lasting, "{name}");
-    });
+fn assert_a_time_range_equals_its_part(whole: &RecordedEvents, name: &str, scenario: &Scenario) {
+    let from = Time::ZERO + scenario.duration.times(2).fraction(0.25);
+    let until = Time::ZERO + scenario.duration.times(3).fraction(0.25);
+    let part = outcome(scenario, Some(EventFilter { from, until, ..everything() })).event_log;
+    let expected = whole.events.iter().filter(|logged| (from..=until).contains(&logged.at));
+    let text = |logged: &TimedEvent| format!("{logged:?}");
+    assert!(part.events.iter().map(text).eq(expected.map(text)), "{name}");
+    // What lasts at the start is the same as what the earlier events of the full log say.
+    let lasting = whole.periods(until);
+    let mut lasting: Vec<String> = lasting
+        .into_iter()
+        .filter(|period| period.from < from && period.until >= from)
+        .map(|period| text(&TimedEvent { at: period.from, event: period.event }))
+        .collect();
+    let mut before: Vec<String> = part.active_before.iter().map(text).collect();
+    lasting.sort_unstable();
+    before.sort_unstable();
+    assert_eq!(before, lasting, "{name}");
 }
