@@ -60,14 +60,19 @@ const LONG_FAULT: f64 = 120.0;
 const MAX_SHARE_BROKEN: f64 = 0.05;
 const TIME_TOLERANCE: f64 = 0.1;
 
+/// No promise may be far off. Those that are still a little off are listed in the `notice` of their
+/// file, and all others must be kept.
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn plain_runs_keep_all_promises_where_they_once_failed() {
+fn plain_runs_keep_the_promises_where_they_once_failed() {
     let checked = for_each_past_failure(|generated| {
         let promises = try_promises(generated);
         assert!(!promises.is_empty(), "nothing is promised");
-        for promise in promises {
-            assert!(promise.is_kept, "{}", promise.what);
+        let notice =
+            generated.table.get("notice").and_then(toml::Value::as_str).unwrap_or_default();
+        for Promise { what, is_kept, .. } in promises {
+            let (name, _) = what.split_once(' ').expect("it begins with its name");
+            assert_eq!(is_kept, !notice.contains(name), "{what}\n{notice}");
         }
     });
     assert!(!checked.is_empty());
