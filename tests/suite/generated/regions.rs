@@ -63,8 +63,7 @@ fn trace(generated: &Generated, line: &str) -> Vec<Value> {
     let text = generated.changed(&REMOVED, line).expect("any topology can have it").text();
     let output = hbsim_with_input(&text, &["run", "-", "--trace", "-", "--until", "1m"]);
     assert_eq!(output.code, Some(0), "{}", output.stderr);
-    // Unlike `from_str`, `parse` is compiled in serde_json, and so it is optimised.
-    output.stdout.lines().map(|line| line.parse().expect("JSON")).collect()
+    output.stdout.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
 }
 
 /// The rule of the reference, which is independent of the code that places the machines.
