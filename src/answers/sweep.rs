@@ -11,7 +11,6 @@ use hbsim_base::units::exact_seconds;
 use hbsim_report::{Report, column_name};
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::Metric;
-use hbsim_sim::runner::Plan;
 use hbsim_sim::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
 use hbsim_sim::sweep::SweepAxis;
 
@@ -75,12 +74,13 @@ pub(crate) fn sweep_report(
     Report { title: first.name.clone(), ..report }
 }
 
-/// Whether the keys of a sweep allow a heat map.
-pub(crate) fn can_have_heat_map(plan: &Plan) -> bool {
-    let axes = plan.axes();
-    let row =
-        |(labels, _)| Alternative::without_result(labels_by_axis(axes, labels), String::new());
-    let rows = Vec::from_iter(plan.rows().map(row));
+/// Whether the keys of a sweep allow a heat map. `labels` has their values in each setting.
+pub(crate) fn can_have_heat_map(
+    axes: &[SweepAxis],
+    labels: impl Iterator<Item = Vec<String>>,
+) -> bool {
+    let row = |labels| Alternative::without_result(labels_by_axis(axes, labels), String::new());
+    let rows = Vec::from_iter(labels.map(row));
     let keys = (0..).zip(axes).map(|(position, axis)| Key::new(&axis.path, position, &rows));
     form_grid(&Vec::from_iter(keys.filter(|key| !key.is_constant(&rows))))
 }

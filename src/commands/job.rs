@@ -194,7 +194,9 @@ impl Job {
             Command::Topologies(_) => names.extend(CHARTS_OF_SETTINGS),
             _ => names.extend(["trade-off"].iter().chain(&CHARTS_OF_SETTINGS)),
         }
-        if self.as_sweep().is_ok_and(|sweep| can_have_heat_map(&sweep.plan)) {
+        if let Command::Sweep(SweepCommand { plan, .. }) = &self.command
+            && can_have_heat_map(plan.axes(), plan.rows().map(|(labels, _)| labels))
+        {
             names.push("heat-map");
         }
         names
