@@ -97,7 +97,8 @@ fn missing_and_huge_files_are_refused() {
         ("sub", "sub is not a file"),
         ("", " is not a file"),
         ("huge.txt", "huge.txt is larger than 64 MiB"),
-        ("a\\u0000b", "a\\0b cannot be read"),
+        ("a\\u0000b", "`file` contains control characters"),
+        ("huge.txt/a", "huge.txt/a cannot be read"),
     ] {
         let page = read_in(folder.path(), &format!("kind = \"empirical\"\nfile = \"{file}\""))
             .expect_err(reason);
