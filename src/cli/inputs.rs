@@ -213,13 +213,15 @@ fn read_text(name: &str) -> Result<String, Error> {
     Document::decode_text(file_name(name), &bytes)
 }
 
-/// Whether a file, or its folder, is a link to a place outside the folder of that link.
+/// Whether a file, or a folder above it, is a link to a place outside the folder of that link.
 fn leads_elsewhere(file: &Path) -> bool {
     // A shell passes pipes under names such as `/dev/fd/63`, which are links, too.
-    if file.starts_with("/dev") || file.starts_with("/proc") {
+    if ["/dev/fd", "/dev/stdin", "/proc/self/fd"].iter().any(|pipe| file.starts_with(pipe)) {
         return false;
     }
-    let mut links = file.ancestors().take(2).filter(|path| path.is_symlink());
+    // On macOS, `/tmp` is a link, and on many servers `/home`.
+    let is_of_system = |link: &Path| link != file && link.parent() == Some(Path::new("/"));
+    let mut links = file.ancestors().filter(|path| path.is_symlink() && !is_of_system(path));
     links.any(|link| is_private(file, link.parent().unwrap_or(link)))
 }
 

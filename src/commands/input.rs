@@ -1,6 +1,6 @@
 //! The scenario of a request, and the changes to it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use hbsim_base::config::{
     Assignment, Document, InputFile, InputFiles, Value, ValueKind, closest_match, parse_path,
@@ -132,8 +132,9 @@ impl ScenarioInput {
     pub(super) fn input_files(&self) -> InputFiles {
         let files = InputFiles::new(self.files.clone(), self.folder.clone());
         // Conditions name their files from the folder of the scenario, which may not be their own.
+        let real = |folder: Option<&Path>| Path::new(".").join(folder?).canonicalize().ok();
         match self.conditions.as_ref().and_then(ConditionsInput::file) {
-            Some(conditions) if conditions.parent() != self.folder.as_deref() => {
+            Some(conditions) if real(conditions.parent()) != real(self.folder.as_deref()) => {
                 files.all_private()
             }
             _ => files,

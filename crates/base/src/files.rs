@@ -101,6 +101,10 @@ impl OutputFile {
             permissions::create_file(partial, /* is_private */ target.exists()).map(Some)
         });
         let partial = created.map_err(failed)?;
+        // Cleaning up may have restored a folder of this name.
+        if partial.target.is_dir() {
+            return refuse("it exists and is not a file", help);
+        }
         if partial.is_target_a_mounted_file() {
             return refuse("it is mounted, so it cannot be replaced", "mount its folder instead");
         }
@@ -526,7 +530,8 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
 
         // While `partial` exists, nothing has replaced the earlier results. They can only be those
         // of this target if they lie beside it.
-        let is_only_copy = earlier.is_dir() && (partial.exists() || !target.exists());
+        let is_only_copy =
+            ResultsFolder::contains_results(&earlier) && (partial.exists() || !target.exists());
         if is_only_copy {
             let are_results =
                 folder == parent_folder(target) && check_may_replace(&earlier, &|_| None).is_ok();

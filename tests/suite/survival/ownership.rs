@@ -102,6 +102,7 @@ fn only_real_results_are_restored_after_a_kill() {
     folder.hbsim_ok("run small.toml --out out");
     let earlier = folder.results("out");
     folder.shell("mv out .out.7.earlier; mkdir out .out.7.partial; echo x >.a.csv.7.earlier");
+    folder.shell("mkdir .a.csv.8.earlier");
 
     assert_eq!(folder.hbsim("run small.toml --seed 2 --out out").code, Some(3));
     assert!(folder.results("out") == earlier);

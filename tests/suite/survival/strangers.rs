@@ -98,6 +98,7 @@ fn a_scenario_that_is_a_link_to_another_kind_of_file_is_not_quoted() {
 fn no_detour_quotes_a_private_file() {
     for script in [
         "ln -s ../private work/a; hbsim compare work/a",
+        "ln -s .. work/a; hbsim run work/a/private/a.toml",
         "cp private/a.toml work/.a.toml; hbsim compare work",
         "ln -s /dev/stdin work/a.toml; cat private/a.toml | hbsim run work/a.toml",
         "echo \"latency = { kind = 'empirical', file = 'private/a.toml' }\" >work/a.toml
