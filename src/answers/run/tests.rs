@@ -1,12 +1,30 @@
 //! What the charts of a run show of scenarios whose results are known.
 
 use hbsim_report::chart::{Drawing, NodeCondition};
+use hbsim_report::{Block, WIDTH};
 
 use crate::answers::tests::{SMALL, run_report};
 use crate::built_in;
 
 fn shipped(name: &str) -> &'static str {
     built_in::find(name).expect("a built-in scenario").text
+}
+
+#[test]
+fn an_overview_has_at_most_twelve_facts_and_fits_the_width() {
+    for (scenario, changes) in [
+        (SMALL, &["network.loss=0.2"][..]),
+        (SMALL, &["faults.1={kind='crash',nodes='m0',at='30s'}"]),
+        (SMALL, &["cluster.capacity={per_message='100ms',queue=2}", "topology.phase=aligned"]),
+        (SMALL, &["topology.kind=gossip", "detector.timeout=9s"]),
+        (shipped("split-brain"), &[]),
+        (shipped("isolated-leader"), &["duration=1m"]),
+    ] {
+        let report = run_report(scenario, changes);
+        assert!(matches!(&report.overview[0], Block::Facts(facts) if facts.len() <= 12));
+        let text = report.to_text(true);
+        assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
+    }
 }
 
 #[test]

@@ -137,6 +137,7 @@ pub(super) fn run_in_shell(command: &str, folder: &Path) -> ProgramOutput {
         .args(["-c", &format!("exec 2>&1\n{command}")])
         .env("PATH", path)
         .env_remove("COLUMNS")
+        .env_remove("HBSIM_PROGRESS_LINES")
         .env_remove("CLICOLOR_FORCE");
     run(shell.current_dir(folder).stdin(Stdio::null()))
 }

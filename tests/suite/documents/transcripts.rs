@@ -88,6 +88,7 @@ fn run_session(page: &Page, session: &CodeBlock, folder: &Path) -> Vec<String> {
     for command in &session.commands {
         let place = format!("{}:{}: {}", page.name, command.line, command.text);
         let output = run_in_shell(&command.text, folder);
+        assert!(!output.stdout.contains("NaN"), "{place}\n{}", output.stdout);
         let mut answer: Vec<String> =
             output.stdout.trim_end().lines().map(|line| line.trim_end().to_owned()).collect();
         match output.code {
